@@ -24,7 +24,7 @@ use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::QRTANURL;
-use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
+use crate::record::{AutoResync, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::seed;
 use crate::settings::Settings;
 use crate::token::challenge::Attribute;
@@ -54,6 +54,7 @@ impl TokenRules for Ocra2 {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             has_device_pin: true,
+            is_challenged_by_pin: true,
             resync_answers_challenges: true,
             binds_transactions: true,
             answering: Answering::WheneverOpen,
@@ -67,6 +68,10 @@ impl TokenRules for Ocra2 {
             Some(_) => rollout::find(cx, request).map(Some),
             None => Ok(None),
         }
+    }
+
+    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+        rollout::phase(info)
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
@@ -132,7 +137,9 @@ impl TokenRules for Ocra2 {
         let wish = CallbackWish::of(trigger.options);
         let callback = callback::url(cx, &QRTANURL, &wish, (trigger.serial, trigger.token), transaction)?
             .unwrap_or_default();
-        let mut parameters = vec![("tr", transaction), ("ch", challenge.as_str()), ("me", input)];
+        // Not part of the challenge, which would then be the same at every login.
+        let shown = if input.is_empty() { super::phone::wanted_text(cx, trigger)? } else { input.to_owned() };
+        let mut parameters = vec![("tr", transaction), ("ch", challenge.as_str()), ("me", shown.as_str())];
         if !callback.is_empty() {
             parameters.push(("u", callback.as_str()));
         }

@@ -83,10 +83,11 @@ cases! {
     }
 
     /// An OCRA2 challenge has to say what it is about.
-    an_ocra2_token_is_challenged_without_a_policy_but_not_without_data(site) {
+    an_ocra2_token_is_challenged_by_its_pin_without_a_policy_cr_11(site) {
         without_h1(&mut site);
         enroll(&mut site, "ocra2", "O1", crate::tokens::RFC_SEED);
-        site.no_challenge(&request("hans", "1234"));
+        site.no_challenge(&request("hans", "4321"));
+        site.challenge(&request("hans", "1234"));
         site.challenge(&with_option(request("hans", "1234"), "data", "10 EUR"));
     }
 

@@ -70,12 +70,12 @@ fn gets_data(site: &mut Site) -> bool {
 }
 
 cases! {
-    numbers_for_messages_will_do_instead_of_urls(site) {
+    numbers_for_messages_will_do_instead_of_urls_qr_04(site) {
         site.policy(p("qrtoken_pairing_callback_sms=+49170111, qrtoken_challenge_callback_sms=+49170111"));
         scanned(&mut site, &of_type("qr", "Q1", "hans", ""));
     }
 
-    the_url_of_the_realm_goes_before_that_for_everybody(site) {
+    the_url_of_the_realm_goes_before_that_for_everybody_qr_05_pu_03(site) {
         for (token_type, prefix) in [("qr", "qrtoken"), ("push", "pushtoken")] {
             let pairing = format!("{prefix}_pairing");
             url(&mut site, &pairing, HERE);
@@ -86,7 +86,7 @@ cases! {
         }
     }
 
-    the_url_can_depend_on_where_a_request_comes_from(site) {
+    the_url_can_depend_on_where_a_request_comes_from_qr_06(site) {
         url(&mut site, "qrtoken_pairing", HERE);
         url(&mut site, "qrtoken_challenge", HERE);
         let inside = format!("qrtoken_pairing_callback_url={THERE}");
@@ -98,7 +98,7 @@ cases! {
     }
 
     /// Its codes are taken by the token of somebody else.
-    a_token_in_two_realms_needs_one_url(site) {
+    a_token_in_two_realms_needs_one_url_qr_07_08(site) {
         pair(&mut site, "Q1", "");
         site.state.delete(Key::Token("H1".into()));
         let forward_serial = Some("Q1".to_owned());
@@ -115,7 +115,7 @@ cases! {
         site.challenge(&request("hans", "1234"));
     }
 
-    a_push_token_without_a_url_for_answers_is_paired_and_not_asked(site) {
+    a_push_token_without_a_url_for_answers_is_paired_and_not_asked_pu_02(site) {
         url(&mut site, "pushtoken_pairing", HERE);
         site.provider("push", "vendor");
         let code = scanned(&mut site, &of_type("push", "P1", "hans", ""));
@@ -127,7 +127,7 @@ cases! {
         assert_eq!(site.reason(), "challenge created");
     }
 
-    a_token_without_a_realm_needs_a_url_for_everybody(site) {
+    a_token_without_a_realm_needs_a_url_for_everybody_qr_09(site) {
         pair(&mut site, "Q1", "");
         site.check_s("Q1", "1234").unwrap();
         site.state.delete(Key::Policy("qrtoken_challenge".into()));
@@ -135,7 +135,7 @@ cases! {
         site.check_s("Q1", "1234").unwrap_err();
     }
 
-    who_gets_data_for_offline_use(site) {
+    who_gets_data_for_offline_use_of_09_to_12(site) {
         pair(&mut site, "Q1", "hans");
         site.state.delete(Key::Token("H1".into()));
         assert!(!gets_data(&mut site));

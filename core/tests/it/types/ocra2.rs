@@ -129,13 +129,18 @@ fn pin_and_answer_together_need_no_transaction() {
 }
 
 #[test]
-fn pin_needs_something_to_be_asked_about() {
+fn the_pin_alone_brings_another_challenge_each_time() {
     let mut state = state(QN08);
-    let verdict = run(&mut state, &check_request("alice", "pin"));
-    assert_eq!((verdict.accepted, verdict.challenge), (false, None));
+    let [first, second] = [(); 2].map(|()| {
+        let verdict = run(&mut state, &check_request("alice", "pin"));
+        let message = &verdict.challenges()[0].message;
+        assert!(!verdict.accepted && message.contains("&me=Login+request%0Aalice&"), "{message}");
+        message.split('&').find_map(|pair| pair.strip_prefix("ch=")).unwrap().to_owned()
+    });
+    assert_ne!(first, second);
     let wrong = Check { options: options(&[("data", "1")]), ..check_request("alice", "nip") };
     assert_eq!(run(&mut state, &wrong).challenge, None);
-    assert_eq!(state.usage("A").fail_count, 2);
+    assert_eq!(state.usage("A").fail_count, 1);
 }
 
 #[test]

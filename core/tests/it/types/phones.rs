@@ -97,7 +97,7 @@ fn with_qr_phone() -> (TestState, QrPhone) {
 }
 
 #[test]
-fn a_qr_token_counts_once_its_phone_has_answered() {
+fn a_qr_token_counts_once_its_phone_has_answered_qr_12() {
     let (mut state, phone) = (state(), QrPhone([1; 32]));
     let url = pairing_url(&mut state, "qr");
     assert!(!state.token("P1").active);
@@ -164,7 +164,7 @@ fn a_phone_can_be_replaced() {
 }
 
 #[test]
-fn policies_say_where_phones_send_their_answers() {
+fn policies_say_where_phones_send_their_answers_qr_01_to_03_11_pu_01() {
     let refused = |state: &mut TestState, token_type: &str| {
         state.run(&of_type(token_type, "P1")).unwrap_err().to_string()
     };
@@ -201,14 +201,14 @@ fn policies_say_where_phones_send_their_answers() {
 }
 
 #[test]
-fn without_a_url_for_answers_a_paired_token_is_not_asked() {
+fn without_a_url_for_answers_a_paired_token_is_not_asked_qr_10() {
     let (mut state, _phone) = with_qr_phone();
     state.delete(Key::Policy("qc".into()));
     assert!(state.run(&check_request("alice", "pin")).is_err());
 }
 
 #[test]
-fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks() {
+fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks_of_01_to_06() {
     let (mut state, phone) = with_qr_phone();
     let log_in = |state: &mut TestState, wish: Option<&str>| {
         let (transaction, message) = asked(state, &[]);
@@ -242,7 +242,7 @@ fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks() 
 
 /// Bob has no phone of his own; his token takes the codes of alice's.
 #[test]
-fn a_token_that_forwards_hands_out_the_data_of_its_target() {
+fn a_token_that_forwards_hands_out_the_data_of_its_target_of_07_08() {
     let (mut state, phone) = with_qr_phone();
     let forward = Init {
         token_type: Some("forward".to_owned()),

@@ -145,7 +145,7 @@ fn a_counter_begins_anew_at_its_end() {
 }
 
 #[test]
-fn data_for_offline_use_is_that_of_the_last_login() {
+fn data_for_offline_use_is_that_of_the_last_login_of_13() {
     let (mut state, mut key) = registered();
     add_policy(&mut state, "o", "authentication", "support_offline=u2f", "*");
     let (transaction, wished, _) = asked(&mut state);
