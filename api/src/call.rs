@@ -29,6 +29,7 @@ use tracing::Instrument as _;
 use crate::auth::admission::{self, Denied};
 use crate::auth::client::Evidence;
 use crate::auth::session::Session;
+use crate::auth::user::UserCookie;
 use crate::auth::watch::Watch;
 use crate::desk::{Pulse, Visit, fault};
 use crate::endpoint::{Access, Endpoint, Methods, Takes};
@@ -95,6 +96,8 @@ pub(crate) struct Call {
     pub(crate) caller: Caller,
     /// The session, on calls of administrators.
     pub(crate) session: Option<Session>,
+    /// The cookie, on calls of the self-service.
+    pub(crate) user_cookie: Option<UserCookie>,
     access: Access,
     /// The path elements named by the route.
     path: Vec<(String, String)>,
@@ -221,6 +224,11 @@ impl Call {
         user_of(&self.params)
     }
 
+    /// The user in the row of a request that is refused unread. Users must not write into the history of others.
+    pub(crate) fn audited_user(&self) -> UserParams {
+        if matches!(self.access, Access::User) { UserParams::default() } else { self.user() }
+    }
+
     /// The tokens the request names.
     pub(crate) fn selection(&self) -> Selection {
         Selection { serial: self.params.owned("serial"), user: self.user(), ..Selection::default() }
@@ -325,6 +333,7 @@ async fn answer(
     let findings = Arc::new(Findings::new(!concerned.is_empty()));
     let mut call = Call {
         shared: shared.clone(),
+        user_cookie: UserCookie::read(&shared.settings, &parts, &params),
         params,
         caller,
         session: None,
@@ -335,13 +344,7 @@ async fn answer(
         visit: visit.clone(),
         patience: Arc::clone(patience),
     };
-    let admitted = match access {
-        Access::Open => Ok(()),
-        Access::Admin(_) | Access::AdminLocal(_) => {
-            admission::authenticate(&mut call, endpoint, &parts).await
-        }
-        Access::Watcher => admission::admit_watcher(&mut call, endpoint, &parts),
-    };
+    let admitted = admission::admit(&mut call, endpoint, &parts).await;
     // After the barrier, so that a change made on another node counts.
     let configuration = shared.node.configuration();
     let errors =
@@ -372,7 +375,7 @@ async fn answer(
 /// Runs the handler if the caller may use it.
 async fn handled(mut call: Call, endpoint: &Endpoint, handler: &Handler) -> Result<Reply, Failure> {
     admission::permit(&call, call.access).await?;
-    if call.access.is_administrative() && call.params.is_damaged() {
+    if call.access.needs_session() && call.params.is_damaged() {
         return Err(Failure::Unread(invalid("request", "its text is not valid UTF-8")));
     }
     call.params.describe(endpoint.doc);
@@ -519,12 +522,12 @@ struct Audit {
 impl Audit {
     /// Empty for calls whose parameters cannot be refused, which are the frequent ones.
     fn of(call: &Call, endpoint: &Endpoint) -> Self {
-        if !endpoint.access.is_administrative() {
+        if !endpoint.access.needs_session() {
             return Self::default();
         }
         let serial = call.params.text("serial").unwrap_or_default().to_owned();
         let modern = endpoint.metrics.path.starts_with("/api/v2/");
-        Self { caller: call.caller.clone(), serial, user: call.user(), modern }
+        Self { caller: call.caller.clone(), serial, user: call.audited_user(), modern }
     }
 
     /// The refusal with the `id` and status of its reply; one that never reached the node is audited first. Other failures are
@@ -555,6 +558,7 @@ impl Audit {
         };
         let forbidden = self.modern && matches!(refusal, Refusal::NotAllowed(_));
         let status = status.or(forbidden.then_some(StatusCode::FORBIDDEN));
+        let status = status.or((refusal == Refusal::NoSession).then_some(StatusCode::UNAUTHORIZED));
         errors.reply(error::code(&refusal), &error::message(&refusal), id, status)
     }
 }

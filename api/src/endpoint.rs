@@ -53,6 +53,8 @@ pub(crate) enum Access {
     /// Administrators with a right, even while the cluster cannot decide anything: session and right are checked by what this
     /// node knows.
     AdminLocal(Right),
+    /// Users with a session of the self-service. What they may do is decided with the errand.
+    User,
     /// Monitoring: API keys, and the addresses in `metrics_clients`.
     Watcher,
 }
@@ -63,20 +65,25 @@ impl Access {
         matches!(self, Self::Admin(_) | Self::AdminLocal(_))
     }
 
+    /// Whether a session is needed.
+    pub(crate) const fn needs_session(self) -> bool {
+        self.is_administrative() || matches!(self, Self::User)
+    }
+
     /// The right that does not depend on realms, as `scope/action`.
     pub(crate) fn right(self) -> Option<String> {
         match self {
             Self::Admin(Right::To(action)) | Self::AdminLocal(Right::To(action)) => {
                 Some(format!("{}/{}", action.scope, action.name))
             }
-            Self::Open | Self::Watcher | Self::Admin(_) | Self::AdminLocal(_) => None,
+            Self::Open | Self::User | Self::Watcher | Self::Admin(_) | Self::AdminLocal(_) => None,
         }
     }
 
     /// Whether the route table names the right that the handler's request needs.
     pub(crate) fn covers(self, needed: Option<SystemRight>) -> bool {
         match self {
-            Self::Open | Self::Watcher => needed.is_none(),
+            Self::Open | Self::User | Self::Watcher => needed.is_none(),
             Self::Admin(right) | Self::AdminLocal(right) => needed.is_none_or(|needed| right.covers(needed)),
         }
     }

@@ -18,13 +18,16 @@ pub const fn code(refusal: &Refusal) -> i32 {
         | Refusal::Unsupported { .. }
         | Refusal::KeyReused(_)
         | Refusal::UnknownResolver(_)
+        | Refusal::NoSession
+        | Refusal::UnfitPin(_)
         | Refusal::Other(_) => UNNUMBERED,
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
         Refusal::SeedGivenAndGenerated => 344,
-        Refusal::NotAllowed(_) => 410,
+        Refusal::NotAllowed(_) | Refusal::StaleFactor => 410,
         Refusal::TooManyTokens(_) => 411,
         Refusal::TooManyTokensOfType(_) => 412,
+        Refusal::RealmFull(_) => 413,
         Refusal::MissingParameter(_) => 905,
         Refusal::AmbiguousSerial(_) => 1101,
         Refusal::UnknownSerial(_) => 1102,

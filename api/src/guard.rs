@@ -31,6 +31,10 @@ pub(crate) fn concerned(
     if !endpoint.guarded || (endpoint.is_page && parts.method != Method::POST) {
         return Vec::new();
     }
+    let has_guess = || ["password", "otp", "otp1"].iter().any(|name| params.filled(name).is_some());
+    if limits::is_guessed_by_users(endpoint.metrics.path) && !has_guess() {
+        return Vec::new();
+    }
     let (path, user, configuration) = (endpoint.metrics.path, user_of(params), shared.node.configuration());
     let of = |client: &str| shared.refusals.concerned(client, path, params, &user, &configuration.settings);
     let named = of(&caller.client);

@@ -31,6 +31,7 @@ mod monitoring;
 mod openapi;
 pub mod params;
 mod patience;
+mod portal;
 pub mod proxy_protocol;
 pub mod reply;
 mod reporting;
@@ -44,6 +45,7 @@ mod tools;
 mod ttype;
 mod uploads;
 mod users;
+mod userservice;
 mod validate;
 
 use std::sync::{Arc, OnceLock};

@@ -71,14 +71,17 @@ pub(crate) struct Refusals {
 pub(crate) fn guards(path: &str) -> bool {
     let probe = matches!(path, "/validate/ok" | "/validate/fail");
     (path.starts_with("/validate/") && !probe)
-        || matches!(
-            path,
-            "/admin/login"
-                | "/manage/login"
-                | "/tools/setPassword"
-                | "/userservice/login"
-                | "/userservice/auth"
-        )
+        || matches!(path, "/admin/login" | "/manage/login" | "/tools/setPassword")
+        || path.starts_with("/auth/")
+        || is_guessed_by_users(path)
+}
+
+/// Whether a path of the self-service takes passwords or codes. It has other steps too, such as asking whether a phone has answered.
+pub(crate) fn is_guessed_by_users(path: &str) -> bool {
+    matches!(
+        path.strip_prefix("/userservice/"),
+        Some("login" | "auth" | "verify" | "resync" | "getSerialByOtp")
+    ) || matches!(path.strip_prefix("/selfservice/"), Some("login" | "confirm" | "refused" | "try/{serial}"))
 }
 
 /// Whom a request is about, judging by its text. The decision knows better, but comes too late to keep a flood away.
@@ -98,6 +101,11 @@ fn named(path: &str, params: &Params, user: &UserParams, settings: &Settings) ->
     };
     match path {
         "/admin/login" | "/manage/login" => params.filled("username").map(|login| who("admin", &[login])),
+        // Apart from the user's other logins, and without the realm, which can be spelt in many ways.
+        _ if is_guessed_by_users(path) => {
+            let typed = params.filled("username").or_else(|| params.filled("login"))?;
+            Some(who("self-service", &[typed.rsplit('\\').next()?.split('@').next()?]))
+        }
         "/validate/check_s" => serial().or_else(user),
         "/validate/check_t" => challenge(),
         "/validate/check_yubikey" => None,

@@ -19,7 +19,7 @@ const INTRODUCTION: &str = "The web interface of a Tessera node. Every node of a
     Parameters are sent in the query string, as a form or as a JSON object. These are understood by every call: \
     `httperror`, a real HTTP status for refusals (they have status 200 otherwise); `client`, the address of the end \
     user's client, from callers named in the setting `mayOverwriteClient`; `csrf_token`, in the place of the header \
-    `X-CSRF-TOKEN`; `session`, which is ignored.\n\n\
+    `X-CSRF-TOKEN`; `session`, which only `/userservice` reads.\n\n\
     503 means that the cluster cannot decide at the moment, never \"no\".";
 
 /// A line of the route table.
@@ -50,6 +50,8 @@ pub(crate) fn document(lines: &[Line]) -> Value {
             "securitySchemes": {
                 "session": { "type": "apiKey", "in": "cookie", "name": "access_token_cookie",
                     "description": "Set by `/admin/login`." },
+                "user": { "type": "apiKey", "in": "cookie", "name": "user_selfservice",
+                    "description": "Set by `/userservice/login`; the parameter `session` has to repeat it." },
                 "key": { "type": "http", "scheme": "bearer", "description": "An API key (`/admins/keys/create`)." },
                 "csrf": { "type": "apiKey", "in": "header", "name": "X-CSRF-TOKEN",
                     "description": "The value of the cookie `csrf_access_token`; not needed for GET." },
@@ -105,6 +107,8 @@ impl Line {
             let session =
                 if method == "get" { json!({ "session": [] }) } else { json!({ "session": [], "csrf": [] }) };
             insert(&mut operation, "security", json!([session, { "key": [] }]));
+        } else if self.access.needs_session() {
+            insert(&mut operation, "security", json!([{ "user": [] }]));
         }
         operation
     }
@@ -174,13 +178,14 @@ impl Line {
         add(503, json!({ "description": "The cluster or this node cannot decide now; the body is empty." }));
         let content = self.content(generator);
         add(200, json!({ "description": "The answer, or a refusal.", "content": content }));
+        let failed = json!({ "application/json": { "schema": { "$ref": FAILURE } } });
+        if self.access.needs_session() {
+            add(401, json!({ "description": "There is no valid session.", "content": failed }));
+        }
         if self.access.is_administrative() {
-            let content = json!({ "application/json": { "schema": { "$ref": FAILURE } } });
-            add(401, json!({ "description": "There is no valid session.", "content": content }));
             add(
                 403,
-                json!({ "description": "The API key is not for this, or (`/api/v2`) a right is missing.",
-                "content": content }),
+                json!({ "description": "The API key is not for this, or (`/api/v2`) a right is missing.", "content": failed }),
             );
         }
         if limits::guards(self.path) {
@@ -231,7 +236,7 @@ impl Line {
                 }
             }
         }
-        if self.access.is_administrative() {
+        if self.access.needs_session() {
             json_forms.push(json!({ "$ref": FAILURE }));
         }
         let schema =

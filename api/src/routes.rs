@@ -1,5 +1,7 @@
 //! The complete route table.
 
+mod selfservice;
+
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
@@ -68,7 +70,7 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Router {
     use Methods::{Any, Get, Post};
 
     let calls = admins(watching(cluster(manage(api_v2(system(policies(about_tokens(Table::new(shared)))))))));
-    let table = logins(pages(calls));
+    let table = selfservice::pages(selfservice::calls(logins(pages(calls))));
     table
         .add("/admin/login", Post, Open, login::login, &login::LOGIN)
         .add("/admin/logout", Any, SESSION, logout::logout, &logout::LOGOUT)
@@ -168,6 +170,7 @@ fn about_tokens(table: Table) -> Table {
             &admin::check_status::CHECK_STATUS,
         )
         .add("/admin/verify", Post, DECIDED, init::verify, &init::VERIFY)
+        .add("/admin/invite", Post, DECIDED, admin::invite::invite, &admin::invite::INVITE)
         .add("/admin/why", Any, DECIDED, why::why, &why::WHY)
         .add("/admin/copyTokenPin", Post, DECIDED, copy::copy_token_pin, &copy::COPY_TOKEN_PIN)
         .add("/admin/copyTokenUser", Post, DECIDED, copy::copy_token_user, &copy::COPY_TOKEN_USER)

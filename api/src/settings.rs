@@ -1,5 +1,6 @@
 //! How this node's web API behaves; the program fills it in from the node's configuration file.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::auth::client::Network;
@@ -40,6 +41,8 @@ pub struct ApiSettings {
     pub https: bool,
     /// Parts of the interface that are not served, by the first segment of their paths (`DISABLE_CONTROLLERS`).
     pub disabled_controllers: Vec<String>,
+    /// The folder with LinOTP's self-service application, which is then served instead of the portal.
+    pub selfservice_dir: Option<PathBuf>,
     /// The longest a request may take before it gets a 503. Longer than the node's own time limit, so that the node's answer
     /// comes first.
     pub request_timeout: Duration,
@@ -61,6 +64,7 @@ impl Default for ApiSettings {
             limits: Limits::default(),
             https: false,
             disabled_controllers: vec!["gettoken".to_owned()],
+            selfservice_dir: None,
             request_timeout: Duration::from_secs(30),
         }
     }

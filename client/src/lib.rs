@@ -39,6 +39,7 @@ mod consistency;
 mod diagnosis;
 mod error;
 mod import;
+mod invitation;
 mod keys;
 mod lenient;
 mod lookup;
@@ -69,6 +70,7 @@ pub use consistency::{ChainFault, ChainPlace, ComparedState, HistoryCheck, State
 pub use diagnosis::{DiagnosedToken, Diagnosis, LastLogin};
 pub use error::ClientError;
 pub use import::{ImportLine, ImportRow};
+pub use invitation::{InviteRequest, TokenLink};
 pub use keys::{KeyHolder, KeyState, KeyStatus, KeySwitch};
 pub use lookup::{OtpMoment, OtpOwner, TokenChallenge};
 pub use otps::DueOtp;

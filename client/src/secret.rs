@@ -37,7 +37,7 @@ impl From<&str> for Secret {
     }
 }
 
-/// Plain (de)serialisation, for the one place that must store secrets: the session file.
+/// Plain (de)serialisation, for the session file and for replies.
 pub(crate) mod plain {
     use serde::{Deserialize, Deserializer, Serializer};
 

@@ -81,6 +81,8 @@ pub struct Context<'a> {
     pub store_is_silent: bool,
     /// The client's address that policies see instead of the caller's, for questions about somebody else's login.
     pub(crate) imagined_client: Option<String>,
+    /// Whether the request comes from a user whose password was checked before, and is about tokens that were found to be theirs.
+    pub(crate) knows_owner: bool,
     /// What is asked together with the question that the decision stops at.
     pub(crate) beside: Vec<Question>,
 }
@@ -223,6 +225,9 @@ pub const UPGRADES_LEVEL: u32 = 2;
 
 /// The format level from which there are tokens of phones and security keys.
 pub const PHONES_LEVEL: u32 = 4;
+
+/// The format level from which users have sessions, and get e-mails without an OTP.
+pub const SESSIONS_LEVEL: u32 = 4;
 
 /// Whether passwords in URLs may be sealed. Members running an older version would misread the sealed form, so until
 /// all are upgraded passwords are stored the old way; [`crate::decide::cluster::upgrade::SealUrls`] seals them later.

@@ -182,6 +182,20 @@ pub enum Refusal {
     /// The user has as many tokens of this type as a policy allows.
     #[error("{0}")]
     TooManyTokensOfType(String),
+    /// The realm has as many tokens as a policy allows; administrators get [`Self::NotAllowed`] for that.
+    #[error("{0}")]
+    RealmFull(String),
+    /// A user has no session, or one that is not good for this.
+    #[error("No valid session")]
+    NoSession,
+    /// A user has to show a second factor first.
+    #[error(
+        "The policy settings do not allow you to do this without a fresh second factor: verify a token first"
+    )]
+    StaleFactor,
+    /// A PIN that a user has chosen breaks a rule.
+    #[error("Error: {0}")]
+    UnfitPin(String),
     /// The name of the policy to be deleted is not a valid policy name.
     #[error("'{0}' is not a policy name: only letters, digits and '_' are allowed")]
     PolicyName(String),

@@ -82,6 +82,7 @@ impl Record {
                 | Self::Message(_)
                 | Self::ReportFloors(_)
                 | Self::ApiKey(_)
+                | Self::Session(_)
                 | Self::Upgrades(_),
                 _,
             ) => None,
@@ -119,6 +120,7 @@ impl Record {
             | Self::Message(_)
             | Self::ReportFloors(_)
             | Self::ApiKey(_)
+            | Self::Session(_)
             | Self::Upgrades(_) => None,
             // Its hash is made like that of a PIN, and is forgotten a minute later.
             Self::Reply(_) => None,

@@ -382,6 +382,19 @@ impl Settings {
         self.switch("linotpGetotp.active", false)
     }
 
+    /// `selfservice.auth_expiry`: how many seconds a user's session lasts.
+    #[must_use]
+    pub fn selfservice_seconds(&self) -> u64 {
+        Some(self.seconds("selfservice.auth_expiry", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)
+    }
+
+    /// `selfservice.url`: where people reach the cluster, without the path of the portal.
+    #[must_use]
+    pub fn selfservice_site(&self) -> Option<&str> {
+        let url = self.text("selfservice.url")?.trim().trim_end_matches('/');
+        Some(url.strip_suffix("/selfservice").unwrap_or(url)).filter(|url| !url.is_empty())
+    }
+
     /// `pagesize`: rows per page of token lists.
     #[must_use]
     pub fn page_size(&self) -> u32 {

@@ -22,7 +22,7 @@ use crate::reply::{self, Members, QrForm, Reply, image_tag, qr_reply, svg_uri};
 
 /// Widths of the images beside seed and URL, in pixels.
 const SEED_WIDTH: u32 = 200;
-const URL_WIDTH: u32 = 250;
+pub(crate) const URL_WIDTH: u32 = 250;
 
 #[derive(Serialize, JsonSchema)]
 struct Displayed {
@@ -140,15 +140,35 @@ pub(crate) const INIT: Doc = Doc::new(
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&mut call)?;
-    // An empty `qr` counts here as well.
-    let qr = call.params.text("qr").map(QrForm::parse);
-    let width = call.params.number("width")?;
-    let alt = call.params.owned("alt");
-    let enrolled = call.run(request).await?;
-    Ok(match (qr, url_of(&enrolled)) {
-        (Some(form), Some(url)) => qr_reply(form, url.expose(), width, alt.as_deref(), &texts(&enrolled)),
-        _ => json(&enrolled),
-    })
+    let form = ReplyForm::read(&call.params)?;
+    Ok(form.reply(&call.run(request).await?))
+}
+
+/// Whether the reply is to be a QR code, and how it looks then.
+pub(crate) struct ReplyForm {
+    qr: Option<QrForm>,
+    width: Option<u32>,
+    alt: Option<String>,
+}
+
+impl ReplyForm {
+    pub(crate) fn read(params: &Params) -> Result<Self, Refusal> {
+        // An empty `qr` counts here as well.
+        Ok(Self {
+            qr: params.text("qr").map(QrForm::parse),
+            width: params.number("width")?,
+            alt: params.owned("alt"),
+        })
+    }
+
+    pub(crate) fn reply(&self, enrolled: &Enrolled) -> Reply {
+        match (self.qr, url_of(enrolled)) {
+            (Some(form), Some(url)) => {
+                qr_reply(form, url.expose(), self.width, self.alt.as_deref(), &texts(enrolled))
+            }
+            _ => json(enrolled),
+        }
+    }
 }
 
 pub(crate) const VERIFY: Doc =
@@ -174,7 +194,7 @@ pub(crate) fn texts(enrolled: &Enrolled) -> Vec<(String, String)> {
     iter::once(("serial".to_owned(), enrolled.serial.to_string())).chain(shown).collect()
 }
 
-fn json(enrolled: &Enrolled) -> Reply {
+pub(crate) fn json(enrolled: &Enrolled) -> Reply {
     let url = enrolled.otpauth_url.as_ref().map(|url| code("OTPAuth Url", url));
     let detail = Detail {
         serial: enrolled.serial.as_str(),

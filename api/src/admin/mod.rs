@@ -4,6 +4,7 @@ pub(crate) mod check_status;
 pub(crate) mod copy;
 pub(crate) mod find;
 pub(crate) mod init;
+pub(crate) mod invite;
 pub(crate) mod lifecycle;
 pub(crate) mod loadtokens;
 pub(crate) mod login;

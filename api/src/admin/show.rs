@@ -17,7 +17,7 @@ use crate::reply::{self, Each, Members, Reply, apostrophes_doubled, token_table}
 use crate::token_rows::TokenRows;
 
 /// A value of a token record.
-pub(super) enum Cell {
+pub(crate) enum Cell {
     Text(String),
     Number(u64),
     Flag(bool),
@@ -196,7 +196,7 @@ pub(crate) fn printed(row: TokenRow) -> Vec<(String, String)> {
 }
 
 /// What a token record says about the token itself.
-pub(super) fn token_members(row: TokenRow) -> Vec<(String, Cell)> {
+pub(crate) fn token_members(row: TokenRow) -> Vec<(String, Cell)> {
     members(row, false)
 }
 
@@ -233,7 +233,7 @@ fn members(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
 }
 
 /// The date form of RFC 1123, as in HTTP: `Sat, 21 Nov 2026 20:30:16 GMT`.
-fn http_date(at: UnixMillis) -> String {
+pub(crate) fn http_date(at: UnixMillis) -> String {
     const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     const MONTHS: [&str; 12] =
         ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

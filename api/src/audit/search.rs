@@ -125,7 +125,7 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
 }
 
 /// Reads the search, and the page number for the reply.
-fn read(params: &Params) -> Result<(Query, u64), Refusal> {
+pub(crate) fn read(params: &Params) -> Result<(Query, u64), Refusal> {
     let number = |name| params.filled(name).and_then(|text| text.trim().parse().ok()).filter(|n| *n > 0);
     let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(PAGE_ROWS));
     let paged = params.has("page") || params.has("rp");

@@ -57,12 +57,22 @@ pub(crate) fn part(path: &str) -> &str {
     }
 }
 
+/// Lets in those whom the route table names.
+pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
+    match endpoint.access {
+        Access::Open => Ok(()),
+        Access::User => call.presented().map(drop).ok_or(Denied::NotAuthenticated),
+        Access::Admin(_) | Access::AdminLocal(_) => authenticate(call, endpoint, parts).await,
+        Access::Watcher => admit_watcher(call, endpoint, parts),
+    }
+}
+
 /// Identifies the calling administrator.
-pub(crate) async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
+async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
     let node = &call.shared.node;
     let state = match endpoint.access {
         Access::Admin(_) => node.store().barrier().await.map_err(|error| Denied::Run(error.into()))?,
-        Access::AdminLocal(_) | Access::Open | Access::Watcher => node.store().view(),
+        Access::AdminLocal(_) | Access::Open | Access::User | Access::Watcher => node.store().view(),
     };
     // Pages are for people: a page can do more than any single scope of a key allows.
     if let Some(key) = bearer(&parts.headers).filter(|_| !endpoint.is_page) {
@@ -110,7 +120,7 @@ fn admit_key(call: &mut Call, endpoint: &Endpoint, state: &dyn StateRead, key: &
 }
 
 /// Checks whether the caller may monitor this node, by what it knows: monitoring matters most without a majority.
-pub(crate) fn admit_watcher(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
+fn admit_watcher(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
     if let Some(key) = bearer(&parts.headers) {
         let state = call.shared.node.store().view();
         return admit_key(call, endpoint, &*state, key);
@@ -142,6 +152,9 @@ pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) ->
     let (refusal, status) = match denied {
         Denied::Run(error) => return error::run_error(&error),
         Denied::NoWatcher => return plain_page(StatusCode::FORBIDDEN, NO_WATCHER),
+        Denied::NotAuthenticated if call.caller.action.starts_with("userservice/") => {
+            (Refusal::NoSession, StatusCode::UNAUTHORIZED)
+        }
         Denied::NotAuthenticated => (Refusal::Other(NOT_AUTHENTICATED.to_owned()), StatusCode::UNAUTHORIZED),
         Denied::OutOfScope(name) => {
             let problem = format!("the scopes of the API key '{name}' do not cover this call");
@@ -149,7 +162,7 @@ pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) ->
         }
     };
     let serial = call.params.text("serial").unwrap_or_default().to_owned();
-    match call.run(Rejected { refusal: refusal.clone(), serial, user: call.user() }).await {
+    match call.run(Rejected { refusal: refusal.clone(), serial, user: call.audited_user() }).await {
         Err(Failure::Run(error)) => error::run_error(&error),
         Ok(_) | Err(Failure::Unread(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
             errors.reply(error::code(&refusal), &error::message(&refusal), 1, Some(status))

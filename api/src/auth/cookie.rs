@@ -104,7 +104,7 @@ pub(crate) fn clear(reply: Reply, names: &Names) -> Reply {
     })
 }
 
-fn with_cookie(reply: Reply, line: &str) -> Reply {
+pub(super) fn with_cookie(reply: Reply, line: &str) -> Reply {
     // Tokens are base64url and UUIDs, so the line is always a legal header value.
     match HeaderValue::from_str(line) {
         Ok(value) => reply.header(SET_COOKIE, value),

@@ -5,4 +5,5 @@ pub(crate) mod client;
 pub(crate) mod cookie;
 pub(crate) mod jwt;
 pub(crate) mod session;
+pub(crate) mod user;
 pub(crate) mod watch;

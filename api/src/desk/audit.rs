@@ -37,7 +37,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let (trail, found, _turns) = find(&call, query).await?;
     let rows = trail.rows(found.numbers).await.map_err(unreadable)?;
     let newest = rows.first().map_or(0, |row| row.row.at.0.saturating_add(1));
-    let rows: Vec<Row> = rows.into_iter().map(|row| shown(&call, &desk, row)).collect();
+    let rows: Vec<Row> = rows.into_iter().map(|row| shown(&call, row)).collect();
     let content = Trail {
         search: &search,
         rows: &rows,
@@ -48,9 +48,9 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(desk.answer(&call, title, &content.show(desk.language)))
 }
 
-fn shown(call: &Call, desk: &Desk, TrailRow { number, row, proven }: TrailRow) -> Row {
+fn shown(call: &Call, TrailRow { number, row, proven }: TrailRow) -> Row {
     let columns = columns(&row);
-    let event = events::event(call, desk, TrailRow { number, row: row.clone(), proven });
+    let event = events::event(call, TrailRow { number, row: row.clone(), proven });
     let (who, about) = concerned(&row, &event.what);
     Row {
         number,

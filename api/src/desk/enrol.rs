@@ -4,6 +4,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::enroll::Enrolled;
 use tessera_core::decide::tokens::find::SerialByOtp;
 use tessera_core::decide::tokens::first_code::FirstCode;
+use tessera_core::decide::tokens::invite::Invite;
 use tessera_core::decide::tokens::lifecycle::Assign;
 use tessera_core::decide::tokens::show::{Group, Show};
 use tessera_core::decide::users::userlist::UserList;
@@ -15,7 +16,7 @@ use tessera_core::serial::NextSerial;
 use tessera_core::token::init::{Init, Shown};
 use tessera_web::Markup;
 use tessera_web::frame::Place;
-use tessera_web::manage::enrol::devices::{Pairing, Passkey, codes};
+use tessera_web::manage::enrol::devices::{Pairing, Passkey, codes, link};
 use tessera_web::manage::enrol::{Confirm, Enrol, Scan, Way, shown_once};
 
 use super::tokens::row::{address, full_name, person_address};
@@ -37,6 +38,7 @@ pub(crate) async fn enrol(mut call: Call) -> Result<Reply, Failure> {
     let done = match action.as_str() {
         "" => return form(&call, None).await,
         "create" => create(&mut call).await,
+        "invite" => invite(&mut call).await,
         "assign" => assign(&call).await,
         "register" => register(&mut call).await,
         "confirm" => return first_code(&mut call).await,
@@ -200,6 +202,17 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     Ok(Outcome { what: "create", about: serial, count: 1 }.back_to(&back))
 }
 
+/// For somebody who is not there.
+async fn invite(call: &mut Call) -> Result<Reply, Failure> {
+    let (login, realm) = owner(call);
+    let request = Invite { token: init::read(call)?, sends: true };
+    let made = call.run_as("admin/invite", request).await?;
+    let desk = Desk::open(call, Place::Tokens).await?;
+    let (until, back) = (desk.when(call, made.expires_at), person_address(&realm, &login));
+    let page = link(desk.language, made.link.expose(), made.sent_to.as_deref(), &until, &back);
+    Ok(desk.page(desk.language.say("New token", "Neues Token"), &page, None))
+}
+
 /// The page for devices that make their own key, and for codes on paper.
 fn own_key(enrolled: &Enrolled, owner: (&str, &str), back: &str, desk: &Desk) -> Option<Markup> {
     let (serial, language) = (enrolled.serial.as_str(), desk.language);
@@ -248,7 +261,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
 }
 
 /// The key in the address of the code, in groups of four as people type it.
-fn grouped(url: &str) -> String {
+pub(crate) fn grouped(url: &str) -> String {
     let key = url.split(['?', '&']).find_map(|pair| pair.strip_prefix("secret=")).unwrap_or_default();
     let groups: Vec<&str> = key.as_bytes().chunks(4).filter_map(|group| str::from_utf8(group).ok()).collect();
     groups.join(" ")

@@ -2,6 +2,7 @@
 
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::audit::{HistoryRow, Login};
+use tessera_core::decide::selfservice::sign_in::SECOND_FACTOR_NEEDED;
 use tessera_node::audit::TrailRow;
 use tessera_web::part::event::{Event, What};
 
@@ -41,14 +42,14 @@ pub(super) async fn newest(
     let trail = call.shared.node.trail().await?;
     let found = trail.search(query).await.map_err(unreadable)?;
     let rows = trail.rows(found.numbers).await.map_err(unreadable)?;
-    Ok(Some(rows.into_iter().map(|row| event(call, desk, row)).collect()))
+    Ok(Some(rows.into_iter().map(|row| event(call, row)).collect()))
 }
 
 /// A row in the words of the pages.
-pub(super) fn event(call: &Call, desk: &Desk, row: TrailRow) -> Event {
+pub(crate) fn event(call: &Call, row: TrailRow) -> Event {
     let TrailRow { row, .. } = row;
     Event {
-        when: desk.when(call, row.at),
+        when: super::moment::told(call, row.at),
         client: row.client.to_string(),
         serial: row.serial.to_string(),
         node: row.server.to_string(),
@@ -64,6 +65,11 @@ fn what(row: HistoryRow) -> What {
     let is_login = !matches!(&row, HistoryRow::Audit(row) if NO_LOGINS.contains(&&*row.action));
     let login = Login::of(std::slice::from_ref(&row)).filter(|_| is_login);
     let HistoryRow::Audit(row) = row else { return What::Refused(String::new()) };
+    if matches!(&*row.action_detail, SECOND_FACTOR_NEEDED | "challenge created")
+        && row.action.starts_with("userservice/")
+    {
+        return What::Asked;
+    }
     let Some(login) = login else {
         return What::Call {
             path: row.action.into(),
@@ -93,7 +99,7 @@ mod tests {
     use tessera_web::language::Language;
     use tessera_web::part::deed;
 
-    /// The table has every call there is. `userservice` and `openapi.json` leave no rows.
+    /// The table has every call there is.
     #[test]
     fn every_call_has_its_words() {
         let table = include_str!("../../tests/it/rights/table.txt");

@@ -12,6 +12,9 @@ use crate::reply::{Ending, Reply, desk_page};
 /// The page for a request that was refused.
 pub(crate) fn refused(visit: &Visit, refusal: &Refusal) -> Reply {
     let (kind, status) = match refusal {
+        Refusal::NoSession => return visit.to_login().ending(Ending::Refused),
+        Refusal::StaleFactor => return visit.by_way_of("confirm").ending(Ending::Refused),
+        Refusal::NotAllowed(_) if visit.is_in_portal => (Kind::NotOffered, StatusCode::FORBIDDEN),
         Refusal::NotAllowed(_) => (Kind::Forbidden, StatusCode::FORBIDDEN),
         Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (Kind::Missing, StatusCode::NOT_FOUND),
         Refusal::MissingParameter(_)
@@ -32,6 +35,8 @@ pub(crate) fn refused(visit: &Visit, refusal: &Refusal) -> Reply {
         | Refusal::Other(_)
         | Refusal::TooManyTokens(_)
         | Refusal::TooManyTokensOfType(_)
+        | Refusal::RealmFull(_)
+        | Refusal::UnfitPin(_)
         | Refusal::PolicyName(_) => (Kind::Refused, StatusCode::BAD_REQUEST),
     };
     let number = Some(error::code(refusal)).filter(|number| *number != UNNUMBERED).unwrap_or_default();
@@ -49,9 +54,11 @@ pub(crate) fn explained(visit: &Visit, reply: Reply) -> Reply {
 }
 
 fn page(visit: &Visit, kind: Kind, detail: &str, number: i32) -> Reply {
-    let back = super::visit::own_page(&visit.address).unwrap_or("/manage/");
+    // A page that is refused would be refused again.
+    let back =
+        if visit.posts || kind == Kind::Unknown { visit.own_or_home(&visit.address) } else { visit.home() };
     let fault = Fault { kind, detail, number, request: &visit.request, back };
-    let frame = Calm { language: visit.language, site: "Tessera", home: "/manage/" };
+    let frame = Calm { language: visit.language, site: "Tessera", home: visit.home() };
     let (title, _) = fault.words(visit.language);
     desk_page(frame.page(title, &fault.show(visit.language)))
 }

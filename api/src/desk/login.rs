@@ -126,7 +126,7 @@ pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn language(call: Call) -> Result<Reply, Failure> {
     let language = call.params.text("language").and_then(Language::of).unwrap_or_default();
     let line = format!("{LANGUAGE}={}; Max-Age=31536000; Path=/; SameSite=Lax", language.code());
-    let reply = see_other(own_page(&call.visit.address).unwrap_or("/manage/"));
+    let reply = see_other(call.visit.own_or_home(&call.visit.address));
     Ok(match HeaderValue::from_str(&line) {
         Ok(cookie) => reply.header(SET_COOKIE, cookie),
         Err(_) => reply,

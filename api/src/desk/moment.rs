@@ -7,6 +7,8 @@ use tessera_core::zone::Zone;
 use tessera_web::part::When;
 use tessera_web::part::when::Day;
 
+use crate::call::Call;
+
 const DAY: u64 = 86_400;
 
 /// A moment as people tell it now.
@@ -23,6 +25,12 @@ pub(super) fn when(zone: &Zone, now: UnixMillis, at: UnixMillis) -> When {
         (year, ..) => Day::Other { year: u16::try_from(year).unwrap_or(u16::MAX), month, day },
     };
     When { exact: timestamp(at), day: seen, hour: small(moment.hour), minute: small(moment.minute) }
+}
+
+/// The same by the clock and zone of the node.
+pub(crate) fn told(call: &Call, at: UnixMillis) -> When {
+    let node = &call.shared.node;
+    when(&node.configuration().zone, node.store().now(), at)
 }
 
 /// The seconds since 1970 of what a field for date and time sends (`2026-12-31T23:59`), in UTC.

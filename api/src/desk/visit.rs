@@ -5,6 +5,7 @@ use http::header::{ACCEPT_ENCODING, ACCEPT_LANGUAGE, REFERER};
 use http::{HeaderMap, Method, Request, Uri};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tessera_web::language::Language;
+use tessera_web::selfservice::frame::HOME as PORTAL;
 
 use crate::auth::cookie;
 use crate::reply::{Reply, see_other};
@@ -28,6 +29,10 @@ pub(crate) struct Visit {
     pub(crate) was_signed_in: bool,
     /// Whether a script asks for a part of the page, as it does while somebody types.
     pub(crate) is_part: bool,
+    /// Whether a form was sent.
+    pub(crate) posts: bool,
+    /// Whether the page is one for users.
+    pub(crate) is_in_portal: bool,
 }
 
 impl Visit {
@@ -44,13 +49,30 @@ impl Visit {
             accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
             was_signed_in: cookie::common_csrf(headers).is_some(),
             is_part: headers.contains_key("tessera-part"),
+            posts,
+            is_in_portal: request.uri().path().starts_with(PORTAL),
         }
     }
 
     /// Sends the browser to the sign-in, which leads back.
     pub(crate) fn to_login(&self) -> Reply {
+        self.by_way_of("login")
+    }
+
+    /// Where this part of the site begins.
+    pub(crate) const fn home(&self) -> &'static str {
+        if self.is_in_portal { PORTAL } else { "/manage/" }
+    }
+
+    /// An address to go on to if it is in this part of the site, else its home.
+    pub(crate) fn own_or_home<'a>(&self, address: &'a str) -> &'a str {
+        below(self.home(), address).unwrap_or(self.home())
+    }
+
+    /// Sends the browser to a page that leads back.
+    pub(crate) fn by_way_of(&self, page: &str) -> Reply {
         let next = utf8_percent_encode(&self.address, NON_ALPHANUMERIC);
-        see_other(&format!("/manage/login?next={next}"))
+        see_other(&format!("{}{page}?next={next}", self.home()))
     }
 }
 
@@ -65,7 +87,11 @@ fn page_of_form(headers: &HeaderMap) -> String {
 
 /// An address to go on to, if it is a page of this server: anything else could be a trap that looks like us.
 pub(super) fn own_page(address: &str) -> Option<&str> {
-    let is_own = address.starts_with("/manage/") && address.bytes().all(|byte| byte.is_ascii_graphic());
+    below("/manage/", address)
+}
+
+fn below<'a>(home: &str, address: &'a str) -> Option<&'a str> {
+    let is_own = address.starts_with(home) && address.bytes().all(|byte| byte.is_ascii_graphic());
     (is_own && !address.contains('\\')).then_some(address)
 }
 

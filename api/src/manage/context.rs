@@ -11,7 +11,7 @@ use crate::describe::{Doc, value_with};
 use crate::error::Failure;
 use crate::reply::{self, Members, PRODUCT, Reply};
 
-const COPYRIGHT: &str = "Copyright the authors of Tessera, Apache License 2.0";
+pub(crate) const COPYRIGHT: &str = "Copyright the authors of Tessera, Apache License 2.0";
 
 #[derive(Serialize, JsonSchema)]
 struct Context {

@@ -142,7 +142,7 @@ impl Collector {
             }
             return Ok(());
         }
-        if name == "session" || self.entries.iter().any(|(known, _)| known == name) {
+        if self.entries.iter().any(|(known, _)| known == name) {
             return Ok(());
         }
         if self.entries.len() >= MAX_PARAMETERS {
@@ -156,6 +156,7 @@ impl Collector {
         match name {
             "httperror" => Some(&mut self.control.httperror),
             "client" => Some(&mut self.control.client),
+            "session" => Some(&mut self.control.session),
             "csrf_token" => Some(&mut self.control.csrf_token),
             _ => None,
         }

@@ -38,6 +38,8 @@ pub struct Control {
     pub client: Option<String>,
     /// The CSRF value of a form that cannot set headers.
     pub csrf_token: Option<String>,
+    /// What users of `/userservice` repeat of their cookie; other clients send anything.
+    pub session: Option<String>,
 }
 
 impl fmt::Debug for Control {

@@ -32,7 +32,7 @@ pub(crate) use html::{desk_page, error_page, escape, plain_page, see_other};
 pub(crate) use json::one_line;
 pub(crate) use lines::Lines;
 pub(crate) use pieces::{PieceSender, Pieces};
-pub(crate) use qr::{QrForm, image_tag, qr_reply, svg_uri};
+pub(crate) use qr::{QrForm, image_tag, png_uri, qr_reply, svg_uri};
 pub(crate) use stream::{Page, listed};
 pub(crate) use xml::{xml_failure, xml_success};
 

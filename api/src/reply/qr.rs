@@ -115,7 +115,7 @@ pub(crate) fn svg_uri(text: &str) -> String {
 
 /// The `<img>` element with the code of a text as data URI; an empty text if the code cannot be made.
 pub(crate) fn image_tag(text: &str, width: Option<u32>, alt: Option<&str>) -> String {
-    let Ok(png) = png(text) else { return String::new() };
+    let Some(uri) = png_uri(text) else { return String::new() };
     let mut tag = String::from("<img id=\"challenge_qrcode\"");
     // Writing to a String cannot fail.
     if let Some(alt) = alt {
@@ -124,10 +124,12 @@ pub(crate) fn image_tag(text: &str, width: Option<u32>, alt: Option<&str>) -> St
     if let Some(width) = width {
         let _ = write!(tag, " width={width}");
     }
-    tag.push_str(" src=\"data:image/png;base64,");
-    STANDARD.encode_string(png, &mut tag);
-    tag.push_str("\"/>");
-    tag
+    format!("{tag} src=\"{uri}\"/>")
+}
+
+/// The code of a text as a data URI; `None` if it cannot be made.
+pub(crate) fn png_uri(text: &str) -> Option<String> {
+    Some(format!("data:image/png;base64,{}", STANDARD.encode(png(text).ok()?)))
 }
 
 /// The `qr` reply form: `text` is encoded, `details` are listed on the page.

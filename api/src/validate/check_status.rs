@@ -66,7 +66,7 @@ pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
     }
 }
 
-fn render(found: &TransactionStatus) -> Reply {
+pub(crate) fn render(found: &TransactionStatus) -> Reply {
     if found.challenges.is_empty() {
         let told = found.detail.as_ref().map(|told| merged(Vec::new(), Some(told)));
         return reply::success(false, 0, told).ending(Ending::Rejected);

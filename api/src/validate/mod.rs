@@ -17,3 +17,5 @@ pub(crate) mod simplecheck;
 pub(crate) mod smspin;
 mod verdict;
 mod wait;
+
+pub(crate) use verdict::challenge_members;

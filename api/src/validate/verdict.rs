@@ -47,6 +47,9 @@ impl<'a> From<&'a Attribute> for Member<'a> {
         match attribute {
             Attribute::Text(text) => Self::Text(text),
             Attribute::Code(url) => Self::Code { value: url, img: image_tag(url, Some(URL_WIDTH), None) },
+            Attribute::Seed(url) => {
+                Self::Code { value: url.expose(), img: image_tag(url.expose(), Some(URL_WIDTH), None) }
+            }
             Attribute::Json(text) => Self::Json(serde_json::from_str(text).unwrap_or_default()),
         }
     }
@@ -126,13 +129,20 @@ impl QrWish {
             details.push(("linotp_tokentype".to_owned(), token.token_type.to_owned()));
             details.push(("linotp_tokendescription".to_owned(), token.description.clone()));
             details.extend(token.attributes.iter().map(|(name, attribute)| match attribute {
+                Attribute::Seed(url) => (name.clone(), url.expose().to_owned()),
                 Attribute::Text(text) | Attribute::Code(text) | Attribute::Json(text) => {
                     (name.clone(), text.clone())
                 }
             }));
         }
         let alt = self.alt.as_deref().or(Some(message));
-        Some(qr_reply(self.form, message, self.width, alt, &details))
+        Some(qr_reply(
+            self.form,
+            challenge.tokens().iter().find_map(ChallengedToken::seed).unwrap_or(message),
+            self.width,
+            alt,
+            &details,
+        ))
     }
 }
 
@@ -167,17 +177,41 @@ fn challenged<V: Serialize>(value: V, challenge: &ChallengeReply, verdict: &Verd
         Some(LoginDetail::Failure(reason)) => Some(reason.as_str()),
         Some(LoginDetail::Success(_) | LoginDetail::Remote(_)) | None => None,
     };
-    match challenge {
-        ChallengeReply::One(token) => {
-            reply::success(value, 0, Some(Told { challenge: Challenge::from(token), error }))
-        }
-        ChallengeReply::Several { transaction_id, challenges } => {
-            let challenges = challenges.iter().map(|token| (token.serial.as_str(), token.into())).collect();
-            let id = transaction_id.as_str();
-            let detail = Challenges { challenges, transactionid: id, transaction_id: id, message: SEVERAL };
-            reply::success(value, 0, Some(Told { challenge: detail, error }))
+    reply::success(value, 0, Some(Told { challenge: Posed::from(challenge), error }))
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Posed<'a> {
+    One(Challenge<'a>),
+    Several(Challenges<'a>),
+}
+
+impl<'a> From<&'a ChallengeReply> for Posed<'a> {
+    fn from(challenge: &'a ChallengeReply) -> Self {
+        match challenge {
+            ChallengeReply::One(token) => Self::One(token.into()),
+            ChallengeReply::Several { transaction_id, challenges } => {
+                let challenges =
+                    challenges.iter().map(|token| (token.serial.as_str(), token.into())).collect();
+                let id = transaction_id.as_str();
+                Self::Several(Challenges {
+                    challenges,
+                    transactionid: id,
+                    transaction_id: id,
+                    message: SEVERAL,
+                })
+            }
         }
     }
+}
+
+/// The members of `detail` that tell a challenge.
+pub(crate) fn challenge_members(challenge: &ChallengeReply) -> serde_json::Map<String, Value> {
+    let Ok(Value::Object(members)) = serde_json::to_value(Posed::from(challenge)) else {
+        return serde_json::Map::new();
+    };
+    members
 }
 
 #[cfg(test)]

@@ -27,7 +27,8 @@ const LINOTP: [&str; 14] = [
 ];
 
 /// What we have added under LinOTP's paths.
-const OURS: [&str; 7] = [
+const OURS: [&str; 8] = [
+    "/admin/invite",
     "/admin/verify",
     "/admin/why",
     "/audit/key",

@@ -28,4 +28,5 @@ mod rights;
 mod server;
 mod system;
 mod transport;
+mod userservice;
 mod validate;

@@ -14,3 +14,10 @@ function forgetSecrets() {
 }
 addEventListener("pagehide", forgetSecrets);
 if (document.querySelector("[data-secret]")) setTimeout(forgetSecrets, 5 * 60 * 1000);
+
+// A reload must not send the form again that has made it: what was scanned or printed would be void.
+const harmless = document.querySelector("[data-address]")?.getAttribute("data-address");
+if (harmless) history.replaceState(null, "", harmless);
+
+// After a wrong code the next one can be typed at once.
+document.addEventListener("part", () => /** @type {HTMLElement | null} */ (document.querySelector("#confirm .input"))?.focus());

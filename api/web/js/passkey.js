@@ -1,32 +1,57 @@
 // Passkeys: the browser asks the device, and the form takes its answer along.
+//
+//   <form data-passkey="OPTIONS">   makes one           data-at-once   without a press of the button
+//   <form data-sign="OPTIONS">      signs with one      data-anybody   whoever has one; it is offered in the login field too
+
+/** @type {AbortController | undefined} A browser runs one request at a time. */
+let deviceRequest;
 
 document.addEventListener("submit", (event) => {
   const form = event.target;
-  if (!(form instanceof HTMLFormElement) || !form.dataset.passkey) return;
-  const answer = form.elements.namedItem("attestationResponse");
-  if (!(answer instanceof HTMLInputElement) || answer.value) return;
+  if (!(form instanceof HTMLFormElement) || !form.matches("[data-passkey], [data-sign]")) return;
   event.preventDefault();
-  void register(form, answer, form.dataset.passkey);
+  void askDevice(form);
 });
 
 /**
  * @param {HTMLFormElement} form
- * @param {HTMLInputElement} answer
- * @param {string} wished
+ * @param {CredentialMediationRequirement} [mediation]
  */
-async function register(form, answer, wished) {
-  /** @type {NodeListOf<HTMLElement>} */
-  const problems = form.querySelectorAll("[data-problem]");
+async function askDevice(form, mediation) {
+  deviceRequest?.abort();
+  const { signal } = (deviceRequest = new AbortController());
+  const problems = [.../** @type {NodeListOf<HTMLElement>} */ (form.querySelectorAll("[data-problem]"))];
   for (const problem of problems) problem.hidden = true;
   try {
-    const publicKey = PublicKeyCredential.parseCreationOptionsFromJSON(JSON.parse(wished));
-    const made = /** @type {PublicKeyCredential | null} */ (await navigator.credentials.create({ publicKey }));
-    answer.value = JSON.stringify(made?.toJSON());
-    form.requestSubmit();
+    const { passkey, sign = "" } = form.dataset;
+    const made = await (passkey
+      ? navigator.credentials.create({ signal, publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(JSON.parse(passkey)) })
+      : navigator.credentials.get({ signal, mediation, publicKey: PublicKeyCredential.parseRequestOptionsFromJSON(JSON.parse(sign)) }));
+    form[passkey ? "attestationResponse" : "otp"].value = JSON.stringify(made);
+    form.submit();
   } catch (error) {
+    if (mediation || signal.aborted) return;
     const name = error instanceof DOMException ? error.name : "";
-    const known = [...problems].find((problem) => problem.dataset.problem === name);
-    const shown = known ?? [...problems].find((problem) => !problem.dataset.problem);
+    const shown = problems.find((problem) => problem.dataset.problem === name) ?? problems.at(-1);
     if (shown) shown.hidden = false;
   }
 }
+
+void (async () => {
+  const form = document.querySelector("form[data-at-once], form[data-anybody]");
+  if (!(form instanceof HTMLFormElement)) return;
+  if (form.matches("[data-at-once]")) return askDevice(form);
+  /** @type {boolean} */
+  let isPressed;
+  form.addEventListener("submit", () => (isPressed = true));
+  for (;;) {
+    if (await window.PublicKeyCredential?.isConditionalMediationAvailable?.()) void askDevice(form, "conditional");
+    // A challenge is good for two minutes.
+    do {
+      isPressed = false;
+      await new Promise((resolve) => setTimeout(resolve, 60 * 1000));
+    } while (isPressed);
+    const fresh = (await fetchPage("/selfservice/login").catch(() => undefined))?.querySelector("form[data-anybody]");
+    if (fresh instanceof HTMLFormElement) [form.dataset.sign, form.transaction.value] = [fresh.dataset.sign, fresh.transaction.value];
+  }
+})();

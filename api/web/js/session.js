@@ -42,7 +42,7 @@ async function signIn() {
 
 document.addEventListener("submit", async (event) => {
   const [form, button] = [event.target, event.submitter];
-  const isOurs = form instanceof HTMLFormElement && form.method === "post" && form.querySelector("[name=csrf_token]");
+  const isOurs = form instanceof HTMLFormElement && form.method === "post" && form.matches(".desk :has([name=csrf_token])");
   if (!isOurs || Date.now() - heardAt < SILENCE) return;
   event.preventDefault();
   event.stopImmediatePropagation();

@@ -62,6 +62,7 @@ pub static STYLES: LazyLock<Asset> = LazyLock::new(|| {
             include_str!("../css/reports.css"),
             include_str!("../css/settings.css"),
             include_str!("../css/stores.css"),
+            include_str!("../css/portal.css"),
         ],
     )
 });
@@ -83,6 +84,7 @@ pub static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
             include_str!("../js/stores.js"),
             include_str!("../js/send.js"),
             include_str!("../js/upload.js"),
+            include_str!("../js/wait.js"),
         ],
     )
 });

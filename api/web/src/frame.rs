@@ -174,7 +174,7 @@ pub struct Desk<'a> {
     pub notice: Option<Notice<'a>>,
 }
 
-fn head(title: &str, site: &str) -> Markup {
+pub(crate) fn head(title: &str, site: &str) -> Markup {
     html! {
         head {
             meta charset="utf-8";
@@ -189,12 +189,12 @@ fn head(title: &str, site: &str) -> Markup {
 }
 
 /// The first thing that a keyboard reaches.
-fn skip(language: Language) -> Markup {
+pub(crate) fn skip(language: Language) -> Markup {
     html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
 }
 
 /// The mark beside the name.
-fn mark() -> Markup {
+pub(crate) fn mark() -> Markup {
     html! {
         svg viewBox="0 0 22 22" aria-hidden="true" {
             @for (class, x, y) in [("t2", "1", "1"), ("t1", "12", "1"), ("t3", "1", "12"), ("t2", "12", "12")] {

@@ -4,13 +4,16 @@
 //! administrator may not do is not in the input. Texts stand in English and German side by side ([`language`]), so that none
 //! can be missing.
 //!
-//! [`frame`] has what surrounds every page, [`part`] what pages are made of, [`manage`] the pages of administrators, one file
-//! each. Styles are in `css/`, scripts in `js/`; [`asset`] joins them. Every page works without scripts.
+//! [`frame`] has what surrounds every page, [`part`] what pages are made of, [`manage`] the pages of administrators and
+//! [`selfservice`] those of users, one file each.
+//!
+//! Styles are in `css/`, scripts in `js/`; [`asset`] joins them. Every page works without scripts.
 
 pub mod asset;
 pub mod frame;
 pub mod language;
 pub mod manage;
 pub mod part;
+pub mod selfservice;
 
 pub use maud::Markup;

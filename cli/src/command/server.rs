@@ -256,6 +256,7 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
         session_lifetime: Duration::from_secs(session.lifetime_seconds),
         session_refresh: Duration::from_secs(session.refresh_seconds),
         disabled_controllers: config.http.disabled_controllers.clone(),
+        selfservice_dir: config.http.selfservice_dir.clone(),
         request_timeout: config.cluster.commit_timeout.saturating_mul(REQUEST_COMMITS),
         ..ApiSettings::default()
     })

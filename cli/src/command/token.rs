@@ -6,6 +6,7 @@ mod change;
 mod export;
 mod import;
 mod init;
+mod invite;
 mod list;
 mod many;
 mod mass;
@@ -31,6 +32,9 @@ pub(crate) enum Token {
     /// Enrols a token.
     #[command(after_help = init::EXAMPLES)]
     Init(Box<init::Init>),
+    /// Sends somebody a link by which they set up a token themselves.
+    #[command(after_help = invite::EXAMPLES)]
+    Invite(invite::Invite),
     /// Imports a token file of a vendor.
     #[command(after_help = import::EXAMPLES)]
     Import(Box<import::Import>),
@@ -197,6 +201,7 @@ impl Token {
     async fn run_as_administrator(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::Init(init) => init.run(client, format).await,
+            Self::Invite(invite) => invite.run(client, format).await,
             Self::Import(import) => import.run(client, format).await,
             Self::Export(export) => export.run(client).await,
             Self::List(list) => list.run(client, format).await,

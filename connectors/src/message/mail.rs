@@ -236,15 +236,14 @@ pub(super) async fn send(
     text: &MailText,
     carried: Carried<'_>,
 ) -> Result<String, Problem> {
+    let Some(template) = template::find(settings, templates).await? else {
+        return send_plain(settings, to, text, carried).await;
+    };
     let from = mailbox(settings.text("EMAIL_FROM").unwrap_or(SENDER))?;
     let to = mailbox(to)?;
     let server = server(settings, &EMAIL).await?;
     let subject = settings.text("EMAIL_SUBJECT");
-    let Some(template) = template::find(settings, templates).await? else {
-        let mail = text.fill(carried, subject);
-        let message = plain(&from, to, mail.subject.expose(), mail.body.expose())?;
-        return server.submit(message.envelope(), &message.formatted()).await;
-    };
+
     if text.subject.is_some() || text.body.is_some() {
         tracing::warn!("emailtext and emailsubject have no effect: the provider has a template");
     }
@@ -255,6 +254,19 @@ pub(super) async fn send(
     let letter = text.render(carried, &template, &headers);
     let envelope = Envelope::new(Some(from.email), vec![to.email]).map_err(refused)?;
     server.submit(&envelope, &source(&letter)).await
+}
+
+/// Sends an e-mail as it is worded.
+pub(super) async fn send_plain(
+    settings: &Settings,
+    to: &str,
+    text: &MailText,
+    carried: Carried<'_>,
+) -> Result<String, Problem> {
+    let from = mailbox(settings.text("EMAIL_FROM").unwrap_or(SENDER))?;
+    let mail = text.fill(carried, settings.text("EMAIL_SUBJECT"));
+    let message = plain(&from, mailbox(to)?, mail.subject.expose(), mail.body.expose())?;
+    server(settings, &EMAIL).await?.submit(message.envelope(), &message.formatted()).await
 }
 
 /// Sends an SMS by e-mail: the gateway finds the number in the address, the subject or the text.

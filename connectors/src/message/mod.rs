@@ -225,6 +225,9 @@ impl Messenger {
             (ProviderClass::SmtpEmail, Wording::Mail(text)) => {
                 mail::send(settings, self.templates.as_deref(), to, text, carried).await
             }
+            (ProviderClass::SmtpEmail, Wording::Notice(text)) => {
+                mail::send_plain(settings, to, text, carried).await
+            }
             (ProviderClass::CustomVoice, Wording::Call(text)) => {
                 http::call(settings, to, text, carried.otp).await
             }

@@ -204,7 +204,8 @@ fn joined(
 ) -> Result<Option<(TransactionId, Posed)>, Stop> {
     let ToChallenge { serial, token, .. } = wanted;
     let rules = token.token_type.rules();
-    if rules.profile().answering != Answering::OnPhone {
+    // The yes for one session must not sign in another one behind the same address.
+    if rules.profile().answering != Answering::OnPhone || cx.knows_owner {
         return Ok(None);
     }
     for earlier in of_token(cx, serial, token, None) {
@@ -295,6 +296,27 @@ pub enum ChallengeReply {
     },
 }
 
+impl ChallengeReply {
+    /// The tokens.
+    #[must_use]
+    pub fn tokens(&self) -> &[ChallengedToken] {
+        match self {
+            Self::One(token) => std::slice::from_ref(token),
+            Self::Several { challenges, .. } => challenges,
+        }
+    }
+
+    /// The id that answers any of them.
+    #[must_use]
+    pub const fn transaction_id(&self) -> &TransactionId {
+        match self {
+            Self::One(ChallengedToken { transaction_id, .. }) | Self::Several { transaction_id, .. } => {
+                transaction_id
+            }
+        }
+    }
+}
+
 /// One challenged token in a reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChallengedToken {
@@ -310,4 +332,14 @@ pub struct ChallengedToken {
     pub description: String,
     /// What else the type tells, by its name in the reply.
     pub attributes: Vec<(String, Attribute)>,
+}
+
+impl ChallengedToken {
+    /// What an app has to scan first, if the token is set up by this login.
+    #[must_use]
+    pub fn seed(&self) -> Option<&str> {
+        self.attributes
+            .iter()
+            .find_map(|(_, told)| if let Attribute::Seed(url) = told { Some(url.expose()) } else { None })
+    }
 }

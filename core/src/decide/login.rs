@@ -7,6 +7,7 @@ pub(crate) mod autoenroll;
 pub mod diagnosis;
 pub(crate) mod exceed;
 pub mod facets;
+pub(crate) mod factor;
 pub(crate) mod fallback;
 pub(crate) mod forward;
 pub mod offline;

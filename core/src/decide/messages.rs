@@ -1,4 +1,5 @@
-//! Messages that carry an OTP: their wording, and the outbox they leave from.
+//! Messages to users: their wording, and the outbox they leave from.
 
+pub(crate) mod notice;
 pub mod outbox;
 pub mod wording;

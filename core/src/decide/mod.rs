@@ -16,6 +16,7 @@ pub mod reports;
 pub mod rights;
 #[cfg(test)]
 mod sample;
+pub mod selfservice;
 pub mod stored;
 pub mod system;
 pub mod tokens;
@@ -55,6 +56,7 @@ pub fn decide<R: Request>(
         about: BTreeSet::new(),
         store_is_silent: false,
         imagined_client: None,
+        knows_owner: false,
         beside: Vec::new(),
     };
     let allowed = R::RIGHT.map_or(Ok(()), |right| rights::require_system(&mut cx, right));

@@ -24,6 +24,9 @@ pub fn otp_pin_mode(
     user: Option<&KnownUser>,
     serials: &[Serial],
 ) -> Result<OtpPinMode, Stop> {
+    if cx.knows_owner {
+        return Ok(OtpPinMode::OnlyOtp);
+    }
     match cx.facts.caller.action.as_str() {
         "userservice/login" => return Ok(OtpPinMode::Password),
         "userservice/verify" => return Ok(OtpPinMode::IgnorePin),

@@ -216,6 +216,9 @@ pub(crate) fn require_tokens(
 
 /// Refuses to forward logins to a token that the caller may not handle: every wrong OTP counts against it.
 pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
+    if cx.knows_owner {
+        return Ok(());
+    }
     let name = admin::init(TokenType::Forward.name());
     let granted = granted(cx, &[&name])?;
     if granted == Granted::Everywhere || cx.view.token(serial).is_some_and(|token| granted.has_token(&token))

@@ -77,6 +77,8 @@ pub enum Wording {
     Call(CallText),
     /// A request to an app, which is complete as it is.
     Push,
+    /// An e-mail about a token. A provider's template is made for OTPs and does not apply. Format level 4.
+    Notice(MailText),
 }
 
 impl Content {

@@ -13,6 +13,7 @@ mod message;
 mod node;
 pub mod order;
 mod policy;
+mod session;
 mod token;
 
 use serde::{Deserialize, Serialize};
@@ -34,6 +35,7 @@ pub use head::{HeldText, Names, OwnerHead, TokenHead, TokenRecord, UsageRecord};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;
+pub use session::{SessionV1, Stage};
 pub use token::{AutoResync, CREDENTIAL_ID, InfoValue, PAIRING, Pin, TokenInfo, TokenType, TokenV1, UsageV1};
 
 /// The place of a record. Ordered, so that listings and snapshots are the same on every node.
@@ -77,6 +79,8 @@ pub enum Key {
     ApiKey(AdminLogin),
     /// Which repairs of earlier versions' data were made. Format level 2.
     Upgrades,
+    /// A user's session or link, by a hash of its secret. Format level 4.
+    Session(Arc<str>),
 }
 
 /// A record. Cheap to clone: the contents are shared.
@@ -120,6 +124,8 @@ pub enum Record {
     ApiKey(Arc<ApiKeyV1>),
     /// Under [`Key::Upgrades`].
     Upgrades(Arc<UpgradesV1>),
+    /// Under [`Key::Session`].
+    Session(Arc<SessionV1>),
 }
 
 /// A set of keys with its own revision, derived from the records, so that a decision notices when something *appears*
@@ -147,6 +153,8 @@ pub enum IndexKey {
     ApiKeys,
     /// The tokens with a credential, by the id that its authenticator gave it. Format level 4.
     TokensWithCredential(Arc<str>),
+    /// The sessions and links of one user. Format level 4.
+    SessionsOfOwner(Owner),
 }
 
 impl IndexKey {
@@ -183,6 +191,7 @@ impl Record {
             (Self::Admin(_), _) => vec![IndexKey::Admins],
             (Self::Message(_), _) => vec![IndexKey::Outbox],
             (Self::ApiKey(_), _) => vec![IndexKey::ApiKeys],
+            (Self::Session(session), _) => vec![IndexKey::SessionsOfOwner(session.owner.clone())],
             (
                 Self::Usage(_)
                 | Self::Challenge(_)
@@ -208,6 +217,7 @@ impl Record {
             Self::Reply(reply) => Some(reply.expires_at),
             Self::Message(message) => Some(message.expires_at),
             Self::ApiKey(key) => key.expires_at,
+            Self::Session(session) => Some(session.expires_at),
             Self::Token(_)
             | Self::Usage(_)
             | Self::Realm(_)

@@ -35,6 +35,7 @@ impl Key {
             Self::ReportFloors => (16, ""),
             Self::ApiKey(name) => (17, name.as_str()),
             Self::Upgrades => (18, ""),
+            Self::Session(hash) => (19, &**hash),
         };
         to.push(kind);
         to.extend_from_slice(text.as_bytes());
@@ -69,6 +70,7 @@ impl Key {
             16 => Self::ReportFloors,
             17 => Self::ApiKey(text.into()),
             18 => Self::Upgrades,
+            19 => Self::Session(text.into()),
             _ => return None,
         })
     }
@@ -116,6 +118,11 @@ impl IndexKey {
                 to.push(9);
                 ended(id, to);
             }
+            Self::SessionsOfOwner(owner) => {
+                to.push(10);
+                ended(owner.resolver.as_str(), to);
+                ended(owner.user_id.as_str(), to);
+            }
         }
     }
 }
@@ -137,7 +144,7 @@ mod tests {
     const TEXTS: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
     fn keys() -> Vec<Key> {
-        let text: [fn(&str) -> Key; 14] = [
+        let text: [fn(&str) -> Key; 15] = [
             |text| Key::Token(text.into()),
             |text| Key::Usage(text.into()),
             |text| Key::Challenge(text.into()),
@@ -151,6 +158,7 @@ mod tests {
             |text| Key::Policy(text.into()),
             |text| Key::Message(text.into()),
             |text| Key::ApiKey(text.into()),
+            |text| Key::Session(text.into()),
             |text| Key::Provider(Channel::Email, text.into()),
         ];
         let mut all: Vec<Key> = text.iter().flat_map(|key| TEXTS.map(key)).collect();

@@ -35,6 +35,12 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
             (parse_switch(value).is_some() || is_date_format(value), "a boolean word or a strftime format")
         }
         "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR" => (parse_auto(value).is_some(), "auto or yes"),
+        "selfservice.url" => (
+            value.trim().is_empty()
+                || ["https://", "http://"].iter().any(|scheme| value.trim().starts_with(scheme)),
+            "an address such as https://otp.example.com",
+        ),
+        "selfservice.language" => (matches!(value.trim(), "" | "en" | "de"), "en or de"),
         "policy_time_zone" => (
             Zone::parse(value).is_some(),
             "a time zone such as UTC, UTC+1 or, in POSIX notation, CET-1CEST,M3.5.0,M10.5.0/3,",

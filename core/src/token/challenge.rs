@@ -2,6 +2,7 @@
 
 use crate::context::Context;
 use crate::record::{ChallengeV1, Key, Record, TokenV1};
+use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::time::UnixMillis;
 use crate::token::Posed;
@@ -65,4 +66,6 @@ pub enum Attribute {
     Code(String),
     /// Any other JSON value, as JSON text.
     Json(String),
+    /// As [`Self::Code`], for a text with a seed in it. It is never stored.
+    Seed(SecretText),
 }

@@ -37,6 +37,7 @@ pub use exchange::{
 };
 pub(crate) use ocra2::{SHARED_SECRET, shared_secret_place};
 pub use profile::Profile;
+pub use push::push_wish;
 pub use remote::with_sealed_server;
 pub(crate) use remote::{claim, is_accepted, mask as mask_server};
 pub use yubico::verdict as yubico_verdict;
@@ -227,6 +228,17 @@ pub trait TokenRules: Sync {
     fn is_connected(&self, info: &TokenInfo) -> bool {
         let _ = info;
         true
+    }
+
+    /// How far the connection of its device is, in LinOTP's word; `None` once it is complete.
+    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+        (!self.is_connected(info)).then_some("unpaired")
+    }
+
+    /// How many codes are left, for types that have a list of them.
+    fn codes_left(&self, usage: &UsageV1) -> Option<usize> {
+        let _ = usage;
+        None
     }
 
     /// What a computer needs to check this token without the cluster; `None` for types that cannot be used so.

@@ -6,6 +6,7 @@
 mod free;
 mod linotp;
 
+pub use self::free::push_wish;
 pub(crate) use self::free::{Enrolling, Phone, listed, may_poll};
 
 use serde::{Deserialize, Serialize};
@@ -101,6 +102,10 @@ impl TokenRules for Push {
             ..Profile::new("push", "push", "KIPT", Modes::Challenge)
         };
         &PROFILE
+    }
+
+    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+        Some(state(info)).filter(|state| *state != ACTIVE)
     }
 
     fn is_connected(&self, info: &TokenInfo) -> bool {

@@ -179,6 +179,10 @@ impl TokenRules for Qr {
         })
     }
 
+    fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
+        Some(state(info)).filter(|state| *state != COMPLETE)
+    }
+
     fn is_connected(&self, info: &TokenInfo) -> bool {
         info.contains_key(PUBLIC_KEY)
     }

@@ -92,8 +92,12 @@ impl TokenRules for Tan {
         Ok(())
     }
 
+    fn codes_left(&self, usage: &UsageV1) -> Option<usize> {
+        Some(COUNT.saturating_sub(used(usage).len()))
+    }
+
     fn warning(&self, usage: &UsageV1) -> Option<String> {
-        match COUNT.saturating_sub(used(usage).len()) {
+        match self.codes_left(usage)? {
             0 => Some("that was the last recovery code: get new ones".to_owned()),
             1 => Some("one recovery code is left: get new ones".to_owned()),
             left if left <= FEW => Some(format!("{left} recovery codes are left: get new ones")),

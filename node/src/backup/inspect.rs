@@ -150,6 +150,7 @@ const fn kind(key: &Key) -> &'static str {
         Key::ReportFloors => "lists of deleted reports",
         Key::ApiKey(_) => "API keys",
         Key::Upgrades => "lists of upgrades",
+        Key::Session(_) => "sessions of users",
     }
 }
 

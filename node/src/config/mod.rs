@@ -60,6 +60,7 @@ const KEYS: &[(&str, Kind)] = &[
     ("http.threads", Kind::Number),
     ("http.drain_seconds", Kind::Number),
     ("http.disabled_controllers", Kind::List),
+    ("http.selfservice_dir", Kind::Text),
     ("http.metrics_clients", Kind::List),
     ("session.lifetime_seconds", Kind::Number),
     ("session.refresh_seconds", Kind::Number),
@@ -76,7 +77,7 @@ const KEYS: &[(&str, Kind)] = &[
 ];
 
 /// The parts of the web interface that can be switched off.
-const CONTROLLERS: [&str; 14] = [
+const CONTROLLERS: [&str; 15] = [
     "admin",
     "api",
     "audit",
@@ -87,6 +88,7 @@ const CONTROLLERS: [&str; 14] = [
     "manage",
     "monitoring",
     "reporting",
+    "selfservice",
     "system",
     "tools",
     "userservice",
@@ -413,6 +415,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         threads,
         drain,
         disabled_controllers,
+        selfservice_dir: reader.take_path("http.selfservice_dir"),
         metrics_clients: read_metrics_clients(reader),
     }
 }

@@ -259,6 +259,7 @@ FILES = {
         "report_floors": variant(16),
         "api_key": variant(17, text("deploy")),
         "upgrades": variant(18),
+        "session": variant(19, text("ab12")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -283,7 +284,13 @@ FILES = {
         "report_floors": variant(16, many([text("corp") + text("total") + u(300)])),
         "api_key": variant(17, API_KEY),
         "upgrades": variant(18, many([text("realms"), text("rights")])),
+        "session": variant(
+            19,
+            OWNER + text("alice") + text("corp") + text("10.0.0.1") + u(300),
+            variant(2) + option(u(200)) + option(text("4711")) + option(text("T1")),
+        ),
     },
+    "stage": {"password": variant(0), "complete": variant(1), "invited": variant(2)},
     "index_key": {
         "configuration": variant(0),
         "tokens_of_owner": variant(1, OWNER),
@@ -295,6 +302,7 @@ FILES = {
         "outbox": variant(7),
         "api_keys": variant(8),
         "tokens_with_credential": variant(9, text("AQI")),
+        "sessions_of_owner": variant(10, OWNER),
     },
     "token_type": {
         name: variant(number)

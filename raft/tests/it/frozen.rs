@@ -14,7 +14,7 @@ use tessera_core::record::{
     AdminV1, ApiKeyV1, AutoResync, ChallengeAttributeV1, ChallengeV1, ChallengedV1, Channel, ClusterSecretV1,
     HistoryAnchorV1, IndexKey, InfoValue, InvitationV1, Key, MessageV1, NodeEntry, NodeMemberV1, NodesV1,
     Parameter, Pin, PolicyV1, ProviderV1, RealmV1, Record, ReplyV1, ReportFloorsV1, ResolverKind, ResolverV1,
-    RevocationV1, SettingV1, SettingValue, TokenType, TokenV1, UpgradesV1, UsageV1,
+    RevocationV1, SessionV1, SettingV1, SettingValue, Stage, TokenType, TokenV1, UpgradesV1, UsageV1,
 };
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::time::UnixMillis;
@@ -325,6 +325,7 @@ fn keys_have_their_frozen_bytes() {
             ("report_floors", Key::ReportFloors),
             ("api_key", Key::ApiKey("deploy".into())),
             ("upgrades", Key::Upgrades),
+            ("session", Key::Session("ab12".into())),
         ],
     );
     check_enum(
@@ -340,6 +341,7 @@ fn keys_have_their_frozen_bytes() {
             ("outbox", IndexKey::Outbox),
             ("api_keys", IndexKey::ApiKeys),
             ("tokens_with_credential", IndexKey::TokensWithCredential("AQI".into())),
+            ("sessions_of_owner", IndexKey::SessionsOfOwner(owner())),
         ],
     );
 }
@@ -396,8 +398,27 @@ fn records_have_their_frozen_bytes() {
             ("message", Record::Message(Arc::new(message()))),
             ("report_floors", Record::ReportFloors(Arc::new(floors))),
             ("upgrades", Record::Upgrades(Arc::new(upgrades))),
+            ("session", Record::Session(Arc::new(user_session()))),
         ],
     );
+    check_enum(
+        "stage",
+        vec![("password", Stage::Password), ("complete", Stage::Complete), ("invited", Stage::Invited)],
+    );
+}
+
+fn user_session() -> SessionV1 {
+    SessionV1 {
+        owner: owner(),
+        login: "alice".into(),
+        realm: "corp".into(),
+        client: "10.0.0.1".into(),
+        expires_at: UnixMillis(300),
+        stage: Stage::Invited,
+        confirmed_at: Some(UnixMillis(200)),
+        asked: Some("4711".into()),
+        setting_up: Some("T1".into()),
+    }
 }
 
 #[test]

@@ -53,7 +53,8 @@ pub(super) async fn every_call_leaves_one_row(server: &Server) {
                     _ => None,
                 })
                 .collect();
-            let audited = AUDITED.iter().any(|prefix| path.starts_with(prefix));
+            let audited =
+                AUDITED.iter().any(|prefix| path.starts_with(prefix)) && path != "/userservice/pre_context";
             let right = match rows.as_slice() {
                 [] => !audited,
                 [(action, success)] => *action == url[1..] && (audited || *success == Value::Bool(false)),

@@ -21,7 +21,8 @@ use crate::server::{ADMIN, Admin, Answer, SEED, Server};
 const TABLE: &str = include_str!("table.txt");
 
 /// The route table, which marks pages.
-const ROUTES: &str = include_str!("../../../src/routes.rs");
+const ROUTES: &str =
+    concat!(include_str!("../../../src/routes.rs"), include_str!("../../../src/routes/selfservice.rs"));
 
 /// Whether people see the reply. Programs have no business there, so no key is good for it.
 fn is_page(path: &str) -> bool {
@@ -30,7 +31,10 @@ fn is_page(path: &str) -> bool {
 
 /// The paths of all pages.
 fn pages() -> impl Iterator<Item = &'static str> {
-    let lines = ROUTES.split("_page(").skip(1).filter_map(|line| line.split('"').nth(1));
+    let lines = ROUTES
+        .split("_page(")
+        .skip(1)
+        .filter_map(|line| line.trim_start().strip_prefix('"')?.split('"').next());
     lines.filter(|path| path.starts_with('/'))
 }
 
@@ -145,6 +149,7 @@ impl Line {
         match caller.kind {
             _ if is_listed("everybody") => (End::Answered, true),
             _ if is_listed("local") && !caller.has_key() => (End::Answered, true),
+            _ if is_listed("users") => (End::Unknown, false),
             Kind::Stranger => (End::Unknown, false),
             Kind::WithoutCsrf if self.posts => (End::Unknown, false),
             Kind::WithoutCsrf => person(ADMIN),
@@ -227,11 +232,15 @@ impl Line {
 fn end(answer: &Answer, posts: bool) -> End {
     let text = answer.text();
     // A failed login is a 401 too, but counts as an answer.
-    if answer.status == StatusCode::UNAUTHORIZED && text.contains("Not authenticated") {
+    if answer.status == StatusCode::UNAUTHORIZED
+        && (text.contains("Not authenticated") || text.contains("No valid session"))
+    {
         return End::Unknown;
     }
     let leads_to = answer.headers.get("location").and_then(|to| to.to_str().ok()).unwrap_or_default();
-    if answer.status == StatusCode::SEE_OTHER && leads_to.starts_with("/manage/login") {
+    if answer.status == StatusCode::SEE_OTHER
+        && ["/manage/login", "/selfservice/login"].iter().any(|page| leads_to.starts_with(page))
+    {
         return End::Unknown;
     }
     // Some pages say it beside the form.
@@ -358,8 +367,12 @@ async fn everybody_may_do_what_the_table_says_and_nothing_else() {
             problems
                 .push(Some(format!("{} {}: somebody was refused and changed a token", line.path, line.sent)));
         }
-        for caller in answered {
-            problems.push(line.check(&server, caller).await);
+        if line.who.contains("everybody") {
+            problems.extend(join_all(answered.iter().map(|caller| line.check(&server, caller))).await);
+        } else {
+            for caller in answered {
+                problems.push(line.check(&server, caller).await);
+            }
         }
         if line.posts && ["/admin/", "/manage/"].iter().any(|place| line.path.starts_with(place)) {
             tokens(&admin).await;
@@ -400,7 +413,7 @@ fn the_table_names_known_callers() {
     for line in Line::all() {
         for name in &line.who {
             let name = name.trim_matches(['(', ')']);
-            let is_group = ["everybody", "local", "administrators", "keys"].contains(&name);
+            let is_group = ["everybody", "users", "local", "administrators", "keys"].contains(&name);
             assert!(is_group || known.contains(name), "{}: who is '{name}'?", line.path);
         }
         assert!(!line.who.is_empty(), "{}: nobody may call it", line.path);

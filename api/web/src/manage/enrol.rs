@@ -236,7 +236,12 @@ impl Enrol<'_> {
                     (field("serial", language.say("Serial", "Seriennummer"), "", None, &text("serial", "text", self.serial)))
                 }
             }
-            div.buttons { button.button.main name="action" value=(action) { (verb) } }
+            div.buttons {
+                button.button.main name="action" value=(action) { (verb) }
+                @if matches!(self.way, Way::App | Way::Counter | Way::Push | Way::Qr | Way::Passkey) {
+                    button.button name="action" value="invite" { (language.say("Send a link instead", "Stattdessen Link senden")) }
+                }
+            }
         }
     }
 

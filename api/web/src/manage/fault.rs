@@ -27,6 +27,8 @@ pub enum Kind {
     Refused,
     /// A right is missing.
     Forbidden,
+    /// No policy lets a user do this.
+    NotOffered,
     /// There is nothing under the address.
     Missing,
     /// The cluster did not answer in time. What was asked for may have been done.
@@ -48,6 +50,7 @@ impl Fault<'_> {
         };
         html! {
             div.work.person {
+                h1.hidden { (title) }
                 (note.answer())
                 @if !self.detail.is_empty() {
                     p { (self.detail) @if self.number != 0 { " " span.code.soft { "ERR" (self.number) } } }
@@ -77,7 +80,8 @@ impl Fault<'_> {
                     "Eine Richtlinie im Bereich admin oder system muss Ihnen das Recht geben.",
                 ),
             ),
-            Kind::Missing => (language.say("There is nothing here", "Hier ist nichts"), ""),
+            Kind::NotOffered => (language.say("You cannot do this yourself", "Das können Sie nicht selbst tun"), language.say("Your helpdesk can help.", "Ihr Helpdesk hilft weiter.")),
+Kind::Missing => (language.say("There is nothing here", "Hier ist nichts"), ""),
             Kind::Unknown => (
                 language.say("The cluster did not answer in time", "Der Cluster hat nicht rechtzeitig geantwortet"),
                 language.say(

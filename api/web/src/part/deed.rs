@@ -49,6 +49,30 @@ const CALLS: &[(&str, &str, &str)] = &[
     ("admin/why", "Asked why a login fails", "Gefragt, woran eine Anmeldung scheitert"),
     ("admin/getserialbyotp", "Token looked up by its code", "Token anhand des Codes gesucht"),
     ("admin/totp_lookup", "Time of a code looked up", "Zeitpunkt eines Codes gesucht"),
+    // The self-service.
+    ("admin/invite", "Link for a new token made", "Link für ein neues Token erzeugt"),
+    ("userservice/login", "Sign-in to the self-service", "Anmeldung am Self-Service"),
+    ("userservice/auth", "Sign-in to the self-service", "Anmeldung am Self-Service"),
+    ("userservice/logout", "Sign-out of the self-service", "Abmeldung vom Self-Service"),
+    ("userservice/enroll", "Set-up of a token begun", "Einrichtung eines Tokens begonnen"),
+    ("userservice/link", "Link for a new token used", "Link für ein neues Token benutzt"),
+    ("userservice/verify", "Token tried out", "Token ausprobiert"),
+    ("userservice/activate*", "Phone asked to confirm", "Handy um Bestätigung gebeten"),
+    ("userservice/finishocra2token", "New token tried out", "Neues Token ausprobiert"),
+    ("userservice/fido2_*", "Passkey set up", "Passkey eingerichtet"),
+    ("userservice/enable", "Token enabled", "Token aktiviert"),
+    ("userservice/disable", "Token disabled", "Token deaktiviert"),
+    ("userservice/delete", "Token deleted", "Token gelöscht"),
+    ("userservice/reset", "Token unlocked", "Token entsperrt"),
+    ("userservice/resync", "Token put right", "Token nachgestellt"),
+    ("userservice/assign", "Token taken from stock", "Token aus dem Lager übernommen"),
+    ("userservice/unassign", "Token given back", "Token zurückgegeben"),
+    ("userservice/setdescription", "Token renamed", "Token umbenannt"),
+    ("userservice/set*", "PIN set", "PIN gesetzt"),
+    ("userservice/getserialbyotp", "Token looked up by its code", "Token anhand des Codes gesucht"),
+    ("userservice/*", "Own account looked at", "Eigenes Konto angesehen"),
+    ("selfservice/*", "Page opened", "Seite geöffnet"),
+    ("auth/*", "Page opened", "Seite geöffnet"),
     // Users and their stores.
     ("admin/userlist", "Users looked at", "Benutzer angesehen"),
     ("manage/userview_flexi", "Users looked at", "Benutzer angesehen"),
@@ -226,7 +250,7 @@ mod tests {
             assert_eq!(text(Language::English, action), Some(english), "{action}");
             assert_eq!(text(Language::German, action), Some(german), "{action}");
         }
-        assert_eq!(text(Language::English, "userservice/enroll"), None);
+        assert_eq!(text(Language::English, "nothing/known"), None);
     }
 
     #[test]
@@ -238,7 +262,7 @@ mod tests {
 
     #[test]
     fn words_lead_to_actions() {
-        assert_eq!(called("Token disabled"), ["admin/disable"]);
+        assert_eq!(called("Token disabled"), ["admin/disable", "userservice/disable"]);
         assert!(called("entsperrt").contains(&"admin/reset".to_owned()));
         assert_eq!(reasoned("unbekannter"), ["*user not found"]);
         for text in ["ab", "isabled", "alice", ""] {

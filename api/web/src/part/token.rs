@@ -127,3 +127,12 @@ impl State {
         look.state(&self.text(language))
     }
 }
+
+/// Recovery codes, in groups as people type them.
+pub(crate) fn code_list(codes: &[String]) -> Markup {
+    let grouped = |code: &str| {
+        let (first, second) = code.split_at_checked(code.len() / 2).unwrap_or((code, ""));
+        format!("{first} {second}")
+    };
+    html! { ol.card.codes data-secret { @for code in codes { li.code { (grouped(code)) } } } }
+}

@@ -5,7 +5,7 @@ use std::fs;
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
-use tessera_client::{Client, InitRequest, Secret, ShowRequest, UserRef, passwd_resolver_spec};
+use tessera_client::{Client, InitRequest, Policy, Secret, ShowRequest, UserRef, passwd_resolver_spec};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_node::entropy;
@@ -20,11 +20,15 @@ const DIGITS: u32 = 6;
 const HOTP_SERIAL: &str = "DEMO-HOTP";
 const TOTP_SERIAL: &str = "DEMO-TOTP";
 
-/// Users in passwd format. They have no passwords.
+/// Users in passwd format. Their password is `demo`.
 const USERS: &str = "\
-alice:*:1001:1001:Alice Example,,+49 151 1,+49 30 1,alice@example.com:/home/alice:/usr/sbin/nologin
-bob:*:1002:1002:Bob Example,,+49 151 2,+49 30 2,bob@example.com:/home/bob:/usr/sbin/nologin
+alice:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1001:1001:Alice Example,,+49 151 1,+49 30 1,alice@example.com:/home/alice:/usr/sbin/nologin
+bob:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1002:1002:Bob Example,,+49 151 2,+49 30 2,bob@example.com:/home/bob:/usr/sbin/nologin
 ";
+
+/// What they may do in the portal.
+const SELFSERVICE: &str = "enrollTOTP, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, enable, delete, \
+                           history, fresh_factor=5m";
 
 /// The seeds of the demo tokens, in hexadecimal. They are shown on purpose: a demo has no secrets.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -68,6 +72,16 @@ async fn enrol(client: &Client, folder: &Folder) -> anyhow::Result<Demo> {
     }
     client.set_passwd_resolver(RESOLVER, &users.display().to_string()).await?;
     client.set_realm(REALM, &[&passwd_resolver_spec(RESOLVER)]).await?;
+    let policy = Policy {
+        name: "demo_selfservice".to_owned(),
+        scope: "selfservice".to_owned(),
+        action: SELFSERVICE.to_owned(),
+        realm: REALM.to_owned(),
+        active: true,
+        ..Policy::default()
+    };
+    client.set_policy(&policy, false).await?;
+    client.set_config("selfservice.url", &folder.node(*folder.ids().start()).url, None).await?;
     let demo = Demo { hotp_seed: random_seed()?, totp_seed: random_seed()? };
     for (token_type, serial, login, seed) in
         [("hmac", HOTP_SERIAL, "alice", &demo.hotp_seed), ("totp", TOTP_SERIAL, "bob", &demo.totp_seed)]

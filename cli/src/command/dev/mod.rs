@@ -125,6 +125,8 @@ async fn bring_up(folder: &mut Folder, children: &mut Children, with_demo: bool)
     }
     output::line(&format!("  administrator: {ADMIN}, password: {}", folder.admin_password()));
     output::line("Open any of these addresses in a browser to administer the cluster.");
+    let user = if demo.is_some() { " (alice, password: demo)" } else { "" };
+    output::line(&format!("Users sign in at {}/selfservice/{user}", folder.node(*folder.ids().start()).url));
     if let Some(demo) = demo {
         output::line("Log in as the user alice (PIN 1234 and an OTP), replay it, look at her token:");
         for line in demo.curl_lines(folder) {

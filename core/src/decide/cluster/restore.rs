@@ -109,6 +109,7 @@ const fn survives(key: &Key) -> bool {
         | Key::Upgrades => true,
         // The new cluster has its own nodes and audit trail.
         Key::Challenge(_)
+        | Key::Session(_)
         | Key::Revocation(_)
         | Key::Reply(_)
         | Key::Nodes

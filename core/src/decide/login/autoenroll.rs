@@ -1,31 +1,35 @@
 //! A token that a login creates for a user without tokens: policy `autoenrollment`.
 
-use crate::decide::login::validate::UsedToken;
+mod device;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::detail;
 use super::fallback::is_password;
-use super::validate::{Check, Verdict};
+use super::validate::{Check, UsedToken, Verdict};
 use crate::context::Context;
 use crate::decide::challenge;
 use crate::decide::challenge::ToChallenge;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::messages::outbox::tell_pin;
 use crate::decide::messages::wording::notifier;
-use crate::decide::policies::{Who, value};
+use crate::decide::policies::{Who, known_owner, value};
 use crate::decide::tokens::enroll::{new_draft, store};
 use crate::decide::tokens::enrollment_policies::{
     StoredAs, TokenPlace, limit_owned, limit_realms, mailed_pin, stored_pin,
 };
+use crate::decide::tokens::pending::Origin;
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::AUTOENROLLMENT;
 use crate::policy::value::words;
 use crate::record::TokenType;
 use crate::secret::SecretText;
 use crate::serial;
-use crate::token::init::Init;
+use crate::token::init::{Init, SeedSource};
+use crate::user::Serial;
 
-/// The answer if the user gets a token: never yes, but the challenge of the new token for anyone who knows the password.
+/// The answer if the user gets a token: the challenge of the new token for anyone who knows the password, and yes for the first
+/// right answer of an app or a passkey.
 pub(crate) fn by_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -38,15 +42,52 @@ pub(crate) fn by_password(
         return Ok(Some(Verdict::default()));
     };
     let Some(password) = &check.pass else { return Ok(Some(Verdict::default())) };
+    if let Some(transaction) = &check.transaction_id
+        && let Some(verdict) = device::answer(cx, user, transaction, password)?
+    {
+        return Ok(Some(verdict));
+    }
     if !is_password(cx, user, Some(password))? {
         detail(cx, "wrong user password -1");
         return Ok(Some(Verdict::default()));
     }
+    if is_device(init.wanted_type()?) {
+        return device::begin(cx, user, &init, password).map(Some);
+    }
     let token = enroll(cx, user, &init, password)?;
-    let challenge = challenge::create(cx, std::slice::from_ref(&token), Some(user), &check.options)?;
+    challenged(cx, user, &token, &check.options).map(Some)
+}
+
+/// The answer to a request that names only the transaction, if a login has begun its token.
+pub(super) fn by_transaction(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    transaction: &str,
+    typed: &SecretText,
+) -> Result<Option<Verdict>, Stop> {
+    let Some(token) = cx.view.token(serial).filter(|token| Origin::Login.has_begun(token)) else {
+        return Ok(None);
+    };
+    let Some(user) = known_owner(cx, &token)? else { return Ok(None) };
+    cx.note_login_with(serial);
+    device::answer(cx, &user, transaction, typed)
+}
+
+/// Whether the user has to set up a device, instead of being sent a code.
+const fn is_device(token_type: TokenType) -> bool {
+    matches!(token_type, TokenType::Totp | TokenType::Fido2)
+}
+
+fn challenged(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    token: &ToChallenge,
+    options: &BTreeMap<String, String>,
+) -> Result<Verdict, Stop> {
+    let challenge = challenge::create(cx, std::slice::from_ref(token), Some(user), options)?;
     let used = UsedToken::noted(cx, &token.serial, token.token.token_type);
     detail(cx, "enrolled automatically, challenge created");
-    Ok(Some(Verdict { challenge: Some(challenge), token: Some(used), ..Verdict::default() }))
+    Ok(Verdict { challenge: Some(challenge), token: Some(used), ..Verdict::default() })
 }
 
 /// Whether a policy gives the user a token.
@@ -62,6 +103,8 @@ fn wanted(written: &str) -> Option<Vec<TokenType>> {
             "*" => types.extend([TokenType::Sms, TokenType::Email]),
             "sms" => types.push(TokenType::Sms),
             "email" => types.push(TokenType::Email),
+            "totp" => types.push(TokenType::Totp),
+            "fido2" => types.push(TokenType::Fido2),
             _ => return None,
         }
     }
@@ -74,12 +117,21 @@ fn init(user: &KnownUser, token_type: TokenType) -> Option<Init> {
         let text = user.entry.attributes.get(name)?.trim();
         (!text.is_empty()).then(|| text.to_owned())
     };
-    let (phone, email_address) = if token_type == TokenType::Email {
+    let seed = SeedSource { given: None, generate: token_type == TokenType::Totp };
+    let (phone, email_address) = if is_device(token_type) {
+        (None, None)
+    } else if token_type == TokenType::Email {
         (None, Some(attribute("email")?))
     } else {
         (Some(attribute("mobile")?), None)
     };
-    Some(Init { token_type: Some(token_type.name().to_owned()), phone, email_address, ..Init::default() })
+    Some(Init {
+        token_type: Some(token_type.name().to_owned()),
+        seed,
+        phone,
+        email_address,
+        ..Init::default()
+    })
 }
 
 /// Enrols the token. The password becomes its PIN, or a random one is sent by e-mail if a policy says so.

@@ -29,7 +29,7 @@ pub(crate) fn forwarded(
 }
 
 /// Whether another server decides about all logins of a user.
-pub(super) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let who = Who::user(user);
     Ok(!is_on(cx, &FORWARD_ON_NO_TOKEN, who)? && value(cx, &FORWARD_SERVER, who)?.is_some())
 }

@@ -136,7 +136,7 @@ fn remember(
                 serial: token.serial.clone(),
                 token_type: TokenType::find(token.token_type)?,
                 description: token.description.as_str().into(),
-                attributes: token.attributes.iter().map(kept).collect(),
+                attributes: token.attributes.iter().map(kept).collect::<Option<_>>()?,
             })
         })
         .collect();
@@ -156,13 +156,15 @@ fn remember(
     })
 }
 
-fn kept((name, attribute): &(String, Attribute)) -> (Box<str>, ChallengeAttributeV1) {
+/// `None` for a seed: such an answer is not kept, and the repeated request gets a new one.
+fn kept((name, attribute): &(String, Attribute)) -> Option<(Box<str>, ChallengeAttributeV1)> {
     let attribute = match attribute {
         Attribute::Text(text) => ChallengeAttributeV1::Text(text.as_str().into()),
         Attribute::Code(text) => ChallengeAttributeV1::Code(text.as_str().into()),
         Attribute::Json(text) => ChallengeAttributeV1::Json(text.as_str().into()),
+        Attribute::Seed(_) => return None,
     };
-    (name.as_str().into(), attribute)
+    Some((name.as_str().into(), attribute))
 }
 
 fn told((name, attribute): &(Box<str>, ChallengeAttributeV1)) -> (String, Attribute) {

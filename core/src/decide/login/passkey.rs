@@ -155,27 +155,7 @@ impl Request for CheckPasskey {
             }
         };
         if may_log_in(cx, &visitor)? {
-            let origins = united(cx, &FIDO2_ORIGINS, Who::user(&user))?;
-            let question = Question {
-                challenge: wanted.to_owned(),
-                user_verification: FIRST_FACTOR.to_owned(),
-                allowed_algorithms: Vec::new(),
-                origins: origins.into_iter().map(String::from).collect(),
-            };
-            let data = question.to_data(&json!({}));
-            let login = Login {
-                user: Some(&user),
-                submitted: &self.answer,
-                auth_info: false,
-                transaction: None,
-                options: &BTreeMap::new(),
-                posed: Some(Answered { data: &data, by_transaction: true, posed_at: ticket.made_at }),
-                by_phone: false,
-            };
-            verdict = check_tokens(cx, login, std::slice::from_ref(&serial))?;
-            if verdict.accepted {
-                remember(cx, &ticket, &serial);
-            }
+            verdict = self.check(cx, &ticket, &user, &serial)?;
             verdict = restrict_token(cx, &visitor, verdict)?;
         }
         let known = PasskeyUser { login: user.login, realm: user.realm, serial };
@@ -185,6 +165,48 @@ impl Request for CheckPasskey {
 }
 
 impl CheckPasskey {
+    /// Whose passkey has answered, if the answer is right. The policies of scope `authorization` are not asked.
+    pub(crate) fn owner(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+        let Some(ticket) = self.open(cx, self.transaction_id.as_deref().unwrap_or_default())? else {
+            return Ok(None);
+        };
+        let Some((user, serial)) = self.whose(cx)? else { return Ok(None) };
+        (cx.audit.user, cx.audit.realm) = (user.login.as_str().into(), user.realm.as_str().into());
+        cx.note_login_with(&serial);
+        Ok(self.check(cx, &ticket, &user, &serial)?.accepted.then_some(user))
+    }
+
+    fn check(
+        &self,
+        cx: &mut Context<'_>,
+        ticket: &Ticket,
+        user: &KnownUser,
+        serial: &Serial,
+    ) -> Result<Verdict, Stop> {
+        let origins = united(cx, &FIDO2_ORIGINS, Who::user(user))?;
+        let question = Question {
+            challenge: self.transaction_id.clone().unwrap_or_default(),
+            user_verification: FIRST_FACTOR.to_owned(),
+            allowed_algorithms: Vec::new(),
+            origins: origins.into_iter().map(String::from).collect(),
+        };
+        let data = question.to_data(&json!({}));
+        let login = Login {
+            user: Some(user),
+            submitted: &self.answer,
+            auth_info: false,
+            transaction: None,
+            options: &BTreeMap::new(),
+            posed: Some(Answered { data: &data, by_transaction: true, posed_at: ticket.made_at }),
+            by_phone: false,
+        };
+        let verdict = check_tokens(cx, login, std::slice::from_ref(serial))?;
+        if verdict.accepted {
+            remember(cx, ticket, serial);
+        }
+        Ok(verdict)
+    }
+
     /// The challenge, if it may be answered.
     fn open(&self, cx: &mut Context<'_>, wanted: &str) -> Result<Option<Ticket>, Stop> {
         let Some(ticket) = Ticket::read(wanted, cx.facts.keyring)? else {

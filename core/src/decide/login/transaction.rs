@@ -88,7 +88,10 @@ impl Request for CheckTransaction {
             posed: None,
             by_phone: false,
         };
-        let verdict = check_readable(cx, login, &serials)?;
+        let verdict = match super::autoenroll::by_transaction(cx, &last, wanted, submitted)? {
+            Some(verdict) => verdict,
+            None => check_readable(cx, login, &serials)?,
+        };
         let used = verdict.token.as_ref().filter(|_| verdict.accepted);
         let serial = used.map_or(last, |used| used.serial.clone());
         let usage = cx.view.usage(&serial);
@@ -249,7 +252,7 @@ impl CheckStatus {
     }
 }
 
-fn status(found: &StoredChallenge, token_type: &'static str) -> ChallengeStatus {
+pub(crate) fn status(found: &StoredChallenge, token_type: &'static str) -> ChallengeStatus {
     let StoredChallenge { id, record, .. } = found;
     ChallengeStatus {
         transaction_id: id.clone(),

@@ -26,7 +26,7 @@ use crate::decision::{Refusal, Stop};
 use crate::pattern::matches_pattern;
 use crate::policy::catalogue::authentication::PUSH_WAIT;
 use crate::policy::value::OtpPinMode;
-use crate::record::{IndexKey, Key, OwnerHead, TokenType};
+use crate::record::{IndexKey, Key, OwnerHead, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::typed::is_garbled;
 use crate::user::{Owner, RealmName, Serial, TransactionId};
@@ -120,11 +120,7 @@ impl Verdict {
     /// The challenges the client is told about.
     #[must_use]
     pub fn challenges(&self) -> &[ChallengedToken] {
-        match &self.challenge {
-            None => &[],
-            Some(ChallengeReply::One(token)) => std::slice::from_ref(token),
-            Some(ChallengeReply::Several { challenges, .. }) => challenges,
-        }
+        self.challenge.as_ref().map_or(&[], ChallengeReply::tokens)
     }
 
     /// The verdict without challenges whose message no provider took. The others stay.
@@ -210,7 +206,8 @@ impl Check {
         Ok(u64::try_from(seconds).ok().filter(|seconds| *seconds > 0))
     }
 
-    fn check(&self, cx: &mut Context<'_>, identified: &Identified) -> Result<Verdict, Stop> {
+    /// The verdict of the tokens, without the policies of scope `authorization`.
+    pub(crate) fn check(&self, cx: &mut Context<'_>, identified: &Identified) -> Result<Verdict, Stop> {
         let user = match identified {
             Identified::NoUser => None,
             Identified::Known(user) => Some(user),
@@ -412,13 +409,20 @@ pub(crate) enum Owned {
 
 /// Whether the rules for users without tokens may apply to a user.
 pub(crate) fn owned_tokens(cx: &mut Context<'_>, user: &KnownUser) -> Owned {
+    owned_among(cx, user, |_| true)
+}
+
+/// The same if only some tokens count.
+pub(crate) fn owned_among(cx: &mut Context<'_>, user: &KnownUser, counts: fn(&TokenV1) -> bool) -> Owned {
     let mut owned = Owned::Nothing;
     for owner in std::iter::once(&user.owner).chain(&user.also) {
         let elsewhere: Vec<RealmName> =
             realms_of(cx, owner).into_iter().filter(|realm| *realm != user.realm).collect();
         for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
             let Key::Token(serial) = key else { continue };
-            let Some(token) = cx.view.token(&serial).filter(|token| !is_awaited(&token.info)) else {
+            let Some(token) =
+                cx.view.token(&serial).filter(|token| !is_awaited(&token.info) && counts(token))
+            else {
                 continue;
             };
             let is_here = token.realms.contains(&user.realm)

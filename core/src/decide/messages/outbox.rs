@@ -79,15 +79,33 @@ pub(crate) fn send(
         transaction: id.to_string(),
         wording: wording(cx, &recipient)?,
     };
+    let exists = cx.view.unrecorded().record(&Key::Token(serial.clone())).is_some();
+    let enrolled = (when == When::WithReply && !exists).then(|| serial.clone());
+    post(cx, Parcel { channel, providers: names, content, enrolled }, when)
+}
+
+/// A message that is worded and addressed.
+#[derive(Debug)]
+pub(crate) struct Parcel {
+    pub(crate) channel: Channel,
+    pub(crate) providers: Vec<ProviderName>,
+    pub(crate) content: Content,
+    /// As in [`MessageV1`].
+    pub(crate) enrolled: Option<Serial>,
+}
+
+/// Puts it into the outbox.
+pub(crate) fn post(cx: &mut Context<'_>, parcel: Parcel, when: When) -> Result<(), Stop> {
+    let Parcel { channel, providers: names, content, enrolled } = parcel;
+    let id = &TransactionId::from(content.transaction.as_str());
     let sealed = seal(cx, id, &content)?;
     let now = cx.facts.now;
-    let exists = cx.view.unrecorded().record(&Key::Token(serial.clone())).is_some();
     let message = MessageV1 {
         channel,
         providers: names.clone(),
         content: sealed,
         challenge: (when == When::WithReply).then(|| id.clone()),
-        enrolled: (when == When::WithReply && !exists).then(|| serial.clone()),
+        enrolled,
         claimed_until: if when == When::WithReply { now.plus_seconds(CLAIM_SECONDS) } else { now },
         expires_at: now.plus_seconds(USEFUL_SECONDS),
     };
@@ -230,7 +248,10 @@ impl Request for Claim {
         let opened = cx.facts.keyring.open(Purpose::Message, self.id.as_str(), &message.content)?;
         let content: Option<Content> = serde_json::from_slice(&opened).ok();
         let content = content.filter(|content| {
-            cx.facts.now < message.expires_at && cx.view.token(&content.serial.as_str().into()).is_some()
+            // A notice may be about a token that was deleted.
+            let is_notice = matches!(content.wording, Wording::Notice(_));
+            cx.facts.now < message.expires_at
+                && (is_notice || cx.view.token(&content.serial.as_str().into()).is_some())
         });
         let Some(content) = content else {
             cx.view.delete(key);

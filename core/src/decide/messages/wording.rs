@@ -47,6 +47,10 @@ impl Recipient {
         Ok(Self { user, realm: token.realms.first().cloned().or(default_realm) })
     }
 
+    pub(super) fn user(user: &KnownUser) -> Self {
+        Self { user: Some(user.clone()), realm: None }
+    }
+
     fn who(&self) -> Who<'_> {
         match &self.user {
             Some(user) => Who::user(user),
@@ -55,7 +59,7 @@ impl Recipient {
     }
 
     /// What the user store says, if it says anything.
-    fn attribute(&self, name: &str) -> Option<&str> {
+    pub(super) fn attribute(&self, name: &str) -> Option<&str> {
         let text = self.user.as_ref()?.entry.attributes.get(name)?.trim();
         (!text.is_empty()).then_some(text)
     }

@@ -51,42 +51,71 @@ impl Request for Init {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Enrolled, Stop> {
-        let configuration = cx.view.configuration();
-        let token_type = self.wanted_type()?;
-        if format_level(cx) < token_type.rules().profile().format_level {
-            let text =
-                format!("{} tokens can be enrolled once all nodes run this version", token_type.name());
-            return Err(Refusal::Other(text).into());
-        }
-        cx.audit.token_type = token_type.stored_name().into();
+        let token_type = self.possible_type(cx)?;
         let identified = identify(cx, &self.user)?;
         let serial = self.serial(cx, token_type)?;
         cx.audit.serial = serial.as_str().into();
         let existing = cx.view.token(&serial);
         let granted = require_init(cx, token_type, &self.user, &identified, existing.as_deref())?;
-        let user = owner(identified)?;
-
-        let rules = token_type.rules();
-        let mut draft = self.draft(cx, token_type, &serial, &configuration.settings)?;
-        if existing.is_some() && rules.completes(self) {
-            rules.enroll(cx, self, &mut draft)?;
-        } else {
-            self.set_up(cx, &mut draft, user.as_ref(), (&granted, existing.as_deref()))?;
-        }
-        let names = UriNames { issuer: &draft.issuer, account: &draft.account };
-        let otpauth_url = match &draft.seed {
-            Some(seed) => rules.otpauth_uri(&draft.token, seed, names)?,
-            None => None,
-        };
-        let seed_text = draft.shown_seed.take();
-        let detail = std::mem::take(&mut draft.detail);
-        store(cx, draft)?;
-        cx.audit.success = true;
-        Ok(Enrolled { serial, seed_text, otpauth_url, detail })
+        self.enroll(cx, (&serial, token_type), owner(identified)?.as_ref(), &granted)
     }
 }
 
+/// Stores a token, and returns what its device needs.
+pub(crate) fn store_and_show(cx: &mut Context<'_>, mut draft: Draft) -> Result<Enrolled, Stop> {
+    let names = UriNames { issuer: &draft.issuer, account: &draft.account };
+    let otpauth_url = match &draft.seed {
+        Some(seed) => draft.token.token_type.rules().otpauth_uri(&draft.token, seed, names)?,
+        None => None,
+    };
+    let (serial, seed_text) = (draft.serial.clone(), draft.shown_seed.take());
+    let detail = std::mem::take(&mut draft.detail);
+    store(cx, draft)?;
+    Ok(Enrolled { serial, seed_text, otpauth_url, detail })
+}
+
 impl Init {
+    /// Enrols the token for a user. The caller has checked the right to, and that a given serial is free.
+    pub(crate) fn for_owner(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<Enrolled, Stop> {
+        let token_type = self.possible_type(cx)?;
+        let serial = match self.serial.as_deref() {
+            Some(given) => serial::parse(given)?,
+            None => serial::generate(&mut cx.view, &mut cx.random, token_type, self.prefix.as_deref())?,
+        };
+        cx.audit.serial = serial.as_str().into();
+        self.enroll(cx, (&serial, token_type), Some(user), &Granted::Everywhere)
+    }
+
+    fn possible_type(&self, cx: &mut Context<'_>) -> Result<TokenType, Refusal> {
+        let token_type = self.wanted_type()?;
+        if format_level(cx) < token_type.rules().profile().format_level {
+            let text =
+                format!("{} tokens can be enrolled once all nodes run this version", token_type.name());
+            return Err(Refusal::Other(text));
+        }
+        cx.audit.token_type = token_type.stored_name().into();
+        Ok(token_type)
+    }
+
+    fn enroll(
+        &self,
+        cx: &mut Context<'_>,
+        (serial, token_type): (&Serial, TokenType),
+        user: Option<&KnownUser>,
+        granted: &Granted,
+    ) -> Result<Enrolled, Stop> {
+        let (configuration, existing, rules) =
+            (cx.view.configuration(), cx.view.token(serial), token_type.rules());
+        let mut draft = self.draft(cx, token_type, serial, &configuration.settings)?;
+        if existing.is_some() && rules.completes(self) {
+            rules.enroll(cx, self, &mut draft)?;
+        } else {
+            self.set_up(cx, &mut draft, user, (granted, existing.as_deref()))?;
+        }
+        cx.audit.success = true;
+        store_and_show(cx, draft)
+    }
+
     /// Sets up everything: owner, realms, PIN, and what the type needs.
     fn set_up(
         &self,
@@ -224,7 +253,7 @@ impl Init {
 }
 
 /// The user who is to own the token, who must exist.
-fn owner(identified: Identified) -> Result<Option<KnownUser>, Stop> {
+pub(super) fn owner(identified: Identified) -> Result<Option<KnownUser>, Stop> {
     match identified {
         Identified::NoUser => Ok(None),
         Identified::Known(user) => Ok(Some(user)),
@@ -300,6 +329,7 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: Draft) -> Result<Arc<TokenV1>, 
     Ok(token)
 }
 
-fn cut(description: &str) -> Box<str> {
+/// A description as it is stored.
+pub(crate) fn cut(description: &str) -> Box<str> {
     description.chars().take(DESCRIPTION_MAX).collect::<String>().into()
 }

@@ -171,7 +171,8 @@ pub(crate) fn limit_realms(
         let Some(most) = value(cx, &TOKENCOUNT, place.who(realm))? else { continue };
         let count = active_tokens(cx, realm, coming).saturating_add(coming.len());
         if i64::try_from(count).unwrap_or(i64::MAX) > most {
-            return Err(realm_is_full(realm, most).into());
+            let refusal = realm_is_full(realm, most);
+            return Err(if cx.knows_owner { Refusal::RealmFull(refusal.to_string()) } else { refusal }.into());
         }
     }
     Ok(())

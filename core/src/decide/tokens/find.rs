@@ -86,13 +86,13 @@ impl Request for SerialByOtp {
 }
 
 impl SerialByOtp {
-    fn wanted_type(&self) -> Result<Option<TokenType>, Refusal> {
+    pub(crate) fn wanted_type(&self) -> Result<Option<TokenType>, Refusal> {
         let Some(name) = self.token_type.as_deref().filter(|name| !name.is_empty()) else { return Ok(None) };
         TokenType::find(name).map(Some).ok_or_else(|| Refusal::UnknownTokenType(name.to_owned()))
     }
 
     /// The tokens with this OTP. The scan is not recorded, because nothing is written based on it.
-    fn hits(
+    pub(crate) fn hits(
         &self,
         cx: &mut Context<'_>,
         otp: &str,

@@ -235,7 +235,7 @@ impl Request for Assign {
 }
 
 /// Checks the limits of the new owner and of the realms the tokens enter.
-fn limit_assigned(
+pub(crate) fn limit_assigned(
     cx: &mut Context<'_>,
     place: &TokenPlace,
     serials: &[Serial],

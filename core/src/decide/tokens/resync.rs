@@ -40,16 +40,11 @@ impl Request for Resync {
 
     /// Every selected token is tried, so that two tokens with the same seed both get in step.
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let configuration = cx.view.configuration();
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, &admin::RESYNC, &self.selection, &selected)?;
         let mut in_step = false;
         for serial in selected.serials.iter().collect::<BTreeSet<_>>() {
-            match self.resync(cx, &configuration, serial) {
-                Ok(moved) => in_step |= moved,
-                Err(TokenFault::Seal(error @ SealError::UnknownKey(_))) => return Err(error.into()),
-                Err(fault) => cx.note(&format!("token {serial}: {fault}")),
-            }
+            in_step |= self.of_token(cx, serial)?;
         }
         cx.audit.success = in_step;
         Ok(in_step)
@@ -57,6 +52,19 @@ impl Request for Resync {
 }
 
 impl Resync {
+    /// Whether one token is in step again. Rights are the caller's business.
+    pub(crate) fn of_token(&self, cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
+        let configuration = cx.view.configuration();
+        match self.resync(cx, &configuration, serial) {
+            Ok(moved) => Ok(moved),
+            Err(TokenFault::Seal(error @ SealError::UnknownKey(_))) => Err(error.into()),
+            Err(fault) => {
+                cx.note(&format!("token {serial}: {fault}"));
+                Ok(false)
+            }
+        }
+    }
+
     /// The data of the challenges that the OTPs answer: those of the request, else the token's second newest and newest.
     fn answered(&self, cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Option<(String, String)> {
         if let Some((first, second)) = &self.challenges {

@@ -22,9 +22,11 @@ actions! { DEFINITIONS in Enrollment;
     TOKENLABEL: Text = "tokenlabel";
     /// The issuer of a token in an app, with the placeholders of tokenlabel.
     TOKENISSUER: Text = "tokenissuer";
-    /// Users without token who send the right password get a token of this type, and a challenge: sms, email, both in
-    /// the order of preference, or '*'.
+    /// Users without token who send the right password get a token of this type, and a challenge: sms, email, totp
+    /// or fido2, several in the order of preference, or '*' for sms and email.
     AUTOENROLLMENT: Text = "autoenrollment";
+    /// For clients that show only text: a totp or fido2 token of autoenrollment is set up by a link that is sent by e-mail.
+    AUTOENROLLMENT_LINK: bool = "autoenrollment_link";
     /// Users without token who send password and OTP get the unassigned token of their realm that has this OTP.
     AUTOASSIGNMENT: bool = "autoassignment";
     /// Users without token who send an OTP get the unassigned token that has it.

@@ -3,6 +3,7 @@
 use super::Values::{OneOf, Within};
 use super::{actions, family};
 use crate::policy::scope::Scope::Selfservice;
+use crate::policy::value::IntOrDuration;
 
 type Text = Box<str>;
 
@@ -71,6 +72,13 @@ actions! { SETTINGS in Selfservice;
     MFA_3_FIELDS: bool = "mfa_3_fields";
     /// Where password and OTP are needed, users without token log in with the password alone.
     MFA_PASS_ON_NO_TOKEN: bool = "mfa_passOnNoToken";
+    /// How long after showing a second factor users may add, remove or unlock tokens and set PINs, such as 10m; 0 asks for
+    /// none.
+    ///
+    /// Without this action it is five minutes in the portal, and /userservice asks for none.
+    FRESH_FACTOR: IntOrDuration = "fresh_factor";
+    /// How to reach the helpdesk, for those who cannot help themselves.
+    HELPDESK_TEXT: Text = "helpdesk_text";
     /// A text at the bottom of every page.
     FOOTER_TEXT: Text = "footer_text";
     /// Where the imprint is.
@@ -80,6 +88,6 @@ actions! { SETTINGS in Selfservice;
 }
 
 family! { ENROLL in Selfservice, "enroll": bool, "Users may enrol tokens of type ", ".";
-    "DPW" "EMAIL" "FIDO2" "FORWARD" "HMAC" "MOTP" "OCRA2" "PUSH" "PW" "QR" "RADIUS" "REMOTE" "SMS" "SPASS" "TOTP"
-    "YUBICO"
+    "DPW" "EMAIL" "FIDO2" "FORWARD" "HMAC" "MOTP" "OCRA2" "PUSH" "PW" "QR" "RADIUS" "REMOTE" "SMS" "SPASS" "TAN"
+    "TOTP" "YUBICO"
 }

@@ -8,8 +8,6 @@ use super::super::scope::Scope;
 pub enum Feature {
     /// E-mails about new tokens and PINs, which LinOTP does not send either.
     Notifications,
-    /// The self-service.
-    Selfservice,
 }
 
 impl Feature {
@@ -18,13 +16,9 @@ impl Feature {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Notifications => "notifications",
-            Self::Selfservice => "self-service",
         }
     }
 }
-
-/// Scopes in which every action waits.
-const SCOPES: [(Scope, Feature); 1] = [(Scope::Selfservice, Feature::Selfservice)];
 
 /// Single actions that wait.
 const ACTIONS: [(Scope, Feature, &[&str]); 1] =
@@ -32,11 +26,8 @@ const ACTIONS: [(Scope, Feature, &[&str]); 1] =
 
 /// What an action waits for.
 pub(super) fn feature(scope: Scope, name: &str) -> Option<Feature> {
-    let whole = SCOPES.iter().find(|(waiting, _)| *waiting == scope).map(|(_, feature)| *feature);
-    whole.or_else(|| {
-        let single = ACTIONS.iter().find(|(waiting, _, names)| *waiting == scope && names.contains(&name));
-        single.map(|(_, feature, _)| *feature)
-    })
+    let single = ACTIONS.iter().find(|(waiting, _, names)| *waiting == scope && names.contains(&name));
+    single.map(|(_, feature, _)| *feature)
 }
 
 /// Every single action that is listed.

@@ -17,12 +17,11 @@ use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 use crate::policy::value::Words;
 use crate::record::InfoValue;
+use crate::record::transaction_root;
+use crate::secret::hmac_sha256;
 use crate::token::challenge::{Attribute, validity_seconds};
 use crate::token::{Answered, Attempt, Learned, Posed, Proof, TokenFault, Verification};
 use crate::token_info;
-
-/// Bytes of a challenge.
-const CHALLENGE_BYTES: usize = 32;
 
 /// The user verification of a passkey that is the only factor.
 pub(crate) const FIRST_FACTOR: &str = "required";
@@ -85,8 +84,13 @@ pub(super) fn pose(cx: &mut Context<'_>, trigger: &Trigger<'_>, message: String)
         return Err(Refusal::Other(text).into());
     }
     let wished = value(cx, &FIDO2_USER_VERIFICATION, who)?.and_then(|Words(words)| words.into_iter().next());
+    // The same for all passkeys of a transaction, so that a browser can be asked for any of them at once.
+    let root = transaction_root(trigger.transaction_id);
     let question = Question {
-        challenge: base64url::encode(&cx.random.bytes::<CHALLENGE_BYTES>()),
+        challenge: base64url::encode(&hmac_sha256(
+            cx.facts.entropy,
+            &[b"passkeys ", root.as_str().as_bytes()],
+        )),
         user_verification: wished.map_or_else(|| "preferred".to_owned(), String::from),
         allowed_algorithms: Vec::new(),
         origins: united(cx, &FIDO2_ORIGINS, who)?.into_iter().map(String::from).collect(),

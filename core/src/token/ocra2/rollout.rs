@@ -38,6 +38,11 @@ const ITERATIONS: u32 = 10_000;
 /// Whatever the suite's hash: the apps expect this length.
 const KEY_BYTES: usize = 32;
 
+/// The phase that was done last; `None` after the roll-out.
+pub(super) fn phase(info: &TokenInfo) -> Option<&str> {
+    token_info::text(info, ROLLOUT)
+}
+
 /// Whether only the first phase is done: no answer is accepted then.
 pub(super) fn is_unfinished(info: &TokenInfo) -> bool {
     token_info::text(info, ROLLOUT) == Some("1")

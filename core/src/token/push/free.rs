@@ -249,6 +249,17 @@ pub(crate) fn may_poll(now: UnixMillis, timestamp: &str, seconds: u64) -> bool {
     sent.is_some_and(|sent| sent.abs_diff(now.seconds()) <= seconds)
 }
 
+/// What follows the prompt.
+const WITH_CODE: &str = ", and enter the code that it shows";
+const WITH_BUTTON: &str = ": press ";
+
+/// What the message of a push challenge asks for, for pages that have words of their own: the button to press, if any, and
+/// whether a code has to be typed.
+#[must_use]
+pub fn push_wish(message: &str) -> (&str, bool) {
+    (message.rsplit_once(WITH_BUTTON).map_or("", |(_, button)| button), message.ends_with(WITH_CODE))
+}
+
 /// Words a request, and what the client shows.
 pub(super) fn ask(
     cx: &mut Context<'_>,
@@ -278,7 +289,7 @@ pub(super) fn ask(
         Some("plain") => prompt,
         Some("code") => {
             question.has_code = true;
-            format!("{prompt}, and enter the code that it shows")
+            format!("{prompt}{WITH_CODE}")
         }
         _ => {
             while question.buttons.len() < BUTTONS {
@@ -289,7 +300,7 @@ pub(super) fn ask(
             }
             let right = usize::try_from(cx.random.below(3)).unwrap_or(0);
             question.right = question.buttons.get(right).cloned();
-            format!("{prompt}: press {}", question.right.as_deref().unwrap_or_default())
+            format!("{prompt}{WITH_BUTTON}{}", question.right.as_deref().unwrap_or_default())
         }
     };
     asked.question = Some(question);
@@ -300,10 +311,7 @@ pub(super) fn ask(
 pub(super) fn has_signed(attempt: &Attempt<'_>, question: &Question, word: &Word) -> bool {
     let (nonce, serial) = (&question.nonce, attempt.serial);
     let (text, signature) = match (&word.accept, &word.reject) {
-        (Some(signature), None) if word.answer != question.right => {
-            let _ = signature;
-            return false;
-        }
+        (Some(_), None) if word.answer != question.right => return false,
         (Some(signature), None) => match &word.answer {
             Some(answer) => (format!("{nonce}|{serial}|{answer}"), signature),
             None => (format!("{nonce}|{serial}"), signature),

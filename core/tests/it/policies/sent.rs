@@ -33,7 +33,9 @@ impl Site {
     fn texts(&self) -> Vec<String> {
         let all = self.state.messages.iter().map(|message| match &message.content.wording {
             Wording::Sms(text) => text.fill(message.content.carried()).expose().to_owned(),
-            other @ (Wording::Mail(_) | Wording::Call(_) | Wording::Push) => panic!("{other:?}"),
+            other @ (Wording::Mail(_) | Wording::Call(_) | Wording::Push | Wording::Notice(_)) => {
+                panic!("{other:?}")
+            }
         });
         all.collect()
     }
@@ -84,7 +86,7 @@ cases! {
         assert_eq!((site.failures("S1"), site.texts().len()), (0, 1));
     }
 
-    types_that_send_their_otps_need_no_policy(site) {
+    types_that_send_their_otps_need_no_policy_cr_11(site) {
         for token_type in ["sms", "email", "voice"] {
             site.sent(token_type);
             let id = site.challenge(&request("hans", "1234"));

@@ -3,6 +3,8 @@
 use maud::{Markup, html};
 
 use crate::language::Language;
+use crate::part::When;
+use crate::part::token::code_list;
 use crate::part::{Icon, hidden};
 use crate::say;
 
@@ -124,18 +126,34 @@ impl Passkey<'_> {
     }
 }
 
-/// Recovery codes, in groups as people type them.
+/// Recovery codes.
 #[must_use]
 pub fn codes(language: Language, serial: &str, codes: &[String], back: &str) -> Markup {
-    let grouped = |code: &str| {
-        let (first, second) = code.split_at_checked(code.len() / 2).unwrap_or((code, ""));
-        format!("{first} {second}")
-    };
     html! {
         div.work.person {
             header.head { h1 { (language.say("Recovery codes", "Notfallcodes")) } }
             p.soft { (say!(language, "Each is good once, for the day the phone is gone. They are shown only now; print them or write them down. Serial: {0}", "Jeder gilt einmal, für den Tag, an dem das Handy weg ist. Sie sind nur jetzt zu sehen; drucken oder aufschreiben. Seriennummer: {0}", serial)) }
-            ol.card.codes data-secret { @for code in codes { li.code { (grouped(code)) } } }
+            (code_list(codes))
+            p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
+        }
+    }
+}
+
+/// A link that was made for somebody: where it went, or the link itself if it was not sent.
+#[must_use]
+pub fn link(language: Language, link: &str, sent_to: Option<&str>, until: &When, back: &str) -> Markup {
+    html! {
+        div.work.person {
+            @if let Some(address) = sent_to {
+                header.head { h1 { (say!(language, "The link is on its way to {address}", "Der Link ist unterwegs an {address}")) } }
+            } @else {
+                header.head { h1 { (language.say("Pass this link on yourself", "Geben Sie diesen Link selbst weiter")) } }
+                p.soft { (language.say("It was not sent: that needs the person’s address and an e-mail provider that works.",
+                    "Er wurde nicht gesendet: Dazu braucht es die Adresse der Person und einen E-Mail-Anbieter, der funktioniert.")) }
+                p.code.secret data-secret { (link) }
+            }
+            p { (language.say("It works once, until ", "Er gilt einmal, bis ")) (until.long(language)) ". "
+                (language.say("Delete the token to take it back.", "Löschen Sie das Token, um ihn zurückzunehmen.")) }
             p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
         }
     }

@@ -178,6 +178,16 @@ const PHRASES: &[Phrase] = &[
         &[],
     ),
     phrase(SELF, "otp_pin_contents", ["A PIN contains {}", "Eine PIN enthält {}"], &[]),
+    phrase(
+        SELF,
+        "fresh_factor",
+        [
+            "Changes need a second factor no older than {}",
+            "Änderungen brauchen einen zweiten Faktor, nicht älter als {}",
+        ],
+        &[],
+    ),
+    phrase(SELF, "helpdesk_text", ["The way to the helpdesk is {}", "Der Weg zum Helpdesk ist {}"], &[]),
     phrase(SELF, "footer_text", ["At the bottom of pages stands {}", "Unten auf den Seiten steht {}"], &[]),
 ];
 

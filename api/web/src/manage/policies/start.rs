@@ -71,7 +71,8 @@ const TOPICS: [([&str; 2], &[Beginning]); 4] = [
             ),
             (
                 "selfservice",
-                "enrollTOTP, setOTPPIN, verify, resync, disable, history",
+                "enrollTOTP, enrollFIDO2, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, delete, history, \
+                 fresh_factor=5m",
                 Some(["People set up their own phone", "Jeder richtet das eigene Handy selbst ein"]),
             ),
             (

@@ -3,7 +3,7 @@
 use super::{COUNT, Kind, Known, PIN_CHECK, SOME, known};
 
 /// What LinOTP's dialogs have, and only they use.
-pub(super) const KEPT: [Known; 22] = [
+pub(super) const KEPT: [Known; 21] = [
     known(
         "FailCounterIncOnFalsePin",
         Kind::Switch,
@@ -94,13 +94,6 @@ pub(super) const KEPT: [Known; 22] = [
         Kind::Duration,
         "36h",
         ["… for how long", "… wie lange"],
-        ["", ""],
-    ),
-    known(
-        "selfservice.realmbox",
-        Kind::Switch,
-        "False",
-        ["Old portal: choose a realm", "Altes Portal: Realm wählen"],
         ["", ""],
     ),
     known(

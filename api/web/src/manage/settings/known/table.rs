@@ -4,7 +4,7 @@ use super::kept::KEPT;
 use super::{COUNT, Group, HASHES, Kind, SOME, known};
 
 /// All settings that we know, in the order of the page.
-pub const GROUPS: [Group; 12] = [
+pub const GROUPS: [Group; 13] = [
     Group {
         id: "logins",
         names: ["Logging in", "Anmelden"],
@@ -87,6 +87,41 @@ pub const GROUPS: [Group; 12] = [
                     "They get name, e-mail address and phone numbers with a login.",
                     "Sie bekommen mit einer Anmeldung Namen, E-Mail-Adresse und Telefonnummern.",
                 ],
+            ),
+        ],
+    },
+    Group {
+        id: "selfservice",
+        names: ["Self-service", "Self-Service"],
+        about: ["Policies say what people may do there.", "Richtlinien sagen, was man dort tun darf."],
+        settings: &[
+            known(
+                "selfservice.url",
+                Kind::Text,
+                "",
+                ["Address in links", "Adresse in Links"],
+                ["For example https://otp.example.com", "Zum Beispiel https://otp.example.com"],
+            ),
+            known(
+                "selfservice.language",
+                Kind::Choice(&[("en", ["English", "Englisch"]), ("de", ["German", "Deutsch"])]),
+                "en",
+                ["Language of its e-mails", "Sprache seiner E-Mails"],
+                ["", ""],
+            ),
+            known(
+                "selfservice.auth_expiry",
+                Kind::Duration,
+                "1h",
+                ["A session lasts", "Eine Sitzung dauert"],
+                ["", ""],
+            ),
+            known(
+                "selfservice.realmbox",
+                Kind::Switch,
+                "False",
+                ["People choose their realm from a list", "Der Realm wird aus einer Liste gewählt"],
+                ["", ""],
             ),
         ],
     },

@@ -1,0 +1,125 @@
+//! A browser with LinOTP's application in it, and the administrator of its site.
+
+use std::cell::{Cell, RefCell};
+
+use axum::body::Body;
+use http::Request;
+use http::header::{CONTENT_TYPE, COOKIE};
+use serde_json::{Value, json};
+
+use crate::server::{Admin, Answer, Server};
+
+/// `openssl passwd -5 -salt tessera demo`.
+const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
+pub(super) const PASSWORD: &str = "demo";
+
+pub(super) struct Browser<'a> {
+    nodes: Vec<&'a Server>,
+    turn: Cell<usize>,
+    /// Name and value.
+    pub(super) cookie: RefCell<(&'static str, String)>,
+    pub(super) admin: Admin<'a>,
+}
+
+impl<'a> Browser<'a> {
+    /// A site with alice and bob, whose requests go to these nodes in turn.
+    pub(super) async fn open(nodes: Vec<&'a Server>) -> Self {
+        let first = nodes[0];
+        let file = first.folder.path().join("passwd");
+        let users = std::fs::read_to_string(&file).unwrap().replace(":x:", &format!(":{HASH}:"));
+        std::fs::write(file, users).unwrap();
+        let admin = first.admin().await;
+        first.realm(&admin).await;
+        Self { nodes, turn: Cell::new(0), cookie: RefCell::new(("none", String::new())), admin }
+    }
+
+    pub(super) fn node(&self) -> &Server {
+        self.nodes[self.turn.replace(self.turn.get() + 1) % self.nodes.len()]
+    }
+
+    /// Sets the one policy of a scope.
+    pub(super) async fn policy(&self, scope: &str, action: &str) {
+        let form = format!("name={scope}&scope={scope}&realm=*&user=*&client=*&action={action}");
+        self.admin.post("/system/setPolicy", &form).await.value();
+    }
+
+    pub(super) async fn allow(&self, action: &str) {
+        self.policy("selfservice", action).await;
+    }
+
+    pub(super) fn session(&self) -> String {
+        self.cookie.borrow().1.clone()
+    }
+
+    pub(super) fn request(&self, method: &str, call: &str) -> http::request::Builder {
+        let cookie = format!("{}={}", self.cookie.borrow().0, self.session());
+        Request::builder().method(method).uri(format!("/userservice/{call}")).header(COOKIE, cookie)
+    }
+
+    async fn send(&self, request: Request<Body>) -> Answer {
+        let answer = self.node().send(request).await;
+        for name in ["userauthcookie", "user_selfservice"] {
+            if let Some(value) = answer.cookie(name) {
+                self.cookie.replace((name, value));
+            }
+        }
+        answer
+    }
+
+    /// A call with the cookie and nothing but this body.
+    pub(super) async fn bare(&self, call: &str, body: Value) -> Answer {
+        self.send(
+            self.request("POST", call)
+                .header(CONTENT_TYPE, "application/json")
+                .body(body.to_string().into())
+                .unwrap(),
+        )
+        .await
+    }
+
+    pub(super) async fn post(&self, call: &str, mut body: Value) -> Answer {
+        body["session"] = self.session().into();
+        self.bare(call, body).await
+    }
+
+    pub(super) async fn get(&self, call: &str, query: &str) -> Answer {
+        let call = format!("{call}?session={}&{query}", self.session());
+        self.send(self.request("GET", &call).body(Body::empty()).unwrap()).await
+    }
+
+    /// Alice sends her password.
+    pub(super) async fn sign_in(&self) -> Answer {
+        self.bare("login", json!({ "username": "alice", "password": PASSWORD })).await
+    }
+
+    /// A token as the administrator sees it; null if there is none.
+    pub(super) async fn token(&self, serial: &str) -> Value {
+        self.admin.get(&format!("/admin/show?serial={serial}")).await.value()["data"][0].clone()
+    }
+
+    /// Whether alice gets into the VPN with this.
+    pub(super) async fn logs_in(&self, pass: &str) -> bool {
+        self.node().post("/validate/check", &format!("user=alice&pass={pass}")).await.value() == true
+    }
+}
+
+impl Answer {
+    /// Value and detail; the detail is null if there is none.
+    #[track_caller]
+    pub(super) fn told(&self) -> (Value, Value) {
+        (self.value(), self.json()["detail"].clone())
+    }
+
+    /// The verdict of a reply that must not have a detail.
+    #[track_caller]
+    pub(super) fn is_yes(&self) -> bool {
+        assert_eq!(self.json().get("detail"), None);
+        self.value().as_bool().unwrap()
+    }
+
+    #[track_caller]
+    pub(super) fn assert_signed_out(&self) {
+        let error = json!({ "code": -311, "message": "No valid session" });
+        assert_eq!((self.status.as_u16(), &self.json()["result"]["error"]), (401, &error));
+    }
+}

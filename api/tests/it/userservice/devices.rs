@@ -1,0 +1,172 @@
+//! Tokens that are set up in several steps.
+
+use std::num::NonZeroU32;
+
+use data_encoding::HEXLOWER_PERMISSIVE as HEX;
+use ring::{hmac, pbkdf2};
+use serde_json::{Value, json};
+
+use super::app::QrPhone;
+use super::authenticator::Authenticator;
+use super::browser::Browser;
+
+const PHONE: QrPhone = QrPhone([1; 32]);
+
+async fn progress(browser: &Browser<'_>) -> Value {
+    browser.get("usertokenlist", "").await.value()[0]["Enrollment"].clone()
+}
+
+/// The phone reads a challenge and answers it over the network; returns what it has shown.
+async fn scan(browser: &Browser<'_>, transaction: &Value, code: &Value) -> String {
+    let (shown, signature, _) = PHONE.read(code.as_str().unwrap(), 8);
+    let form = format!("transactionid={}&pass={signature}", transaction.as_str().unwrap());
+    assert_eq!(browser.node().post("/validate/check_t", &form).await.value()["value"], true);
+    shown
+}
+
+pub(super) async fn a_phone_is_paired_and_signs_in_by_a_poll(browser: &Browser<'_>) {
+    browser.policy("authentication", "qrtoken_pairing_callback_url=https://a.example/, qrtoken_challenge_callback_url=https://a.example/, support_offline=qr").await;
+    browser.allow("enrollQR").await;
+    browser.sign_in().await;
+    let (_, made) = browser.post("enroll", json!({ "type": "qr" })).await.told();
+    let token = || json!({ "serial": made["serial"] });
+    assert_eq!(progress(browser).await, json!({ "status": "not completed", "detail": "pairing_url_sent" }));
+    assert_eq!(browser.get("context", "").await.told().1["tokenArray"], json!([]));
+    let response = PHONE.pair(made["lse_qr_url"]["value"].as_str().unwrap());
+    browser.node().post("/validate/pair", &format!("pairing_response={response}")).await.value();
+    assert_eq!(progress(browser).await["detail"], "pairing_response_received");
+    assert!(!browser.post("activate_init", token()).await.is_yes());
+    browser.allow("activate_QRToken, verify, mfa_login").await;
+    let (value, asked) = browser.post("activate_init", token()).await.told();
+    assert_eq!(json!([value, progress(browser).await["detail"]]), json!([true, "pairing_challenge_sent"]));
+    let id = &asked["transactionid"];
+    let status = async || {
+        browser
+            .post("activate_check_status", json!({ "transactionid": id, "use_offline": true }))
+            .await
+            .told()
+            .1["transactions"][id.as_str().unwrap()]
+        .clone()
+    };
+    assert_eq!(status().await["status"], "open");
+    scan(browser, id, &asked["message"]).await;
+    let closed = status().await;
+    assert_eq!(
+        json!([closed["status"], closed["valid_tan"], closed["token"]["offline_info"]["user_token_id"]]),
+        json!(["closed", true, 7])
+    );
+    assert_eq!(progress(browser).await, json!({ "status": "completed" }));
+    for (call, lines) in [("verify", 3), ("login", 2)] {
+        if call == "login" {
+            browser.sign_in().await;
+        }
+        let (_, asked) = browser.post(call, token()).await.told();
+        assert_eq!(asked["replyMode"], json!(["offline", "online"]));
+        assert!(
+            asked["img_src"].as_str().unwrap().starts_with("data:image/png")
+                && !asked["message"].as_str().unwrap().contains("://")
+        );
+        let poll = format!("transactionid={}", asked["transactionId"].as_str().unwrap());
+        assert_eq!(browser.get(call, &poll).await.value(), false);
+        let shown = scan(browser, &asked["transactionId"], &asked["transactionData"]).await;
+        assert!(shown.lines().count() == lines && shown.ends_with("alice"), "{shown}");
+        let (value, state) = browser.get(call, &poll).await.told();
+        assert_eq!(json!([value, state["status"], state["valid_tan"]]), json!([true, "closed", true]));
+        assert_eq!(browser.get("context", "").await.value(), true);
+    }
+}
+
+pub(super) async fn a_passkey_is_made_and_used(browser: &Browser<'_>) {
+    browser.policy("enrollment", "fido2_rp_id=example.org").await;
+    browser.allow("enrollFIDO2, setOTPPIN, verify, mfa_login, mfa_passOnNoToken").await;
+    browser.sign_in().await;
+    let (_, made) = browser.post("enroll", json!({ "type": "fido2", "pin": "1234" })).await.told();
+    let (serial, mut key) = (&made["serial"], Authenticator::new(1));
+    assert_eq!(progress(browser).await, json!({ "status": "unpaired" }));
+    assert!(browser.sign_in().await.is_yes(), "it does not count yet");
+    let listed = browser.get("usertokenlist", "").await;
+    assert_eq!(listed.value()[0]["LinOtp.TokenInfo"]["rp_id"], "example.org");
+    assert!(!listed.text().contains(made["registerrequest"]["challenge"].as_str().unwrap()));
+    let (_, again) =
+        browser.post("fido2_activate_begin", json!({ "serial": serial, "type": "fido2" })).await.told();
+    for (wished, is_newest) in [(&made, false), (&again, true)] {
+        let answer: Value = serde_json::from_str(&key.create(&wished["registerrequest"])).unwrap();
+        let finished = browser
+            .post("fido2_activate_finish", json!({ "serial": serial, "attestationResponse": answer }))
+            .await;
+        assert_eq!(finished.json()["result"]["status"], is_newest);
+    }
+    assert_eq!(browser.post("fido2_activate_begin", json!({ "serial": serial })).await.error().0, 905);
+    let (_, asked) = browser.post("verify", json!({ "serial": serial })).await.told();
+    let otp = format!("1234{}", key.get(&asked["signrequest"]));
+    assert!(
+        browser
+            .post("verify", json!({ "serial": serial, "transactionid": asked["transactionId"], "otp": otp }))
+            .await
+            .is_yes()
+    );
+    assert_eq!(browser.sign_in().await.value(), false);
+    let (_, asked) = browser.post("login", json!({})).await.told();
+    assert!(browser.post("login", json!({ "otp": key.get(&asked["signrequest"]) })).await.is_yes());
+}
+
+pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
+    const SUITE: &str = "OCRA-1:HOTP-SHA256-8:QA64";
+    browser.allow("enrollOCRA2").await;
+    browser.sign_in().await;
+    let (_, made) = browser
+        .post("enroll", json!({ "type": "ocra2", "genkey": 1, "sharedsecret": 1, "ocrasuite": SUITE }))
+        .await
+        .told();
+    assert_eq!(progress(browser).await, json!({ "status": "not completed", "rollout": "1" }));
+    // The base32 form of "foobar" (RFC 4648 section 10), and the XOR of its bytes.
+    let activate = || {
+        browser.post("activateocratoken", json!({ "type": "ocra2", "serial": made["serial"], "genkey": 1, "activationcode": "mzxw6ytboi17" }))
+    };
+    assert_eq!(activate().await.error().0, 410);
+    browser.allow("enrollOCRA2, activateQR2").await;
+    let value = activate().await.value();
+    let token = &value["ocratoken"];
+    assert_eq!(
+        json!([value["activate"], token["label"], token["serial"]]),
+        json!([true, "alice@myrealm", made["serial"]])
+    );
+    let sent = |name: &str| {
+        token["url"]
+            .as_str()
+            .unwrap()
+            .split(['?', '&'])
+            .find_map(|pair| pair.strip_prefix(name))
+            .unwrap()
+            .as_bytes()
+    };
+    let (nonce, mut key) = (HEX.decode(sent("no=")).unwrap(), [0; 32]);
+    let secret = [
+        &HEX.decode(made["sharedsecret"].as_str().unwrap().as_bytes()).unwrap(),
+        &b"foobar"[..],
+        &nonce[..56],
+    ]
+    .concat();
+    pbkdf2::derive(
+        pbkdf2::PBKDF2_HMAC_SHA256,
+        NonZeroU32::new(10_000).unwrap(),
+        &nonce[56..],
+        &secret,
+        &mut key,
+    );
+    // RFC 6287 section 5.
+    let mut input = [SUITE.as_bytes(), &[0], sent("ch=")].concat();
+    input.resize(SUITE.len() + 1 + 128, 0);
+    let mac = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), &input);
+    let number =
+        u32::from_be_bytes(*mac.as_ref()[usize::from(mac.as_ref()[31] & 15)..].first_chunk().unwrap())
+            & 0x7fff_ffff;
+    for (number, reply) in [
+        (number ^ 1, json!({ "value": false, "failcount": 1 })),
+        (number, json!({ "value": true, "failcount": 0 })),
+    ] {
+        let body = json!({ "type": "ocra2", "state": token["transaction"], "pass": format!("{:08}", number % 100_000_000) });
+        assert_eq!(browser.post("finishocra2token", body).await.value(), reply);
+    }
+    assert_eq!(progress(browser).await, json!({ "status": "completed" }));
+}

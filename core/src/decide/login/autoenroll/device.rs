@@ -1,0 +1,125 @@
+//! An app or a passkey that is set up during a login: the challenge carries what the device needs, or says that a link was sent.
+
+use std::collections::BTreeMap;
+
+use crate::context::Context;
+use crate::decide::challenge;
+use crate::decide::challenge::ToChallenge;
+use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::login::attempt::detail;
+use crate::decide::login::factor;
+use crate::decide::login::validate::{Owned, UsedToken, Verdict, owned_tokens, passed};
+use crate::decide::messages::notice::with_link;
+use crate::decide::messages::outbox::{Parcel, When, post};
+use crate::decide::policies::{Who, is_on};
+use crate::decide::stored::sessions;
+use crate::decide::tokens::enroll::Enrolled;
+use crate::decide::tokens::invite::link_to;
+use crate::decide::tokens::pending;
+use crate::decide::tokens::pending::Origin;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::enrollment::AUTOENROLLMENT_LINK;
+use crate::record::TokenType;
+use crate::secret::SecretText;
+use crate::token::Posed;
+use crate::token::challenge::Attribute;
+use crate::token::init::{Init, Shown};
+use crate::user::Serial;
+
+/// How long the link of a login is good.
+const LINK_HOURS: u64 = 2;
+
+const SCAN: &str = "Scan the code with your authenticator app, then enter the code that it shows";
+const REGISTER: &str = "Create a passkey for this account";
+const SENT: &str =
+    "We have sent you an e-mail with a link. Set up your second factor there, then log in again";
+
+/// Prepares the token of a user whose password was right, and challenges it.
+pub(super) fn begin(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    init: &Init,
+    password: &SecretText,
+) -> Result<Verdict, Stop> {
+    sessions::require_level(cx)?;
+    // The reply of `simplecheck` is one line of text.
+    let by_link =
+        cx.facts.caller.action == "validate/simplecheck" || is_on(cx, &AUTOENROLLMENT_LINK, Who::user(user))?;
+    if by_link && let Some(sent) = just_sent(cx, user)? {
+        return pose(cx, user, sent, SENT, Vec::new());
+    }
+    pending::discard(cx, user, &[Origin::Login, Origin::Portal])?;
+    let serial = super::enroll(cx, user, init, password)?.serial;
+    pending::hold(cx, &serial, Origin::Login, None);
+    if !by_link {
+        let Enrolled { otpauth_url, detail, .. } = pending::renew(cx, user, &serial)?;
+        let message = if otpauth_url.is_some() { SCAN } else { REGISTER };
+        let wished = detail.into_iter().filter_map(|(name, shown)| {
+            if let Shown::Json(text) = shown { Some((name, Attribute::Json(text))) } else { None }
+        });
+        let code = otpauth_url.map(|url| ("enrollment_url", Attribute::Seed(url)));
+        return pose(cx, user, serial, message, wished.chain(code).collect());
+    }
+    let link = link_to(cx, user, serial.clone(), LINK_HOURS)?.link;
+    let verdict = pose(cx, user, serial.clone(), SENT, Vec::new())?;
+    for asked in verdict.challenges() {
+        let missing = || {
+            Refusal::Other("no link was sent: it needs an email provider and the user's address".to_owned())
+        };
+        let parcel =
+            with_link(cx, user, (&serial, &asked.transaction_id), &link, LINK_HOURS)?.ok_or_else(missing)?;
+        post(cx, Parcel { enrolled: Some(serial.clone()), ..parcel }, When::WithReply)?;
+    }
+    Ok(verdict)
+}
+
+/// The token whose link is still good. Gateways ask twice, and people try again: that sends no second e-mail.
+fn just_sent(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
+    let begun = begun(cx, user)?;
+    let links = sessions::of_owner(cx, &user.owner);
+    Ok(begun.filter(|serial| links.iter().any(|(_, link)| link.setting_up.as_ref() == Some(serial))))
+}
+
+fn begun(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
+    let mut serials = tokens_of(cx, user)?.into_iter();
+    Ok(serials.find(|serial| cx.view.token(serial).is_some_and(|token| Origin::Login.has_begun(&token))))
+}
+
+fn pose(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serial: Serial,
+    message: &str,
+    attributes: Vec<(&'static str, Attribute)>,
+) -> Result<Verdict, Stop> {
+    let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
+    let posed = Some(Posed { message: message.to_owned(), data: "{}".to_owned(), attributes });
+    super::challenged(cx, user, &ToChallenge { serial, token, posed }, &BTreeMap::new())
+}
+
+/// The verdict if the transaction is that of such a token: its first right answer is the login.
+pub(crate) fn answer(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    transaction: &str,
+    typed: &SecretText,
+) -> Result<Option<Verdict>, Stop> {
+    // Whoever has got a token meanwhile is not let in by the password any more.
+    let Some(serial) = begun(cx, user)?.filter(|_| owned_tokens(cx, user) != Owned::Here) else {
+        return Ok(None);
+    };
+    let Some(token) = cx.view.token(&serial) else { return Ok(None) };
+    let asked = challenge::of_token(cx, &serial, &token, Some(transaction));
+    let Some(asked) = asked.iter().find(|asked| asked.record.open) else { return Ok(None) };
+    if &*asked.record.message == SENT {
+        detail(cx, "the token has to be set up by its link first");
+        return Ok(Some(Verdict::default()));
+    }
+    if token.token_type != TokenType::Fido2 {
+        return factor::check(cx, user, &[serial], typed, Some(transaction)).map(Some);
+    }
+    pending::register(cx, user, &serial, typed.expose())?;
+    challenge::close(cx, asked, false);
+    let token = Some(UsedToken::noted(cx, &serial, token.token_type));
+    Ok(Some(Verdict { token, ..passed(cx, "passkey registered") }))
+}

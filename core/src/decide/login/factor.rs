@@ -1,0 +1,71 @@
+//! The second factor by itself, for somebody whose password has been checked: no PIN is asked for.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::attempt::{Login, detail};
+use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::login::validate::{Verdict, check_readable};
+use crate::decide::stored::tokens::change_token;
+use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::tokens::pending;
+use crate::decision::Stop;
+use crate::policy::value::OtpPinMode;
+use crate::record::TokenV1;
+use crate::secret::SecretText;
+use crate::token::forward;
+use crate::user::Serial;
+
+/// The token whose answers count for this one: itself, or the one it forwards to.
+pub(crate) fn answering(cx: &mut Context<'_>, token: &Arc<TokenV1>) -> Arc<TokenV1> {
+    forward::find(cx, token).ok().flatten().map_or_else(|| token.clone(), |target| target.token)
+}
+
+/// Checks an answer against tokens of the user. It counts and fails as at any login. The first right answer of a token that
+/// waits for one lets it count.
+///
+/// An empty answer asks what a phone has decided about the transaction.
+pub(crate) fn check(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serials: &[Serial],
+    typed: &SecretText,
+    transaction: Option<&str>,
+) -> Result<Verdict, Stop> {
+    cx.knows_owner = true;
+    let options = &BTreeMap::new();
+    let login = Login {
+        user: Some(user),
+        submitted: typed,
+        auth_info: false,
+        transaction,
+        options,
+        posed: None,
+        by_phone: false,
+    };
+    let [serial] = serials else { return check_readable(cx, login, serials) };
+    let Some(token) = cx.view.token(serial) else {
+        detail(cx, "no token found!");
+        return Ok(Verdict::default());
+    };
+    let submitted = &without_pin(cx, &token, typed);
+    let waits = is_awaited(&token.info);
+    if waits {
+        change_token(cx, serial, |token| token.active = true);
+    }
+    let verdict = check_readable(cx, Login { submitted, ..login }, serials)?;
+    if waits && verdict.accepted {
+        pending::finish(cx, user, serial)?;
+    } else if waits {
+        change_token(cx, serial, |changed| changed.active = token.active);
+    }
+    Ok(verdict)
+}
+
+/// People type their PIN out of habit, and LinOTP's application sends it.
+fn without_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, typed: &SecretText) -> SecretText {
+    let (token, prepends) = (answering(cx, token), cx.view.configuration().settings.prepends_pin());
+    let split = token.token_type.rules().split(&token, OtpPinMode::IgnorePin, prepends, typed.expose());
+    if split.otp.is_empty() { typed.clone() } else { SecretText::from(split.otp) }
+}

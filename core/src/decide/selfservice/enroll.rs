@@ -1,0 +1,329 @@
+//! New tokens that users set up for themselves.
+
+use std::sync::Arc;
+
+use super::rights;
+use crate::context::Context;
+use crate::decide::directory::user::{KnownUser, sent};
+use crate::decide::login::validate::UsedToken;
+use crate::decide::messages::notice::{News, announce};
+use crate::decide::policies::{Who, value};
+use crate::decide::selfservice::pin_rule::{chooses_pin, inherit_pin, set_first_pin, set_pin};
+use crate::decide::selfservice::session::{Errand, Session, has_factor};
+use crate::decide::stored::sessions::{Door, Issued};
+use crate::decide::stored::tokens::change_token;
+use crate::decide::tokens::enroll::{Enrolled, store_and_show};
+use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::tokens::pending;
+use crate::decide::tokens::pending::Origin;
+use crate::decision::{Refusal, Stop, required};
+use crate::policy::catalogue::Action;
+use crate::policy::catalogue::selfservice::{
+    ACTIVATE_OCRA2, ACTIVATE_QR2, DELETE, EDIT_EMAIL, EDIT_SMS, HMAC_HASHLIB, HMAC_OTPLEN, SET_OTP_PIN,
+    TOTP_HASHLIB, TOTP_OTPLEN, TOTP_TIMESTEP,
+};
+use crate::record::{Key, Pin, Record, Stage, TokenType, TokenV1};
+use crate::secret::SecretText;
+use crate::token::init::{Init, OcraParams, SeedSource};
+use crate::user::Serial;
+
+/// A step of setting up a token.
+#[derive(Clone, Debug)]
+pub enum SetUp {
+    /// `userservice/enroll`: the token counts at once, unless its type or a policy says otherwise.
+    Enroll(Box<Init>),
+    /// In the portal: the token counts from its first right answer on, and has the PIN that its owner knows.
+    Begin {
+        /// The token.
+        wish: Box<Init>,
+        /// The one that goes then.
+        replaces: Option<String>,
+    },
+    /// `userservice/fido2_activate_begin`, and beginning again in the portal: shows anew what the device of this unfinished
+    /// token needs.
+    Renew(Option<String>),
+    /// `userservice/fido2_activate_finish`.
+    Register {
+        /// The token.
+        serial: Option<String>,
+        /// What the browser has returned.
+        made: Option<String>,
+        /// The PIN of a token that is being set up.
+        pin: Option<SecretText>,
+    },
+    /// `userservice/activateocratoken`.
+    ActivateOcra {
+        /// The token.
+        serial: Option<String>,
+        /// What the app shows.
+        code: Option<SecretText>,
+    },
+}
+
+impl Errand for SetUp {
+    type Reply = Enrolled;
+
+    fn admits(&self, stage: Stage) -> bool {
+        stage == Stage::Invited && matches!(self, Self::Renew(_) | Self::Register { .. })
+    }
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Enrolled, Stop> {
+        let enrolled = match self {
+            Self::Enroll(wish) => enroll(cx, session, wish)?,
+            Self::Begin { wish, replaces } => begin(cx, session, wish, replaces.as_deref())?,
+            Self::Renew(serial) => {
+                let (serial, _) = unfinished(cx, session, serial.as_deref())?;
+                if session.record.stage != Stage::Invited {
+                    session.require_fresh(cx)?;
+                }
+                pending::renew(cx, &session.user, &serial)?
+            }
+            Self::Register { serial, made, pin } => {
+                let (serial, token) = unfinished(cx, session, serial.as_deref())?;
+                session.require_still_first(cx, &token)?;
+                set_first_pin(cx, session, (&serial, &token), pin.as_ref())?;
+                pending::register(
+                    cx,
+                    &session.user,
+                    &serial,
+                    required(made.as_deref(), "attestationResponse")?,
+                )?;
+                session.confirm(cx);
+                Enrolled { serial, seed_text: None, otpauth_url: None, detail: Vec::new() }
+            }
+            Self::ActivateOcra { serial, code } => {
+                activate_ocra(cx, session, serial.as_deref(), code.as_ref())?
+            }
+        };
+        cx.audit.success = true;
+        Ok(enrolled)
+    }
+}
+
+/// Uses a link up: it becomes a session of the portal that can set up its token and nothing else.
+#[derive(Clone, Copy, Debug)]
+pub struct FollowLink;
+
+impl Errand for FollowLink {
+    type Reply = (Issued, Enrolled);
+
+    fn admits(&self, stage: Stage) -> bool {
+        stage == Stage::Invited
+    }
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {
+        let waiting = session.tokens(cx)?.pop().filter(|_| session.door == Door::Link);
+        let (serial, token) = waiting.ok_or(Refusal::NoSession)?;
+        // The link of a login was sent for a password, which is not enough once there is a second factor.
+        if Origin::Login.has_begun(&token) && has_factor(cx, &session.user) {
+            return Err(Refusal::NoSession.into());
+        }
+        UsedToken::noted(cx, &serial, token.token_type);
+        let enrolled = pending::renew(cx, &session.user, &serial)?;
+        session.door = Door::Portal;
+        cx.audit.success = true;
+        Ok((session.reissue(cx)?, enrolled))
+    }
+}
+
+/// The token that this session sets up, or a passkey that was prepared for the user.
+fn unfinished(
+    cx: &mut Context<'_>,
+    session: &Session,
+    serial: Option<&str>,
+) -> Result<(Serial, Arc<TokenV1>), Stop> {
+    let (serial, token) = session.token(cx, serial)?;
+    if !session.sets_up(&serial, &token) {
+        session.require(cx, &rights::to_enroll(TokenType::Fido2))?;
+        if token.token_type != TokenType::Fido2 || token.token_type.rules().unfinished(&token.info).is_none()
+        {
+            return Err(
+                Refusal::MissingParameter("serial of a FIDO2 token that is not registered yet").into()
+            );
+        }
+        session.require_fresh(cx)?;
+    }
+    Ok((serial, token))
+}
+
+fn enroll(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Enrolled, Stop> {
+    let mut init = permitted(cx, session, wish)?;
+    if wish.pin.is_none() && session.may(cx, SET_OTP_PIN.name)? {
+        return Err(Refusal::NotAllowed(
+            "The policy settings do not allow you to enroll a token without a PIN".to_owned(),
+        )
+        .into());
+    }
+    if let Some(serial) = sent(wish.serial.as_deref()) {
+        // Enrolling it again would take a token from somebody, or round the right to delete.
+        if cx.view.token(&crate::serial::parse(serial)?).is_some() {
+            return Err(Refusal::Other(format!("the serial {serial} is taken")).into());
+        }
+        init.serial = Some(serial.to_owned());
+    }
+    let enrolled = init.for_owner(cx, &session.user)?;
+    if let Some(pin) = &wish.pin {
+        set_pin(cx, session, &enrolled.serial, pin)?;
+    }
+    // The others are announced when they are finished.
+    let counts = |token: Arc<TokenV1>| !is_awaited(&token.info) && token.token_type != TokenType::Fido2;
+    if cx.view.token(&enrolled.serial).is_some_and(counts) {
+        announce(cx, &session.user, News::Added, &enrolled.serial)?;
+    }
+    Ok(enrolled)
+}
+
+fn begin(
+    cx: &mut Context<'_>,
+    session: &mut Session,
+    wish: &Init,
+    replaces: Option<&str>,
+) -> Result<Enrolled, Stop> {
+    let init = permitted(cx, session, wish)?;
+    let token_type = init.wanted_type()?;
+    if let Some(right) = rights::to_activate(token_type) {
+        session.require(cx, right)?;
+    }
+    let mut others = session.tokens(cx)?;
+    let is_paper = token_type == TokenType::Tan;
+    let old = match replaces {
+        _ if is_paper => others.iter().find(|(_, token)| token.token_type == TokenType::Tan).cloned(),
+        Some(serial) => {
+            session.require(cx, DELETE.name)?;
+            Some(session.token(cx, Some(serial))?)
+        }
+        None => None,
+    };
+    // The limits are checked as if the old token were gone already.
+    if let Some((serial, _)) = &old {
+        cx.view.delete(Key::Token(serial.clone()));
+    }
+    let enrolled = init.for_owner(cx, &session.user)?;
+    let serial = &enrolled.serial;
+    if let Some((former, token)) = &old {
+        cx.view.put(Key::Token(former.clone()), Record::Token(token.clone()));
+        change_token(cx, serial, |new| new.realms.clone_from(&token.realms));
+    }
+    others.sort_by_key(|(_, token)| !token.active);
+    let goes_with_codes =
+        |token: &TokenV1| token.pin != Pin::Unset && !token.token_type.rules().profile().always_checks_pin;
+    match old.iter().chain(&others).find(|(_, token)| goes_with_codes(token)) {
+        Some((from, token)) => inherit_pin(cx, (from, token), serial)?,
+        None if chooses_pin(cx, session)? => change_token(cx, serial, |token| token.pin = Pin::Unset),
+        None => {}
+    }
+    pending::hold(cx, serial, Origin::Portal, old.as_ref().map(|(former, _)| former));
+    if is_paper {
+        pending::finish(cx, &session.user, serial)?;
+    } else {
+        session.record.setting_up = Some(serial.clone());
+    }
+    Ok(enrolled)
+}
+
+/// What a user may have of what they ask for. Owner, realms, scope and state are never theirs to choose.
+fn permitted(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Init, Stop> {
+    required(wish.token_type.as_deref(), "type")?;
+    let (token_type, wish) = (wish.wanted_type()?, wish.clone());
+    cx.audit.token_type = token_type.stored_name().into();
+    session.require(cx, &rights::to_enroll(token_type))?;
+    session.require_fresh(cx)?;
+    pending::discard(cx, &session.user, &[Origin::Portal, Origin::Login])?;
+    let mut init = Init {
+        token_type: wish.token_type,
+        prefix: wish.prefix,
+        seed: wish.seed,
+        otplen: wish.otplen,
+        hashlib: wish.hashlib,
+        time_step: wish.time_step,
+        description: wish.description,
+        device_pin: wish.device_pin,
+        ocra: wish.ocra,
+        forward_serial: wish.forward_serial,
+        yubico_id: wish.yubico_id,
+        phone: wish.phone,
+        email_address: wish.email_address,
+        remote: wish.remote,
+        radius: wish.radius,
+        ..Init::default()
+    };
+    if token_type == TokenType::Forward {
+        session.token(cx, Some(required(init.forward_serial.as_deref(), "forward.serial")?))?;
+    }
+    if let Some((action, stored)) = stored_address(&session.user, token_type) {
+        let given = if token_type == TokenType::Sms { &init.phone } else { &init.email_address };
+        if given.as_deref().is_some_and(|given| given.trim() != stored)
+            && value(cx, action, session.who())? == Some(0)
+        {
+            let text = format!(
+                "The policy settings do not allow you to give another number or address: {}",
+                action.name
+            );
+            return Err(Refusal::NotAllowed(text).into());
+        }
+        // Whoever knew the seed would not need the phone.
+        init.seed = SeedSource::default();
+    }
+    shape_codes(cx, session.who(), token_type, &mut init)?;
+    Ok(init)
+}
+
+/// What policies say about the codes of apps. As in LinOTP they are a default for HOTP, and the rule for TOTP.
+fn shape_codes(
+    cx: &mut Context<'_>,
+    who: Who<'_>,
+    token_type: TokenType,
+    init: &mut Init,
+) -> Result<(), Stop> {
+    let mut number = |action: &Action<i64>, usual: u32| {
+        Ok::<_, Stop>(value(cx, action, who)?.and_then(|number| u32::try_from(number).ok()).unwrap_or(usual))
+    };
+    let hash = |number: u32| match number {
+        2 => "sha256".to_owned(),
+        3 => "sha512".to_owned(),
+        _ => "sha1".to_owned(),
+    };
+    if token_type == TokenType::Hmac {
+        init.otplen.get_or_insert(number(&HMAC_OTPLEN, 6)?);
+        init.hashlib.get_or_insert(hash(number(&HMAC_HASHLIB, 1)?));
+    } else if token_type == TokenType::Totp {
+        init.otplen = Some(number(&TOTP_OTPLEN, 6)?);
+        init.hashlib = Some(hash(number(&TOTP_HASHLIB, 1)?));
+        init.time_step.get_or_insert(number(&TOTP_TIMESTEP, 30)?.into());
+    }
+    init.seed.generate |= init.seed.given.is_none()
+        && matches!(token_type, TokenType::Hmac | TokenType::Totp | TokenType::Motp);
+    Ok(())
+}
+
+/// For types whose codes are sent: the action that allows another address, and the one in the user store.
+pub(super) fn stored_address(
+    user: &KnownUser,
+    token_type: TokenType,
+) -> Option<(&'static Action<i64>, &str)> {
+    let attribute =
+        |name: &str| user.entry.attributes.get(name).map(|text| text.trim()).filter(|text| !text.is_empty());
+    if token_type == TokenType::Sms {
+        return Some((&EDIT_SMS, attribute("mobile").or_else(|| attribute("phone")).unwrap_or_default()));
+    }
+    (token_type == TokenType::Email).then(|| (&EDIT_EMAIL, attribute("email").unwrap_or_default()))
+}
+
+fn activate_ocra(
+    cx: &mut Context<'_>,
+    session: &Session,
+    serial: Option<&str>,
+    code: Option<&SecretText>,
+) -> Result<Enrolled, Stop> {
+    if !session.may(cx, ACTIVATE_QR2.name)? {
+        session.require(cx, ACTIVATE_OCRA2.name)?;
+    }
+    let (serial, _) = session.token(cx, serial)?;
+    let activation_code = Some(code.ok_or(Refusal::MissingParameter("activationcode"))?.clone());
+    session.require_fresh(cx)?;
+    let init = Init { ocra: OcraParams { activation_code, ..OcraParams::default() }, ..Init::default() };
+    let configuration = cx.view.configuration();
+    let mut draft = init.draft(cx, TokenType::Ocra2, &serial, &configuration.settings)?;
+    TokenType::Ocra2.rules().enroll(cx, &init, &mut draft)?;
+    store_and_show(cx, draft)
+}

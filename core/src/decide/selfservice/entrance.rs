@@ -1,0 +1,89 @@
+//! What the self-service tells before anybody has signed in.
+
+use std::str;
+
+use crate::context::{Context, Request};
+use crate::decide::login::passkey::{BeginPasskey, PasskeyChallenge};
+use crate::decide::policies::{Who, value};
+use crate::decide::selfservice::rights::allows;
+use crate::decision::Stop;
+use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
+use crate::policy::catalogue::selfservice::{
+    FOOTER_TEXT, HELPDESK_TEXT, IMPRINT_URL, MFA_3_FIELDS, MFA_LOGIN, PRIVACY_NOTICE_URL,
+};
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::RealmName;
+
+/// `userservice/pre_context`.
+#[derive(Clone, Copy, Debug)]
+pub struct ShowEntrance;
+
+/// What is the same for everybody at a client's address.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Entrance {
+    /// `site_name`, if it is set.
+    pub site: Option<String>,
+    /// The realm of logins that name none.
+    pub default_realm: Option<RealmName>,
+    /// The realms to choose from; `None` unless `selfservice.realmbox` is on.
+    pub realms: Option<Vec<RealmName>>,
+    /// `mfa_login`.
+    pub wants_factor: bool,
+    /// `mfa_3_fields`.
+    pub has_code_field: bool,
+    /// Whether a login may assign a token.
+    pub assigns: bool,
+    /// Whether a login may enrol one.
+    pub enrolls: bool,
+    /// `footer_text`.
+    pub footer: Option<Box<str>>,
+    /// `imprint_url`.
+    pub imprint: Option<Box<str>>,
+    /// `privacy_notice_url`.
+    pub privacy: Option<Box<str>>,
+    /// `helpdesk_text`.
+    pub helpdesk: Option<Box<str>>,
+    /// A challenge for whoever has a passkey, if the site has any.
+    pub passkey: Option<PasskeyChallenge>,
+}
+
+impl Request for ShowEntrance {
+    type Reply = Entrance;
+    const AUDITED: bool = false;
+    const LISTS: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Entrance, Stop> {
+        let passkey = match BeginPasskey::default().decide(cx) {
+            Err(Stop::Refuse(_)) => None,
+            begun => Some(begun?),
+        };
+        Ok(Entrance { passkey, ..Entrance::of(cx)? })
+    }
+}
+
+impl Entrance {
+    pub(super) fn of(cx: &mut Context<'_>) -> Result<Self, Stop> {
+        let (configuration, anybody) = (cx.view.configuration(), Who::default());
+        let settings = &configuration.settings;
+        let realms = configuration.realms.keys().filter(|name| name.as_str() != ADMIN_REALM);
+        Ok(Self {
+            site: settings
+                .text("site_name")
+                .map(str::trim)
+                .filter(|name| !name.is_empty())
+                .map(str::to_owned),
+            default_realm: settings.default_realm(),
+            realms: settings.switch("selfservice.realmbox", false).then(|| realms.cloned().collect()),
+            wants_factor: allows(cx, anybody, MFA_LOGIN.name)?,
+            has_code_field: allows(cx, anybody, MFA_3_FIELDS.name)?,
+            // LinOTP reads these two in the scope of the self-service, although they work in that of enrolment.
+            assigns: allows(cx, anybody, AUTOASSIGNMENT.name)?,
+            enrolls: allows(cx, anybody, AUTOENROLLMENT.name)?,
+            footer: value(cx, &FOOTER_TEXT, anybody)?,
+            imprint: value(cx, &IMPRINT_URL, anybody)?,
+            privacy: value(cx, &PRIVACY_NOTICE_URL, anybody)?,
+            helpdesk: value(cx, &HELPDESK_TEXT, anybody)?,
+            passkey: None,
+        })
+    }
+}

@@ -1,0 +1,156 @@
+//! The PINs that users choose: `otp_pin_minlength`, `otp_pin_maxlength`, `otp_pin_contents`.
+
+use std::collections::BTreeSet;
+
+use crate::context::Context;
+use crate::decide::directory::user::UserParams;
+use crate::decide::pin::store_pin;
+use crate::decide::policies::{Who, value};
+use crate::decide::selfservice::session::Session;
+use crate::decide::stored::tokens::change_token;
+use crate::decide::tokens::enrollment_policies::{StoredAs, TokenPlace, stored_pin};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::authentication::OTPPIN;
+use crate::policy::catalogue::selfservice::{
+    OTP_PIN_CONTENTS, OTP_PIN_MAX_LENGTH, OTP_PIN_MIN_LENGTH, SET_OTP_PIN,
+};
+use crate::policy::condition::pattern::Search;
+use crate::policy::value::OtpPinMode;
+use crate::record::{Pin, TokenV1};
+use crate::secret::{Purpose, SecretText};
+use crate::settings::Settings;
+use crate::typed::composed;
+use crate::user::Serial;
+
+/// The groups of characters, in the order in which a character is tried; any other is of group `o`. As in LinOTP, `;-_` is a
+/// range, so the hyphen is not a special character.
+const GROUPS: [(char, &str); 3] = [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:,;-_<>+*!/()=?$§%&#~^]")];
+
+/// What a PIN has to be like.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PinRule {
+    /// The fewest characters.
+    pub shortest: usize,
+    /// The most.
+    pub longest: Option<usize>,
+    /// The groups of characters that are named: `c` letters, `n` digits, `s` special characters, `o` others.
+    pub groups: String,
+    /// Whether each of them has to occur; else any will do.
+    pub needs_each: bool,
+    /// Whether other groups are forbidden.
+    pub is_closed: bool,
+}
+
+impl PinRule {
+    pub(super) fn of(cx: &mut Context<'_>, who: Who<'_>) -> Result<Self, Stop> {
+        let length = |number: Option<i64>| number.and_then(|number| usize::try_from(number).ok());
+        let contents = value(cx, &OTP_PIN_CONTENTS, who)?.unwrap_or_default();
+        Ok(Self {
+            shortest: length(value(cx, &OTP_PIN_MIN_LENGTH, who)?).unwrap_or(0),
+            longest: length(value(cx, &OTP_PIN_MAX_LENGTH, who)?),
+            groups: "cnso".chars().filter(|group| contents.contains(*group)).collect(),
+            needs_each: !contents.starts_with('+'),
+            is_closed: contents.starts_with(['+', '-']),
+        })
+    }
+
+    pub(super) fn check(&self, settings: &Settings, pin: &SecretText) -> Result<(), Refusal> {
+        let unfit = |problem: String| Err(Refusal::UnfitPin(problem));
+        let pin = composed(pin.expose());
+        let length = pin.chars().count();
+        if length < self.shortest {
+            return unfit(format!("the PIN is too short: it needs at least {} characters", self.shortest));
+        }
+        if let Some(most) = self.longest.filter(|most| length > *most) {
+            return unfit(format!("the PIN is too long: it may have at most {most} characters"));
+        }
+        if self.groups.is_empty() {
+            return Ok(());
+        }
+        let found = groups_in(settings, &pin)?;
+        if let Some(other) = found.iter().find(|group| self.is_closed && !self.groups.contains(**group)) {
+            return unfit(format!("the PIN must not contain {}", name(*other)));
+        }
+        match self.groups.chars().find(|group| !found.contains(group)) {
+            Some(missing) if self.needs_each || found.is_empty() => {
+                unfit(format!("the PIN has to contain {}", name(missing)))
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+}
+
+fn groups_in(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusal> {
+    let mut patterns = Vec::new();
+    for (group, usual) in GROUPS {
+        let key = format!("linotpPolicy.pin_{group}");
+        let pattern = Search::parse(settings.text(&key).unwrap_or(usual));
+        patterns.push((group, pattern.map_err(|error| Refusal::Other(format!("setting {key}: {error}")))?));
+    }
+    let group_of = |letter: char| {
+        let found = patterns.iter().find(|(_, pattern)| pattern.is_in(letter.encode_utf8(&mut [0; 4])));
+        found.map_or('o', |(group, _)| *group)
+    };
+    Ok(pin.chars().map(group_of).collect())
+}
+
+const fn name(group: char) -> &'static str {
+    match group {
+        'c' => "letters",
+        'n' => "digits",
+        's' => "special characters",
+        _ => "characters besides letters, digits and special characters",
+    }
+}
+
+/// Whether the user may set PINs, and logins ask for them.
+pub(super) fn chooses_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
+    Ok(session.may(cx, SET_OTP_PIN.name)?
+        && value(cx, &OTPPIN, session.who())?.unwrap_or_default() == OtpPinMode::TokenPin)
+}
+
+/// Gives a token the PIN that its owner has chosen, if they may choose this one.
+pub(super) fn set_pin(
+    cx: &mut Context<'_>,
+    session: &Session,
+    serial: &Serial,
+    pin: &SecretText,
+) -> Result<(), Stop> {
+    session.require(cx, SET_OTP_PIN.name)?;
+    PinRule::of(cx, session.who())?.check(&cx.view.configuration().settings, pin)?;
+    let place = TokenPlace::of(cx, Some(&session.user), &UserParams::default());
+    let pin = stored_pin(cx, &place, serial, pin, StoredAs::default())?;
+    change_token(cx, serial, |token| token.pin = pin);
+    Ok(())
+}
+
+/// Sets the PIN of a token that is being set up and has none, where its owner has to choose one.
+pub(super) fn set_first_pin(
+    cx: &mut Context<'_>,
+    session: &Session,
+    (serial, token): (&Serial, &TokenV1),
+    pin: Option<&SecretText>,
+) -> Result<(), Stop> {
+    if !session.sets_up(serial, token) || token.pin != Pin::Unset || !chooses_pin(cx, session)? {
+        return Ok(());
+    }
+    let pin = pin.filter(|pin| !pin.expose().is_empty());
+    set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::UnfitPin("a PIN is needed".to_owned()))?)
+}
+
+/// Gives a token the PIN of another one.
+pub(super) fn inherit_pin(
+    cx: &mut Context<'_>,
+    (from, token): (&Serial, &TokenV1),
+    to: &Serial,
+) -> Result<(), Stop> {
+    let pin = match &token.pin {
+        Pin::Reversible(sealed) => {
+            let opened = cx.facts.keyring.open(Purpose::UserPin, from.as_str(), sealed)?;
+            store_pin(cx, to, &String::from_utf8_lossy(&opened), true)?
+        }
+        Pin::Unset | Pin::Hashed(_) => token.pin.clone(),
+    };
+    change_token(cx, to, |token| token.pin = pin);
+    Ok(())
+}

@@ -1,0 +1,406 @@
+//! Showing a second factor: to sign in, to confirm a change, to try a token out, or to finish a new one.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::rights;
+use crate::context::Context;
+use crate::decide::challenge;
+use crate::decide::challenge::{ChallengeReply, ToChallenge};
+use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::login::attempt::detail;
+use crate::decide::login::factor;
+use crate::decide::login::forward::forwarded_without_token;
+use crate::decide::login::transaction::{ChallengeStatus, status};
+use crate::decide::login::validate::{Check, UsedToken, Verdict, passed};
+use crate::decide::selfservice::account::obstacle;
+use crate::decide::selfservice::pin_rule::set_first_pin;
+use crate::decide::selfservice::session::{Errand, Session, is_checked_elsewhere};
+use crate::decide::stored::sessions::{Door, Issued};
+use crate::decide::tokens::first_code::is_awaited;
+use crate::decide::tokens::pending;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::selfservice::VERIFY;
+use crate::record::{Stage, TokenType, TokenV1};
+use crate::secret::SecretText;
+use crate::token::Modes;
+use crate::user::{Serial, TransactionId};
+
+/// What a client shows for a token that needs no challenge.
+const PROMPT: &str = "Please enter your otp";
+
+/// Why a token is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Aim {
+    /// The second step of signing in, or a fresh factor later on.
+    SignIn,
+    /// `verify`.
+    Try,
+    /// `activate_init`: a phone that was paired shows that it works.
+    Activate,
+    /// `finishocra2token`.
+    FinishOcra,
+}
+
+/// A step of showing it.
+#[derive(Clone, Debug)]
+pub enum Move {
+    /// Poses a challenge, with these options of the token types.
+    Ask(BTreeMap<String, String>),
+    /// What was typed, or what a passkey has signed.
+    Answer(SecretText),
+    /// Takes what a phone has answered by itself.
+    Collect,
+}
+
+/// Shows a second factor.
+#[derive(Clone, Debug)]
+pub struct Prove {
+    /// Why.
+    pub aim: Aim,
+    /// The step.
+    pub step: Move,
+    /// The token. Without it those of the transaction, or for a sign-in all.
+    pub serial: Option<String>,
+    /// For a sign-in: only the tokens that answer as this type.
+    pub answers_as: Option<TokenType>,
+    /// The challenge that is answered.
+    pub transaction: Option<String>,
+    /// The PIN of a token that is being set up.
+    pub pin: Option<SecretText>,
+}
+
+/// What came of a step.
+#[derive(Clone, Debug, Default)]
+pub struct Proven {
+    /// Whether the factor was right.
+    pub accepted: bool,
+    /// What the user is asked now.
+    pub asked: Option<Asked>,
+    /// The session's new secret.
+    pub issued: Option<Issued>,
+    /// The fail counter afterwards, if one token took part.
+    pub fail_count: u32,
+}
+
+/// What a user is asked.
+#[derive(Clone, Debug)]
+pub struct Asked {
+    /// The challenge, unless the token needs none.
+    pub challenge: Option<ChallengeReply>,
+    /// The words for a token that needs none.
+    pub prompt: &'static str,
+    /// The types that answer.
+    pub types: Vec<TokenType>,
+}
+
+/// Whether the devices of a type send their answers to the server themselves.
+#[must_use]
+pub const fn answers_online(token_type: TokenType) -> bool {
+    matches!(token_type, TokenType::Push | TokenType::Qr)
+}
+
+type Tokens = Vec<(Serial, Arc<TokenV1>)>;
+
+impl Errand for Prove {
+    type Reply = Proven;
+
+    fn admits(&self, stage: Stage) -> bool {
+        matches!((stage, self.aim), (Stage::Password, Aim::SignIn) | (Stage::Invited, Aim::Try))
+    }
+
+    fn undelivered(mut reply: Proven, id: &TransactionId) -> Proven {
+        reply.asked = reply.asked.and_then(|asked| {
+            let left = Verdict { challenge: asked.challenge, ..Verdict::default() }.without(id).challenge?;
+            Some(Asked { challenge: Some(left), ..asked })
+        });
+        reply
+    }
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Proven, Stop> {
+        let is_linotps_login = self.aim == Aim::SignIn && session.door == Door::Userservice;
+        if is_linotps_login && session.record.stage == Stage::Complete {
+            return Err(Refusal::Other("the session is signed in already".to_owned()).into());
+        }
+        let remembered = session.record.asked.as_ref().map(ToString::to_string);
+        let transaction = match self.step {
+            Move::Ask(_) => None,
+            Move::Answer(_) if !is_linotps_login => self.transaction.clone(),
+            // Only what this session has asked for: anything else was confirmed for somebody else's login.
+            Move::Answer(_) | Move::Collect => remembered,
+        };
+        let transaction = transaction.as_deref();
+        let tokens = self.tokens(cx, session, transaction)?;
+        let types: Vec<TokenType> =
+            tokens.iter().map(|(_, token)| factor::answering(cx, token).token_type).collect();
+        let needs_challenge =
+            is_linotps_login || types.iter().any(|known| known.rules().profile().modes == Modes::Challenge);
+        let verdict = match &self.step {
+            Move::Ask(_) if !needs_challenge => {
+                let asked = Some(Asked { challenge: None, prompt: PROMPT, types });
+                return Ok(Proven { asked, ..Proven::default() });
+            }
+            Move::Ask(options) => self.ask(cx, session, &tokens, options)?,
+            Move::Answer(typed) => self.answer(cx, session, &tokens, typed, transaction)?,
+            Move::Collect => collect(cx, session, &tokens, transaction)?,
+        };
+        let mut proven = Proven { accepted: verdict.accepted, ..Proven::default() };
+        if let [(serial, _)] = tokens.as_slice() {
+            proven.fail_count = cx.view.usage(serial).fail_count;
+        }
+        if verdict.accepted {
+            session.confirm(cx);
+            if session.record.stage == Stage::Password {
+                session.record.stage = Stage::Complete;
+                proven.issued = Some(session.reissue(cx)?);
+            }
+        } else if let Some(challenge) = verdict.challenge {
+            let id = challenge.transaction_id();
+            if session.record.asked.as_ref() != Some(id) {
+                session.record.asked = Some(id.clone());
+                proven.issued = is_linotps_login.then(|| session.reissue(cx)).transpose()?;
+            }
+            proven.asked = Some(Asked { challenge: Some(challenge), prompt: PROMPT, types });
+        }
+        Ok(proven)
+    }
+}
+
+impl Prove {
+    /// A step that names no transaction.
+    #[must_use]
+    pub const fn new(aim: Aim, step: Move, serial: Option<String>) -> Self {
+        Self { aim, step, serial, answers_as: None, transaction: None, pin: None }
+    }
+
+    /// The tokens that take part, if the session may use them for this.
+    fn tokens(
+        &self,
+        cx: &mut Context<'_>,
+        session: &Session,
+        transaction: Option<&str>,
+    ) -> Result<Tokens, Stop> {
+        let mut tokens = match (&self.serial, transaction) {
+            (None, Some(transaction)) => {
+                let mut tokens = session.tokens(cx)?;
+                tokens.retain(|(serial, token)| {
+                    !challenge::of_token(cx, serial, token, Some(transaction)).is_empty()
+                });
+                tokens
+            }
+            (None, None) if self.aim == Aim::SignIn => session.tokens(cx)?,
+            (serial, _) => vec![session.token(cx, serial.as_deref())?],
+        };
+        if self.aim == Aim::SignIn {
+            tokens.retain(|(_, token)| {
+                is_in_use(token)
+                    && self.answers_as.is_none_or(|wanted| factor::answering(cx, token).token_type == wanted)
+            });
+            return Ok(tokens);
+        }
+        let [(serial, token)] = tokens.as_slice() else {
+            return Err(Refusal::Other("no single open challenge has this transaction id".to_owned()).into());
+        };
+        if !session.sets_up(serial, token) {
+            self.require_right(cx, session, token)?;
+        } else if !matches!(self.step, Move::Ask(_)) || answers_online(token.token_type) {
+            session.require_still_first(cx, token)?;
+            // The PIN comes with the last form that is filled in.
+            set_first_pin(cx, session, (serial, token), self.pin.as_ref())?;
+        }
+        Ok(cx.view.token(serial).map(|token| (serial.clone(), token)).into_iter().collect())
+    }
+
+    fn require_right(&self, cx: &mut Context<'_>, session: &Session, token: &TokenV1) -> Result<(), Stop> {
+        let unsupported =
+            Refusal::Unsupported { operation: "activation", token_type: token.token_type.name() };
+        let is_unfinished = token.token_type.rules().unfinished(&token.info).is_some();
+        match (self.aim, rights::to_activate(token.token_type)) {
+            (Aim::FinishOcra, _) if token.token_type == TokenType::Ocra2 => {
+                session.require(cx, &rights::to_enroll(TokenType::Ocra2))
+            }
+            // Anybody who knows the serial can pair LinOTP's app, so this is the step that adds a way to log in.
+            (Aim::Activate | Aim::Try, Some(right)) if is_unfinished => {
+                session.require(cx, right)?;
+                session.require_fresh(cx)
+            }
+            (Aim::Activate, Some(right)) => session.require(cx, right),
+            (Aim::Activate | Aim::FinishOcra, _) => Err(unsupported.into()),
+            (Aim::Try | Aim::SignIn, _) if is_awaited(&token.info) => Ok(()),
+            (Aim::Try | Aim::SignIn, _) => session.require(cx, VERIFY.name),
+        }
+    }
+
+    fn ask(
+        &self,
+        cx: &mut Context<'_>,
+        session: &Session,
+        tokens: &Tokens,
+        options: &BTreeMap<String, String>,
+    ) -> Result<Verdict, Stop> {
+        let (mut wanted, mut options) = (Vec::new(), options.clone());
+        let login = &session.user.login;
+        for (serial, token) in tokens {
+            let as_begun =
+                TokenV1 { active: token.active || is_awaited(&token.info), ..TokenV1::clone(token) };
+            if let Some(obstacle) = obstacle(cx, serial, &as_begun) {
+                detail(cx, obstacle.text().unwrap_or("no token found!"));
+                continue;
+            }
+            // Only devices with a display get a text: for an SMS it would replace the one of the policy.
+            if matches!(
+                factor::answering(cx, token).token_type,
+                TokenType::Push | TokenType::Qr | TokenType::Ocra2
+            ) {
+                // An OCRA challenge made of this text would be the same every time, and so would its answer.
+                options.insert("challenge_type".to_owned(), "random".to_owned());
+                options.entry("data".to_owned()).or_insert_with(|| match self.aim {
+                    Aim::SignIn => format!("Selfservice Login Request\nUser: {login}"),
+                    Aim::Try | Aim::Activate | Aim::FinishOcra => {
+                        format!(
+                            "Test of a {} token\nSerial: {serial}\nUser: {login}",
+                            token.token_type.name()
+                        )
+                    }
+                });
+            }
+            wanted.push(ToChallenge { serial: serial.clone(), token: token.clone(), posed: None });
+        }
+        if wanted.is_empty() {
+            return Ok(Verdict::default());
+        }
+        let challenge = challenge::create(cx, &wanted, Some(&session.user), &options)?;
+        cx.audit.action_detail = "challenge created".into();
+        Ok(Verdict { challenge: Some(challenge), ..Verdict::default() })
+    }
+
+    fn answer(
+        &self,
+        cx: &mut Context<'_>,
+        session: &Session,
+        tokens: &Tokens,
+        typed: &SecretText,
+        transaction: Option<&str>,
+    ) -> Result<Verdict, Stop> {
+        if self.aim == Aim::SignIn
+            && self.serial.is_none()
+            && transaction.is_none()
+            && is_checked_elsewhere(cx, &session.user)?
+        {
+            let check = Check { pass: Some(typed.clone()), ..Check::default() };
+            return Ok(forwarded_without_token(cx, &session.user, &check)?.unwrap_or_default());
+        }
+        let is_foreign =
+            transaction.is_some() && transaction != session.record.asked.as_ref().map(TransactionId::as_str);
+        // A phone's yes lets in whoever names the transaction, whatever they type.
+        let is_push =
+            tokens.iter().any(|(_, token)| factor::answering(cx, token).token_type == TokenType::Push);
+        if typed.expose().trim().is_empty() || (is_foreign && is_push) {
+            detail(cx, "not checked");
+            return Ok(Verdict::default());
+        }
+        let serials: Vec<Serial> = tokens.iter().map(|(serial, _)| serial.clone()).collect();
+        factor::check(cx, &session.user, &serials, typed, transaction)
+    }
+}
+
+/// Whether a phone has answered the transaction.
+///
+/// Codes that are sent do not count: a second request joins their challenge, so the right answer may be that of another login.
+fn collect(
+    cx: &mut Context<'_>,
+    session: &Session,
+    tokens: &Tokens,
+    transaction: Option<&str>,
+) -> Result<Verdict, Stop> {
+    for (serial, token) in tokens.iter().filter(|_| transaction.is_some()) {
+        let answers_as = factor::answering(cx, token).token_type;
+        let found = challenge::of_token(cx, serial, token, transaction);
+        if !answers_online(answers_as) || !found.iter().any(|found| found.record.valid && !found.record.open)
+        {
+            continue;
+        }
+        if answers_as == TokenType::Push {
+            // This uses the confirmation up.
+            return factor::check(
+                cx,
+                &session.user,
+                std::slice::from_ref(serial),
+                &SecretText::default(),
+                transaction,
+            );
+        }
+        UsedToken::noted(cx, serial, token.token_type);
+        if is_awaited(&token.info) {
+            pending::finish(cx, &session.user, serial)?;
+        }
+        return Ok(passed(cx, "confirmed on the phone"));
+    }
+    detail(cx, "not confirmed on the phone");
+    Ok(Verdict::default())
+}
+
+/// A phone that is only paired does not sign anybody in.
+fn is_in_use(token: &TokenV1) -> bool {
+    token.active && !is_awaited(&token.info)
+}
+
+/// The tokens that a user can sign in with.
+pub(super) fn in_use(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, Stop> {
+    let mut serials = tokens_of(cx, user)?;
+    serials.retain(|serial| cx.view.token(serial).is_some_and(|token| is_in_use(&token)));
+    Ok(serials)
+}
+
+/// How far the challenges of a transaction are. Clients ask every other second, so nothing is written.
+#[derive(Clone, Debug, Default)]
+pub struct Watch {
+    /// The transaction; the one that the session waits for if absent.
+    pub transaction: Option<String>,
+    /// `use_offline`.
+    pub offline: bool,
+    /// Whether this is part of signing in: then the password is enough, and only the session's own transaction is told.
+    pub signs_in: bool,
+}
+
+/// The reply to [`Watch`].
+#[derive(Clone, Debug, Default)]
+pub struct Watched {
+    /// Those that have not expired; one that was answered comes first.
+    pub challenges: Vec<ChallengeStatus>,
+    /// Whether a phone has answered for this session, so that [`Move::Collect`] is due.
+    pub is_due: bool,
+}
+
+impl Errand for Watch {
+    type Reply = Watched;
+    const AUDITED: bool = false;
+
+    fn admits(&self, _: Stage) -> bool {
+        self.signs_in
+    }
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Watched, Stop> {
+        let own = session.record.asked.as_ref().map(TransactionId::as_str);
+        let wanted = self.transaction.as_deref().or(own);
+        let mut watched = Watched::default();
+        if wanted.is_none() || (self.signs_in && wanted != own) {
+            return Ok(watched);
+        }
+        for (serial, token) in session.tokens(cx)? {
+            for found in challenge::of_token(cx, &serial, &token, wanted) {
+                let mut status = status(&found, token.token_type.stored_name());
+                let is_answered = status.valid && !status.open;
+                watched.is_due |=
+                    is_answered && wanted == own && answers_online(factor::answering(cx, &token).token_type);
+                if self.offline && is_answered {
+                    let data = crate::decide::login::offline::data(cx, Some(&session.user), &serial)?;
+                    status.offline = data.map(|data| data.info);
+                }
+                watched.challenges.push(status);
+            }
+        }
+        watched.challenges.sort_by_key(|status| (!status.valid, status.confirmed.is_none()));
+        Ok(watched)
+    }
+}

@@ -1,0 +1,266 @@
+//! The session of a request: whose it is, and what it may do.
+
+use std::sync::Arc;
+
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
+use crate::decide::login::forward::is_forwarded;
+use crate::decide::login::validate::{Owned, owned_among};
+use crate::decide::policies::{Who, value};
+use crate::decide::selfservice::rights::allows;
+use crate::decide::stored::sessions;
+use crate::decide::stored::sessions::{Door, Issued};
+use crate::decide::tokens::pending::{Origin, is_pending};
+use crate::decision::{LoginSubject, Refusal, Stop, required};
+use crate::policy::catalogue::authentication::FORWARD_SERVER;
+use crate::policy::catalogue::selfservice::FRESH_FACTOR;
+use crate::policy::value::IntOrDuration;
+use crate::record::{Key, Record, SessionV1, Stage, TokenV1};
+use crate::secret::SecretText;
+use crate::user::{Serial, TransactionId};
+
+/// For how many seconds a second factor counts as fresh, unless a policy says otherwise.
+const FRESH_SECONDS: u64 = 300;
+
+/// The secret that a request comes with.
+#[derive(Clone, Debug)]
+pub struct Presented {
+    /// Where it has come in.
+    pub door: Door,
+    /// The value of the cookie, or the key in the link.
+    pub secret: SecretText,
+}
+
+/// Something that a user does in a session.
+pub trait Errand: Send + Sync {
+    /// What the user gets.
+    type Reply: Send;
+
+    /// Whether it is written to the audit trail.
+    const AUDITED: bool = true;
+
+    /// Whether a session that is not complete may do it.
+    fn admits(&self, stage: Stage) -> bool {
+        let _ = stage;
+        false
+    }
+
+    /// As [`Request::undelivered`].
+    fn undelivered(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
+        let _ = challenge;
+        reply
+    }
+
+    /// Decides it.
+    ///
+    /// # Errors
+    /// As [`Request::decide`].
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop>;
+}
+
+/// An errand with its session.
+#[derive(Clone, Debug)]
+pub struct InSession<E>(pub Presented, pub E);
+
+impl<E: Errand> Request for InSession<E> {
+    type Reply = E::Reply;
+    const AUDITED: bool = E::AUDITED;
+    /// The session may have begun at another node a moment ago.
+    const LISTS: bool = true;
+
+    fn undelivered(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
+        E::undelivered(reply, challenge)
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<E::Reply, Stop> {
+        let Self(presented, errand) = self;
+        let mut session = Session::resume(cx, presented)?;
+        if session.record.stage != Stage::Complete && !errand.admits(session.record.stage) {
+            return Err(Refusal::NoSession.into());
+        }
+        let reply = errand.run(cx, &mut session)?;
+        session.save(cx);
+        Ok(reply)
+    }
+}
+
+/// A session that was found good.
+#[derive(Debug)]
+pub struct Session {
+    pub(super) user: KnownUser,
+    pub(super) door: Door,
+    /// Stored after the errand, if that has changed it.
+    pub(super) record: SessionV1,
+    key: Key,
+}
+
+impl Session {
+    fn resume(cx: &mut Context<'_>, Presented { door, secret }: &Presented) -> Result<Self, Stop> {
+        let key = door.key(secret);
+        let record = Arc::unwrap_or_clone(sessions::live(cx, &key).ok_or(Refusal::NoSession)?);
+        // Scripts can read LinOTP's cookie, and it travels in addresses. Ours does neither, and phones change networks.
+        if *door == Door::Userservice && *record.client != cx.facts.caller.client {
+            return Err(Refusal::NoSession.into());
+        }
+        let params = UserParams {
+            user: record.login.to_string(),
+            realm: Some(record.realm.to_string()),
+            res_conf: None,
+        };
+        let is_same = |user: &KnownUser| user.owner == record.owner || user.also.contains(&record.owner);
+        let Some(user) = identify(cx, &params)?.known().ok().flatten().filter(is_same) else {
+            let silent = Refusal::Other("the user store does not answer".to_owned());
+            return Err(if cx.store_is_silent { silent } else { Refusal::NoSession }.into());
+        };
+        cx.knows_owner = true;
+        cx.about.insert(LoginSubject::User(user.owner.clone()));
+        Ok(Self { user, door: *door, record, key })
+    }
+
+    fn save(self, cx: &mut Context<'_>) {
+        if sessions::live(cx, &self.key).is_some_and(|stored| *stored != self.record) {
+            cx.view.put(self.key, Record::Session(Arc::new(self.record)));
+        }
+    }
+
+    pub(super) fn end(&self, cx: &mut Context<'_>) {
+        cx.view.delete(self.key.clone());
+    }
+
+    /// Signs the user out everywhere else. Links stay: the helpdesk may just have sent one.
+    pub(super) fn end_others(&self, cx: &mut Context<'_>) {
+        for (key, other) in sessions::of_owner(cx, &self.record.owner) {
+            if key != self.key && other.stage != Stage::Invited {
+                cx.view.delete(key);
+            }
+        }
+    }
+
+    /// Goes on under a new secret; the former one is void.
+    pub(super) fn reissue(&self, cx: &mut Context<'_>) -> Result<Issued, Refusal> {
+        self.end(cx);
+        let seconds = cx.view.configuration().settings.selfservice_seconds();
+        let record = SessionV1 { expires_at: cx.facts.now.plus_seconds(seconds), ..self.record.clone() };
+        sessions::issue(cx, self.door, record)
+    }
+
+    pub(super) fn who(&self) -> Who<'_> {
+        Who::user(&self.user)
+    }
+
+    pub(super) fn may(&self, cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
+        allows(cx, self.who(), action)
+    }
+
+    pub(super) fn require(&self, cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {
+        if self.may(cx, action)? {
+            return Ok(());
+        }
+        Err(Refusal::NotAllowed(format!(
+            "The policy settings do not allow you to issue this request: {action}"
+        ))
+        .into())
+    }
+
+    /// Whether this very session has begun a token that is not finished.
+    pub(super) fn sets_up(&self, serial: &Serial, token: &TokenV1) -> bool {
+        self.record.setting_up.as_ref() == Some(serial) && is_pending(token)
+    }
+
+    /// The tokens within reach, oldest first. What another session has begun is not: it may have shown more than this one.
+    pub(super) fn tokens(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
+        let mut tokens = Vec::new();
+        for serial in tokens_of(cx, &self.user)? {
+            let Some(token) = cx.view.token(&serial) else { continue };
+            if self.sets_up(&serial, &token) || !(is_pending(&token) || self.record.stage == Stage::Invited) {
+                tokens.push((serial, token));
+            }
+        }
+        tokens.sort_by_key(|(_, token)| token.created_at);
+        Ok(tokens)
+    }
+
+    /// One of them, which the audit row then names. Tokens of others look like those that do not exist.
+    pub(super) fn token(
+        &self,
+        cx: &mut Context<'_>,
+        wanted: Option<&str>,
+    ) -> Result<(Serial, Arc<TokenV1>), Stop> {
+        let wanted = required(wanted, "serial")?;
+        cx.audit.serial = wanted.into();
+        let found = self.tokens(cx)?.into_iter().find(|(serial, _)| serial.as_str() == wanted);
+        let (serial, token) = found.ok_or_else(|| Refusal::UnknownSerial(wanted.to_owned()))?;
+        cx.audit.token_type = token.token_type.stored_name().into();
+        Ok((serial, token))
+    }
+
+    /// Notes that a second factor was right. A link has done its job then.
+    pub(super) fn confirm(&mut self, cx: &mut Context<'_>) {
+        (self.record.confirmed_at, self.record.asked) = (Some(cx.facts.now), None);
+        if self.record.stage == Stage::Invited {
+            self.end(cx);
+        }
+    }
+
+    /// Whether a second factor has to be shown before ways to log in are changed.
+    ///
+    /// LinOTP's applications cannot ask for one, so there the rule needs a policy.
+    pub(super) fn is_stale(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        let seconds = match value(cx, &FRESH_FACTOR, self.who())? {
+            None if self.door == Door::Userservice => return Ok(false),
+            Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0)) => return Ok(false),
+            // The action without a value reads as 1.
+            None | Some(IntOrDuration::Int(1)) => FRESH_SECONDS,
+            Some(IntOrDuration::Int(seconds)) => u64::try_from(seconds).unwrap_or(FRESH_SECONDS),
+            Some(IntOrDuration::Seconds(seconds)) => seconds,
+        };
+        if self.record.confirmed_at.is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
+            return Ok(false);
+        }
+        Ok(has_factor(cx, &self.user) || is_checked_elsewhere(cx, &self.user)?)
+    }
+
+    /// Refuses to finish a token that was begun with the password alone, if the user has got a second factor since.
+    pub(super) fn require_still_first(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
+        if self.record.confirmed_at.is_some() || Origin::Administrator.has_begun(token) {
+            return Ok(());
+        }
+        self.require_fresh(cx)
+    }
+
+    pub(super) fn require_fresh(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        if self.is_stale(cx)? { Err(Refusal::StaleFactor.into()) } else { Ok(()) }
+    }
+}
+
+/// Whether a user has a finished token. Blocked and locked ones count: else the password would be enough to block the phone
+/// and set up another.
+pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> bool {
+    cx.store_is_silent
+        || owned_among(cx, user, |token| token.token_type.rules().unfinished(&token.info).is_none())
+            == Owned::Here
+}
+
+/// Whether another server knows the user's second factor.
+pub(super) fn is_checked_elsewhere(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let has_server = value(cx, &FORWARD_SERVER, Who::user(user))?.is_some();
+    Ok(has_server && (is_forwarded(cx, user)? || !has_factor(cx, user)))
+}
+
+/// `userservice/logout`: ends a session, if there is one. No user store has to answer for that.
+#[derive(Clone, Debug)]
+pub struct SignOut(pub Presented);
+
+impl Request for SignOut {
+    type Reply = ();
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let key = self.0.door.key(&self.0.secret);
+        if let Some(session) = sessions::live(cx, &key) {
+            (cx.audit.user, cx.audit.realm) = (session.login.clone(), session.realm.as_str().into());
+            cx.view.delete(key);
+        }
+        cx.audit.success = true;
+        Ok(())
+    }
+}

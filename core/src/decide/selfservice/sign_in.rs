@@ -1,0 +1,148 @@
+//! The first step of signing in: a password, or a passkey alone.
+
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, split_login};
+use crate::decide::login::attempt::detail;
+use crate::decide::login::fallback::is_password;
+use crate::decide::login::passkey::CheckPasskey;
+use crate::decide::login::validate::Check;
+use crate::decide::policies::Who;
+use crate::decide::selfservice::rights::allows;
+use crate::decide::selfservice::session::{has_factor, is_checked_elsewhere};
+use crate::decide::stored::sessions;
+use crate::decide::stored::sessions::{Door, Issued};
+use crate::decision::Stop;
+use crate::policy::catalogue::selfservice::{MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
+use crate::record::{SessionV1, Stage};
+use crate::resolver_name::ADMIN_REALM;
+use crate::secret::SecretText;
+use crate::user::RealmName;
+
+/// Begins a session.
+#[derive(Clone, Debug)]
+pub struct SignIn {
+    /// Where.
+    pub door: Door,
+    /// With what.
+    pub credentials: Credentials,
+}
+
+/// What somebody signs in with.
+#[derive(Clone, Debug)]
+pub enum Credentials {
+    /// `userservice/login`: the second factor may follow in another step.
+    Password(Typed),
+    /// `userservice/auth`: everything at once, and the OTP with its PIN.
+    AtOnce(Typed),
+    /// A passkey that has verified its user.
+    Passkey(CheckPasskey),
+}
+
+/// The fields of a sign-in.
+#[derive(Clone, Debug, Default)]
+pub struct Typed {
+    /// The login, possibly with its realm.
+    pub login: String,
+    /// The realm that was chosen.
+    pub realm: Option<String>,
+    /// The password in the user store.
+    pub password: SecretText,
+    /// The OTP; may be empty.
+    pub otp: SecretText,
+}
+
+impl Request for SignIn {
+    /// The session and how far it is; `None` whatever was wrong.
+    type Reply = Option<(Issued, Stage)>;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        sessions::require_level(cx)?;
+        let admitted = match &self.credentials {
+            Credentials::Password(typed) => typed.admit(cx, false)?,
+            Credentials::AtOnce(typed) => typed.admit(cx, true)?,
+            Credentials::Passkey(passkey) => {
+                passkey.owner(cx)?.filter(is_user).map(|user| (user, Shown::Factor))
+            }
+        };
+        cx.audit.success = matches!(admitted, Some((_, Shown::Enough | Shown::Factor)));
+        let Some((user, shown)) = admitted else { return Ok(None) };
+        let stage = if shown == Shown::Half { Stage::Password } else { Stage::Complete };
+        let seconds = cx.view.configuration().settings.selfservice_seconds();
+        let confirmed_at = (shown == Shown::Factor).then_some(cx.facts.now);
+        let session = SessionV1 { confirmed_at, ..sessions::new(cx, &user, stage, seconds) };
+        Ok(Some((sessions::issue(cx, self.door, session)?, stage)))
+    }
+}
+
+/// How much somebody has shown.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shown {
+    Half,
+    /// All that is asked of them, without a second factor.
+    Enough,
+    Factor,
+}
+
+/// Administrators have no self-service: a policy for all realms must not let a password replace their second factor.
+fn is_user(user: &KnownUser) -> bool {
+    user.realm.as_str() != ADMIN_REALM
+}
+
+impl Typed {
+    fn admit(&self, cx: &mut Context<'_>, at_once: bool) -> Result<Option<(KnownUser, Shown)>, Stop> {
+        let Some(user) = self.user(cx)?.filter(is_user) else {
+            detail(cx, "User not found");
+            return Ok(None);
+        };
+        // Guesses are counted by the name that is typed and not in `cx.about`: that would tell which names exist, and let
+        // anybody who reaches the portal hold up the user's other logins.
+        if !is_password(cx, &user, Some(&self.password))? {
+            detail(cx, "wrong user password -1");
+            return Ok(None);
+        }
+        // The page has to know this before anybody is known, so it is the same for all users.
+        let wants_factor = allows(cx, Who::default(), MFA_LOGIN.name)?;
+        let has_factor = has_factor(cx, &user);
+        if !wants_factor || (!has_factor && allows(cx, Who::user(&user), MFA_PASS_ON_NO_TOKEN.name)?) {
+            return Ok(Some((user, Shown::Enough)));
+        }
+        if self.otp.expose().is_empty() && !at_once {
+            detail(cx, SECOND_FACTOR_NEEDED);
+            return Ok(Some((user, Shown::Half)));
+        }
+        let is_elsewhere = is_checked_elsewhere(cx, &user)?;
+        let verdict = if has_factor && !at_once && !is_elsewhere {
+            let serials = super::prove::in_use(cx, &user)?;
+            crate::decide::login::factor::check(cx, &user, &serials, &self.otp, None)?
+        } else {
+            // Without a token the password counts too: it may get one assigned or enrolled.
+            let password = if at_once && (has_factor || is_elsewhere) { "" } else { self.password.expose() };
+            let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
+            Check { pass, ..Check::default() }.check(cx, &Identified::Known(user.clone()))?
+        };
+        let shown = if verdict.token.is_some() || is_elsewhere { Shown::Factor } else { Shown::Enough };
+        Ok(verdict.accepted.then_some((user, shown)))
+    }
+
+    /// The whole text is tried before it is split, for those whose login is an e-mail address.
+    fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+        let configuration = cx.view.configuration();
+        let known =
+            |name: &str| Some(RealmName::folded(name)).filter(|name| configuration.realms.contains_key(name));
+        let chosen = self.realm.as_deref().and_then(known).or_else(|| configuration.settings.default_realm());
+        let (login, named) = split_login(&self.login);
+        cx.audit.user = self.login.as_str().into();
+        for (login, realm) in [(self.login.as_str(), chosen), (login, named.and_then(known))] {
+            let Some(realm) = realm else { continue };
+            let params =
+                UserParams { user: login.to_owned(), realm: Some(realm.to_string()), res_conf: None };
+            if let Identified::Known(user) = identify(cx, &params)? {
+                return Ok(Some(user));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// What the audit row says when the password was right and is not enough.
+pub const SECOND_FACTOR_NEEDED: &str = "second factor needed";

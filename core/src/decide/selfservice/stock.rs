@@ -1,0 +1,98 @@
+//! Tokens without an owner, which users may take: those that were handed out with a note to register them.
+
+use crate::context::Context;
+use crate::decide::directory::user::UserParams;
+use crate::decide::login::validate::UsedToken;
+use crate::decide::messages::notice::{News, announce};
+use crate::decide::selfservice::pin_rule::set_pin;
+use crate::decide::selfservice::session::{Errand, Session};
+use crate::decide::stored::tokens::{change_token, clear_failures};
+use crate::decide::tokens::enroll::cut;
+use crate::decide::tokens::enrollment_policies::TokenPlace;
+use crate::decide::tokens::find::SerialByOtp;
+use crate::decide::tokens::lifecycle::limit_assigned;
+use crate::decide::tokens::pending::Origin;
+use crate::decision::{Refusal, Stop, required};
+use crate::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
+use crate::secret::SecretText;
+use crate::user::Serial;
+
+/// LinOTP's application compares these texts, with both blanks.
+const ELSEWHERE: &str = "The token you want to assign is  not contained in your realm!";
+const TAKEN: &str = "The token is already assigned to another user.";
+
+/// `userservice/assign`.
+#[derive(Clone, Debug, Default)]
+pub struct TakeToken {
+    /// The token.
+    pub serial: Option<String>,
+    /// Its new description.
+    pub description: Option<String>,
+    /// Its new PIN.
+    pub pin: Option<SecretText>,
+}
+
+impl Errand for TakeToken {
+    type Reply = ();
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<(), Stop> {
+        session.require(cx, ASSIGN.name)?;
+        let (serial, user) =
+            (Serial::from(required(self.serial.as_deref(), "serial")?.trim()), &session.user);
+        cx.audit.serial = serial.as_str().into();
+        session.require_fresh(cx)?;
+        let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
+        if !token.realms.is_empty() && !token.realms.contains(&user.realm) {
+            return Err(Refusal::Other(ELSEWHERE.to_owned()).into());
+        }
+        if token.owner.is_some() {
+            return Err(Refusal::Other(TAKEN.to_owned()).into());
+        }
+        cx.audit.token_type = token.token_type.stored_name().into();
+        crate::decide::tokens::pending::discard(cx, user, &[Origin::Portal, Origin::Login])?;
+        let (place, realms) =
+            (TokenPlace::of(cx, Some(user), &UserParams::default()), vec![user.realm.clone()]);
+        limit_assigned(cx, &place, std::slice::from_ref(&serial), &realms)?;
+        change_token(cx, &serial, |token| {
+            (token.owner, token.realms) = (Some(user.owner.clone()), realms);
+            if let Some(description) = &self.description {
+                token.description = cut(description);
+            }
+        });
+        if let Some(pin) = self.pin.as_ref().filter(|pin| !pin.expose().is_empty()) {
+            set_pin(cx, session, &serial, pin)?;
+        }
+        clear_failures(cx, &serial);
+        cx.audit.success = true;
+        announce(cx, user, News::Added, &serial)
+    }
+}
+
+/// `userservice/getSerialByOtp`: the token without an owner in the user's realm that shows this code. Nothing is used up.
+#[derive(Clone, Debug, Default)]
+pub struct FindInStock {
+    /// The code.
+    pub otp: Option<SecretText>,
+    /// Only tokens of this type.
+    pub token_type: Option<String>,
+}
+
+impl Errand for FindInStock {
+    type Reply = Option<Serial>;
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Option<Serial>, Stop> {
+        session.require(cx, GET_SERIAL.name)?;
+        let otp = required(self.otp.as_ref().map(SecretText::expose), "otp")?;
+        let search = SerialByOtp {
+            token_type: self.token_type.clone(),
+            assigned: Some(false),
+            ..SerialByOtp::default()
+        };
+        let mut hits = search.hits(cx, otp, search.wanted_type()?, Some(&session.user.realm));
+        if hits.len() > 1 {
+            return Err(Refusal::SeveralTokens.into());
+        }
+        cx.audit.success = true;
+        Ok(hits.pop().map(|(serial, token)| UsedToken::noted(cx, &serial, token.token_type).serial))
+    }
+}

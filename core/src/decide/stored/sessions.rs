@@ -1,0 +1,101 @@
+//! Stores and finds the sessions of users.
+
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use sha2::{Digest as _, Sha256};
+
+use crate::context::{Context, SESSIONS_LEVEL, format_level};
+use crate::decide::directory::user::KnownUser;
+use crate::decision::Refusal;
+use crate::record::{IndexKey, Key, Record, SessionV1, Stage};
+use crate::secret::SecretText;
+use crate::time::UnixMillis;
+use crate::user::Owner;
+
+/// How many sessions of one stage a user has; the oldest gives way. Stages are counted apart, so that somebody who knows only
+/// the password cannot push out those who have signed in.
+const SESSIONS_MAX: usize = 16;
+
+/// Where a secret is good. The rules differ, so that of one door opens no other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Door {
+    /// `/userservice`, for LinOTP's applications.
+    Userservice,
+    /// Our own pages.
+    Portal,
+    /// A link that was sent to somebody.
+    Link,
+}
+
+impl Door {
+    /// Where the session with this secret is kept.
+    pub(crate) fn key(self, secret: &SecretText) -> Key {
+        let prefix = match self {
+            Self::Userservice => "calls ",
+            Self::Portal => "pages ",
+            Self::Link => "link ",
+        };
+        let hash = Sha256::new().chain_update(prefix).chain_update(secret.expose()).finalize();
+        Key::Session(HEXLOWER.encode(&hash).into())
+    }
+}
+
+/// The secret of a new session, for a cookie or a link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Issued {
+    /// 64 hexadecimal digits.
+    pub secret: SecretText,
+    /// When the session ends.
+    pub expires_at: UnixMillis,
+}
+
+/// A session that begins now, with nothing shown and nothing asked.
+pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: Stage, seconds: u64) -> SessionV1 {
+    SessionV1 {
+        owner: user.owner.clone(),
+        login: user.login.as_str().into(),
+        realm: user.realm.clone(),
+        client: cx.facts.caller.client.as_str().into(),
+        expires_at: cx.facts.now.plus_seconds(seconds),
+        stage,
+        confirmed_at: None,
+        asked: None,
+        setting_up: None,
+    }
+}
+
+/// Refuses what would store a session while some member could not read it.
+pub(crate) fn require_level(cx: &mut Context<'_>) -> Result<(), Refusal> {
+    if format_level(cx) < SESSIONS_LEVEL {
+        return Err(Refusal::Other("the self-service opens once all nodes run this version".to_owned()));
+    }
+    Ok(())
+}
+
+/// Stores a session under a new secret.
+pub(crate) fn issue(cx: &mut Context<'_>, door: Door, session: SessionV1) -> Result<Issued, Refusal> {
+    require_level(cx)?;
+    let mut others = of_owner(cx, &session.owner);
+    others.retain(|(_, other)| other.stage == session.stage);
+    others.sort_by_key(|(_, other)| std::cmp::Reverse(other.expires_at));
+    for (key, _) in others.into_iter().skip(SESSIONS_MAX - 1) {
+        cx.view.delete(key);
+    }
+    let secret = SecretText::new(HEXLOWER.encode(&cx.random.bytes::<32>()));
+    let expires_at = session.expires_at;
+    cx.view.put(door.key(&secret), Record::Session(Arc::new(session)));
+    Ok(Issued { secret, expires_at })
+}
+
+/// A session that has not ended.
+pub(crate) fn live(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {
+    let Some(Record::Session(session)) = cx.view.get(key) else { return None };
+    (cx.facts.now < session.expires_at).then_some(session)
+}
+
+/// The sessions and links of a user that have not ended.
+pub(crate) fn of_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
+    let keys = cx.view.index(&IndexKey::SessionsOfOwner(owner.clone()));
+    keys.into_iter().filter_map(|key| live(cx, &key).map(|session| (key, session))).collect()
+}

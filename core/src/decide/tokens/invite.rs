@@ -1,0 +1,104 @@
+//! One-time links by which people set up a token that was prepared for them.
+
+use super::pending;
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{KnownUser, identify};
+use crate::decide::messages::notice::with_link;
+use crate::decide::messages::outbox::{When, post};
+use crate::decide::rights::require_init;
+use crate::decide::stored::sessions;
+use crate::decide::stored::sessions::{Door, Issued};
+use crate::decide::stored::transaction_id::fresh_id;
+use crate::decide::tokens::pending::Origin;
+use crate::decision::{Refusal, Stop};
+use crate::record::{SessionV1, Stage, TokenType};
+use crate::secret::SecretText;
+use crate::time::UnixMillis;
+use crate::token::init::{Init, SeedSource};
+use crate::user::{Serial, TransactionId};
+
+/// How long an administrator's link is good: over a weekend.
+const HOURS: u64 = 72;
+/// The types whose devices people connect themselves.
+const TYPES: [TokenType; 5] =
+    [TokenType::Totp, TokenType::Hmac, TokenType::Fido2, TokenType::Push, TokenType::Qr];
+
+/// `admin/invite`: prepares a token as `admin/init` does, and makes a link instead of showing its seed.
+#[derive(Clone, Debug)]
+pub struct Invite {
+    /// The token, of type `totp` unless it names one. It has to name a user; serial and seed are always generated.
+    pub token: Init,
+    /// Whether the link is sent to the user's address.
+    pub sends: bool,
+}
+
+/// A link for somebody.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Invitation {
+    /// The token that waits. Deleting it takes the link back.
+    pub serial: Serial,
+    /// The link.
+    pub link: SecretText,
+    /// When it ends.
+    pub expires_at: UnixMillis,
+    /// The address for which a provider has taken it.
+    pub sent_to: Option<String>,
+}
+
+impl Request for Invite {
+    type Reply = Invitation;
+
+    fn lane(&self) -> Option<String> {
+        self.token.lane()
+    }
+
+    fn undelivered(reply: Invitation, _: &TransactionId) -> Invitation {
+        Invitation { sent_to: None, ..reply }
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Invitation, Stop> {
+        let mut token = Init { serial: None, ..self.token.clone() };
+        token.token_type.get_or_insert_with(|| TokenType::Totp.name().to_owned());
+        token.seed = SeedSource { given: None, generate: true };
+        let token_type = token.wanted_type()?;
+        let identified = identify(cx, &token.user)?;
+        require_init(cx, token_type, &token.user, &identified, None)?;
+        if !TYPES.contains(&token_type) {
+            return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
+        }
+        let user = super::enroll::owner(identified)?.ok_or(Refusal::MissingParameter("user"))?;
+        pending::discard(cx, &user, &[Origin::Administrator, Origin::Portal, Origin::Login])?;
+        let serial = token.for_owner(cx, &user)?.serial;
+        pending::hold(cx, &serial, Origin::Administrator, None);
+        let mut invitation = link_to(cx, &user, serial, HOURS)?;
+        let id = fresh_id(cx, 0)?;
+        if self.sends
+            && let Some(parcel) = with_link(cx, &user, (&invitation.serial, &id), &invitation.link, HOURS)?
+        {
+            invitation.sent_to = Some(parcel.content.to.clone());
+            post(cx, parcel, When::WithReply)?;
+        }
+        Ok(invitation)
+    }
+}
+
+/// Makes a link to a token that waits. Its address comes from a setting: that of a request is whatever its sender likes.
+pub(crate) fn link_to(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serial: Serial,
+    hours: u64,
+) -> Result<Invitation, Refusal> {
+    let configuration = cx.view.configuration();
+    let Some(site) = configuration.settings.selfservice_site() else {
+        let text = "links need the setting selfservice.url: where people reach this cluster, such as https://otp.example.com";
+        return Err(Refusal::Other(text.to_owned()));
+    };
+    let session = SessionV1 {
+        setting_up: Some(serial.clone()),
+        ..sessions::new(cx, user, Stage::Invited, hours * 3600)
+    };
+    let Issued { secret, expires_at } = sessions::issue(cx, Door::Link, session)?;
+    let link = SecretText::new(format!("{site}/selfservice/link?key={}", secret.expose()));
+    Ok(Invitation { serial, link, expires_at, sent_to: None })
+}

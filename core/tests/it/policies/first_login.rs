@@ -1,0 +1,138 @@
+//! Apps and passkeys that are set up during a login (`autoenrollment`), or by a link.
+
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::validate::Check;
+use tessera_core::decide::selfservice::account::OpenHistory;
+use tessera_core::decide::selfservice::enroll::FollowLink;
+use tessera_core::decide::selfservice::session::Presented;
+use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::tokens::enroll::Enrolled;
+use tessera_core::decide::tokens::invite::{Invitation, Invite};
+use tessera_core::decision::Refusal;
+use tessera_core::record::{Key, Record};
+use tessera_core::token::challenge::Attribute;
+use tessera_core::token::init::Init;
+
+use super::cases;
+use super::site::{Site, answer, p, request};
+use crate::authenticator::Authenticator;
+
+/// A site where hans has no token yet.
+fn prepare(site: &mut Site, action: &str) {
+    site.allow("history, enrollTOTP");
+    site.state.delete(Key::Token("H1".into()));
+    site.state.set("selfservice.url", "https://otp.example.org/selfservice/");
+    site.provider("email", "mail");
+    site.policy(p(action).scope("enrollment"));
+}
+
+fn follow(site: &mut Site, link: &str) -> Result<(Presented, Enrolled), Refusal> {
+    let secret = link.strip_prefix("https://otp.example.org/selfservice/link?key=").unwrap().into();
+    let (issued, enrolled) = site.errand(&Presented { door: Door::Link, secret }, FollowLink)?;
+    Ok((Presented { door: Door::Portal, secret: issued.secret }, enrolled))
+}
+
+fn invite(site: &mut Site) -> Invitation {
+    let token = Init { user: UserParams::login("hans"), pin: Some("4711".into()), ..Init::default() };
+    site.state.run(&Invite { token, sends: true }).unwrap()
+}
+
+cases! {
+    the_password_brings_a_code_to_scan_and_its_first_otp_is_the_login(site) {
+        prepare(&mut site, "autoenrollment=totp, maxtoken=1");
+        site.no_challenge(&request("hans", "wrong"));
+        let repeatable = Check { repeat_key: Some("key".to_owned()), ..request("hans", "pw-hans") };
+        let writes = site.state.decide(&repeatable).txn.writes;
+        assert!(!format!("{writes:?}").contains("otpauth") && !writes.iter().any(|(_, record)| matches!(record, Some(Record::Reply(_)))));
+        site.verdict("hans", "pw-hans");
+        let verdict = site.verdict("hans", "pw-hans");
+        let (url, id) = (verdict.challenges()[0].seed().unwrap(), verdict.challenges()[0].transaction_id.as_str());
+        site.wait(400);
+        site.no_challenge(&answer("hans", "000000", id));
+        let code = site.code(url);
+        site.check("hans", &code, false).no_challenge(&answer("eva", &code, id));
+        assert!(site.state.run(&answer("hans", &code, id)).unwrap().accepted);
+        site.check("hans", &format!("pw-hans{code}"), false).no_challenge(&request("hans", "pw-hans"));
+        let code = site.code(url);
+        site.check("hans", &format!("pw-hans{code}"), true);
+    }
+
+    a_passkey_is_made_during_a_login(site) {
+        prepare(&mut site, "autoenrollment=fido2, fido2_rp_id=example.org");
+        let mut key = Authenticator::new(1);
+        for name in ["registerrequest", "signrequest"] {
+            let verdict = site.verdict("hans", "pw-hans");
+            let asked = &verdict.challenges()[0];
+            let (told, Attribute::Json(wished)) = &asked.attributes[0] else { panic!("{asked:?}") };
+            assert_eq!(told, name);
+            let wished = serde_json::from_str(wished).unwrap();
+            let made = if name == "signrequest" { key.get(&wished) } else { key.create(&wished) };
+            let (transaction_id, pass) = (Some(asked.transaction_id.to_string()), Some(made.as_str().into()));
+            let check = CheckTransaction { transaction_id, pass, ..CheckTransaction::default() };
+            for is_first in [true, false] {
+                let checked = site.state.run(&check).unwrap();
+                assert_eq!(matches!(checked, TransactionVerdict::Checked { verdict, .. } if verdict.accepted), is_first);
+            }
+        }
+    }
+
+    a_client_that_shows_only_text_has_one_link_sent(site) {
+        prepare(&mut site, "autoenrollment=totp, autoenrollment_link");
+        site.state.silent.insert("mail");
+        site.no_challenge(&request("hans", "pw-hans"));
+        site.state.silent.clear();
+        for _ in 0..2 {
+            let verdict = site.verdict("hans", "pw-hans");
+            assert!(verdict.challenges()[0].attributes.is_empty() && verdict.challenges()[0].message.contains("e-mail"));
+        }
+        assert_eq!(site.state.messages.len(), 1);
+        let link = site.state.messages[0].content.otp.expose().to_owned();
+        let (session, new) = follow(&mut site, &link).unwrap();
+        assert_eq!(site.finish(&session, &new, None), Ok(true));
+        let code = site.code(new.otpauth_url.unwrap().expose());
+        site.check("hans", &format!("pw-hans{code}"), true);
+    }
+
+    what_a_password_has_begun_is_void_once_there_is_a_second_factor(site) {
+        prepare(&mut site, "autoenrollment=totp");
+        site.state.caller.action = "validate/simplecheck".to_owned();
+        site.verdict("hans", "pw-hans");
+        site.enroll("H1", "1234", "hans", "");
+        let link = site.state.messages[0].content.otp.expose().to_owned();
+        assert_eq!(follow(&mut site, &link).err(), Some(Refusal::NoSession));
+        let session = site.sign_in(Door::Portal, "eva");
+        let new = site.begin(&session, "totp", None).unwrap();
+        site.enroll("H2", "1234", "eva", "");
+        assert_eq!(site.finish(&session, &new, None), Err(Refusal::StaleFactor));
+    }
+
+    the_link_of_the_helpdesk_works_once_for_one_token(site) {
+        prepare(&mut site, "maxtoken=2");
+        site.enroll("H1", "1234", "hans", "");
+        let (former, made) = (invite(&mut site), invite(&mut site));
+        assert_eq!(made.sent_to.as_deref(), Some("hans@example.org"));
+        assert!(follow(&mut site, former.link.expose()).is_err());
+        let (session, new) = follow(&mut site, made.link.expose()).unwrap();
+        assert!(follow(&mut site, made.link.expose()).is_err());
+        assert_eq!(site.errand(&session, OpenHistory), Err(Refusal::NoSession));
+        assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
+        assert_eq!(site.finish(&session, &new, None), Ok(true));
+        assert_eq!(site.finish(&session, &new, None), Err(Refusal::NoSession));
+        let code = site.code(new.otpauth_url.unwrap().expose());
+        site.check("hans", &format!("4711{code}"), true);
+        assert!(site.has("H1") && !format!("{:?}", site.state.audit).contains("key="));
+    }
+
+    a_link_ends_with_its_time_and_with_its_token(site) {
+        prepare(&mut site, "maxtoken=1");
+        site.state.silent.insert("mail");
+        let made = invite(&mut site);
+        assert_eq!((made.sent_to, site.has(made.serial.as_str())), (None, true));
+        site.wait(72 * 3600);
+        assert!(follow(&mut site, made.link.expose()).is_err());
+        let made = invite(&mut site);
+        site.state.delete(Key::Token(made.serial));
+        assert!(follow(&mut site, made.link.expose()).is_err());
+    }
+}
