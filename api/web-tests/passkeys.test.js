@@ -5,14 +5,9 @@ import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
 import { Balancer } from "./harness/balancer.js";
-import { openBrowser, openPage, visitor } from "./harness/browser.js";
+import { openBrowser, openPage, plugInKey, visitor } from "./harness/browser.js";
 import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
 import { Office, PIN, REALM } from "./harness/office.js";
-
-const KEY = {
-  protocol: "ctap2", transport: "usb", hasResidentKey: true, hasUserVerification: true, isUserVerified: true,
-  automaticPresenceSimulation: true,
-};
 
 const cluster = await Cluster.start();
 const office = new Office(cluster);
@@ -36,10 +31,7 @@ after(async () => {
 async function signedIn() {
   const context = await visitor(browser);
   const { page, complaints } = await openPage(context);
-  const devtools = await context.newCDPSession(page);
-  await devtools.send("WebAuthn.enable");
-  const { authenticatorId } = await devtools.send("WebAuthn.addVirtualAuthenticator", { options: KEY });
-  const key = (command, more) => devtools.send(`WebAuthn.${command}`, { authenticatorId, ...more });
+  const key = await plugInKey(page);
   const admin = new Administrator(page);
   await page.goto(`${site}/manage/`);
   await admin.types("Login", ADMINISTRATOR.login);

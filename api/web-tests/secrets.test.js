@@ -10,7 +10,8 @@ import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, visitor } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { codeNow, fromBase32 } from "./harness/code.js";
-import { Office, REALM } from "./harness/office.js";
+import { Office, PASSWORD, REALM } from "./harness/office.js";
+import { User } from "./harness/user.js";
 
 const PIN = "80624971";
 
@@ -33,6 +34,18 @@ function filesWith(folder, texts) {
   });
 }
 
+async function assertNoTrace(page, secrets) {
+  await pause(1000);
+  const texts = await page.evaluate(() => [
+    document.documentElement.outerHTML, location.href, JSON.stringify(history.state), JSON.stringify(localStorage), JSON.stringify(sessionStorage),
+  ]);
+  // The browser does not keep the page with the seed, and asks before it would send the form again.
+  texts.push(await page.goBack().then(() => page.content(), () => ""));
+  for (const text of texts) for (const secret of secrets) assert.ok(!text.includes(secret), secret);
+  const nodes = cluster.nodes.map(({ config }) => join(config, ".."));
+  assert.deepEqual(nodes.flatMap((folder) => filesWith(folder, secrets)), []);
+}
+
 test("seed and PIN leave no trace", async () => {
   const { page, complaints } = await openPage(await visitor(browser, { cookies: cluster.cookies }));
   const admin = new Administrator(page);
@@ -45,15 +58,21 @@ test("seed and PIN leave no trace", async () => {
   const secrets = [key, seed.toString("hex"), PIN];
   await admin.types(/Enter the code/, codeNow(seed));
   await admin.reads("can log in");
-  await pause(1000);
+  await assertNoTrace(page, secrets);
+  assert.deepEqual(complaints, []);
+});
 
-  const texts = await page.evaluate(() => [
-    document.documentElement.outerHTML, location.href, JSON.stringify(history.state), JSON.stringify(localStorage), JSON.stringify(sessionStorage),
-  ]);
-  // The browser does not keep the page with the seed, and asks before it would send the form again.
-  texts.push(await page.goBack().then(() => page.content(), () => ""));
-  for (const text of texts) for (const secret of secrets) assert.ok(!text.includes(secret), secret);
-  const nodes = cluster.nodes.map(({ config }) => join(config, ".."));
-  assert.deepEqual(nodes.flatMap((folder) => filesWith(folder, secrets)), []);
+test("nor do they in the portal, and neither do password and session", async () => {
+  await office.rule("portal", "selfservice", "enrollTOTP, setOTPPIN");
+  const { page, complaints } = await openPage(await visitor(browser));
+  const user = new User(page, cluster.nodes[1].http);
+  await user.signsIn("bob");
+  const key = await user.scans();
+  await user.types("Choose a PIN", PIN);
+  await user.enters(codeNow(fromBase32(key)));
+  await user.reads("It is set up");
+  const [session] = await page.context().cookies();
+  assert.ok(session.httpOnly);
+  await assertNoTrace(page, [key, fromBase32(key).toString("hex"), PIN, PASSWORD, session.value]);
   assert.deepEqual(complaints, []);
 });

@@ -11,7 +11,7 @@ const PATIENCE = 10_000;
 export function openBrowser({ folder }) {
   process.env.TMPDIR = folder;
   return chromium.launch({
-    executablePath: "/usr/bin/chromium",
+    executablePath: "/usr/bin/chromium-headless-shell",
     args: ["--headless", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
     env: { ...process.env, FONTCONFIG_FILE: FONTS, XDG_CACHE_HOME: folder },
   });
@@ -38,4 +38,17 @@ export async function openPage(context) {
     if (reply.status() >= 500) complaints.push(`${reply.status()}: ${reply.request().method()} ${reply.url()}`);
   });
   return { page, complaints };
+}
+
+const KEY = {
+  protocol: "ctap2", transport: "usb", hasResidentKey: true, hasUserVerification: true, isUserVerified: true,
+  automaticPresenceSimulation: true,
+};
+
+/** Gives a page a security key that exists only in the browser. Returns what sends commands to it. */
+export async function plugInKey(page) {
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send("WebAuthn.enable");
+  const { authenticatorId } = await devtools.send("WebAuthn.addVirtualAuthenticator", { options: KEY });
+  return (command, more) => devtools.send(`WebAuthn.${command}`, { authenticatorId, ...more });
 }

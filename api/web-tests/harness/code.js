@@ -3,6 +3,7 @@
 import { createHmac } from "node:crypto";
 
 const STEP = 30_000;
+const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
 /** The code of an event-based token. */
 export function codeAt(seed, counter, digits = 6) {
@@ -13,13 +14,20 @@ export function codeAt(seed, counter, digits = 6) {
   return String(number % 10 ** digits).padStart(digits, "0");
 }
 
-/** The code that an authenticator app shows now. */
-export function codeNow(seed) {
-  return codeAt(seed, Math.floor(Date.now() / STEP));
+/** The code that an authenticator app shows now, or so many steps later. */
+export function codeNow(seed, steps = 0) {
+  return codeAt(seed, Math.floor(Date.now() / STEP) + steps);
 }
 
 /** A seed as pages write it for people who cannot scan a QR code. */
 export function fromBase32(text) {
-  const bits = [...text.replace(/[^A-Z2-7]/g, "")].map((letter) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(letter).toString(2).padStart(5, "0"));
+  const bits = [...text.replace(/[^A-Z2-7]/g, "")].map((letter) => BASE32.indexOf(letter).toString(2).padStart(5, "0"));
   return Buffer.from(bits.join("").match(/.{8}/g).map((byte) => parseInt(byte, 2)));
+}
+
+/** RFC 4648, with padding. */
+export function toBase32(bytes) {
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, "0")).join("");
+  const text = bits.match(/.{1,5}/g).map((five) => BASE32[parseInt(five.padEnd(5, "0"), 2)]).join("");
+  return text.padEnd(Math.ceil(text.length / 8) * 8, "=");
 }

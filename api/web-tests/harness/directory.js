@@ -57,7 +57,7 @@ export async function openDirectory(folder, people) {
   return { address: `ldap://127.0.0.1:${port}`, stop: () => server.kill("SIGKILL") };
 }
 
-async function freePort() {
+export async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address();
@@ -66,7 +66,7 @@ async function freePort() {
   return port;
 }
 
-async function answers(port) {
+export async function answers(port) {
   const socket = connect(port, "127.0.0.1");
   const open = await once(socket, "connect").then(() => true, () => false);
   socket.destroy();

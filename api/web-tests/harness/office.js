@@ -1,11 +1,13 @@
 // People and tokens that do not exist.
 
-import { randomBytes } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 
 import { codeAt, codeNow } from "./code.js";
 
 export const REALM = "office";
 export const PIN = "1234";
+/** Everybody's password. */
+export const PASSWORD = "Grüße & 7 Zwerge";
 const WRONG_CODES_MAX = 3;
 
 /** Nobody's login is in the name of somebody else, so that a search finds one person. */
@@ -53,12 +55,18 @@ export class Office {
   /** Makes the realm with its people, and as many newcomers as the tests need. */
   async open(newcomers = 0) {
     const people = [...PEOPLE, ...Array.from({ length: newcomers }, (_, number) => newcomer(number))];
-    const lines = people.map(({ login, first, last }, id) => [login, id + 1000, first, last, "", `+49 170 ${1000 + id}`, `${login}@example.com`].join());
-    const file = new Blob([["username,userid,givenname,surname,phone,mobile,email", ...lines].join("\n")]);
+    const hash = `{SHA}${createHash("sha1").update(PASSWORD).digest("base64")}`;
+    const lines = people.map(({ login, first, last }, id) => [login, id + 1000, first, last, "", `+49 170 ${1000 + id}`, `${login}@example.com`, hash].join());
+    const file = new Blob([["username,userid,givenname,surname,phone,mobile,email,password", ...lines].join("\n")]);
     await this.#cluster.call("/tools/import_users", { resolver: "people", file });
     await this.#cluster.call("/system/setRealm", { realm: REALM, resolvers: "useridresolver.SQLIdResolver.IdResolver.people" });
     // The list then tells when somebody logged in last.
     await this.#cluster.call("/system/setConfig", { "token.last_access": "true" });
+  }
+
+  /** Sets a policy for some people, or for all. */
+  async rule(name, scope, action, user = "*") {
+    await this.#cluster.call("/system/setPolicy", { name, scope, action, user, realm: REALM, client: "*", active: "True" });
   }
 
   /** Somebody whom no other task knows. */
