@@ -56,7 +56,7 @@ pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
     if call.params.filled("credential_id").is_some() {
         return passkey::check(&call).await;
     }
-    let request = Check { repeat_key: call.repeat_key.take(), ..read(&mut call) };
+    let request = Check { repeat_key: call.repeat_key.clone(), ..read(&mut call) };
     let qr = QrWish::read(&call.params);
     Ok(match once::run(&call, request, identity).await? {
         Checked::Verdict(verdict) => render(&verdict, qr.as_ref()),

@@ -25,7 +25,7 @@ pub(crate) const CHECK_S: Doc = Doc::new(
 
 pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");
-    let repeat_key = call.repeat_key.take();
+    let repeat_key = call.repeat_key.clone();
     let params = &call.params;
     let request = CheckSerial(Check {
         user: call.user(),

@@ -32,6 +32,8 @@ pub(super) async fn for_phone(call: &Call, verdict: &Verdict) -> Phone {
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
         transaction_id: Some(token.transaction_id.to_string()),
+        // A repeated request may wait at another node, and has to get the same answer. No key of a client has a blank.
+        repeat_key: call.repeat_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
         ..Check::default()
     }))
 }

@@ -286,6 +286,12 @@ def check_waiting(cluster, phone):
             assert not login.done()
             assert phone.decide(transaction, signed, word)
             assert login.result()["result"]["value"] is (word == "ACCEPT"), word
+        fields, key = {"serial": "PU1", "pass": PIN, "data": "repeated"}, {"Idempotency-Key": "one-login"}
+        logins = [pool.submit(cluster.ask, "/validate/check_s", fields, url=url, headers=key) for url in cluster.urls]
+        transaction, _, signed = phone.asked()
+        assert phone.decide(transaction, signed, "ACCEPT")
+        assert [login.result()["result"]["value"] for login in logins] == [True] * 3
+        assert not cluster.answer("PU1", transaction, "")
     cluster.manage("/system/delPolicy", {"name": "wait"})
 
 
