@@ -41,6 +41,7 @@ pub struct ClientBuilder {
     timeout: Option<Duration>,
     ca_pem: Option<Vec<u8>>,
     insecure: bool,
+    any_host_name: bool,
     session: Option<Session>,
     api_key: Option<Secret>,
 }
@@ -95,6 +96,13 @@ impl ClientBuilder {
         self
     }
 
+    /// Accepts a certificate of a trusted authority for whatever name. Safe only with an authority of one's own.
+    #[must_use]
+    pub fn any_host_name(mut self, any: bool) -> Self {
+        self.any_host_name = any;
+        self
+    }
+
     /// Continues a session saved by an earlier run.
     #[must_use]
     pub fn session(mut self, session: Session) -> Self {
@@ -134,9 +142,13 @@ impl ClientBuilder {
             value.set_sensitive(true);
             headers.insert(AUTHORIZATION, value);
         }
+        let tls = match self.any_host_name && !self.insecure {
+            true => tls::for_any_name(self.ca_pem.as_deref())?,
+            false => tls::tls_config(self.ca_pem.as_deref(), self.insecure)?,
+        };
         let http = reqwest::Client::builder()
             .default_headers(headers)
-            .use_preconfigured_tls(tls::tls_config(self.ca_pem.as_deref(), self.insecure)?)
+            .use_preconfigured_tls(tls)
             .connect_timeout(self.connect_timeout.unwrap_or(CONNECT_TIMEOUT))
             .timeout(self.timeout.unwrap_or(REQUEST_TIMEOUT))
             .pool_idle_timeout(IDLE_TIMEOUT)

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{WebPkiServerVerifier, verify_server_cert_signed_by_trust_anchor};
 use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -23,20 +23,26 @@ pub fn tls_config(ca_pem: Option<&[u8]>, insecure: bool) -> Result<ClientConfig,
         .with_safe_default_protocol_versions()
         .map_err(ClientError::Tls)?;
     if insecure {
-        let verifier = Arc::new(AcceptAnyCertificate { provider });
+        let verifier = Arc::new(Lenient { provider, roots: None });
         return Ok(builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth());
     }
-    let roots = match ca_pem {
-        Some(pem) => roots_of(pem)?,
-        None => webpki_roots::TLS_SERVER_ROOTS.iter().cloned().collect(),
-    };
+    let roots = roots_of(ca_pem)?;
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider)
         .build()
         .map_err(|_| ClientError::InvalidCaCertificate { reason: "no trust anchor" })?;
     Ok(builder.with_webpki_verifier(verifier).with_no_client_auth())
 }
 
-fn roots_of(pem: &[u8]) -> Result<RootCertStore, ClientError> {
+/// A configuration that checks the chain of a certificate, but not whom it is for.
+pub(crate) fn for_any_name(ca_pem: Option<&[u8]>) -> Result<ClientConfig, ClientError> {
+    let mut config = tls_config(ca_pem, false)?;
+    let verifier = Lenient { provider: Arc::clone(config.crypto_provider()), roots: Some(roots_of(ca_pem)?) };
+    config.dangerous().set_certificate_verifier(Arc::new(verifier));
+    Ok(config)
+}
+
+fn roots_of(pem: Option<&[u8]>) -> Result<RootCertStore, ClientError> {
+    let Some(pem) = pem else { return Ok(webpki_roots::TLS_SERVER_ROOTS.iter().cloned().collect()) };
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(pem) {
         let certificate =
@@ -51,21 +57,33 @@ fn roots_of(pem: &[u8]) -> Result<RootCertStore, ClientError> {
     Ok(roots)
 }
 
-/// Accepts every server certificate; the handshake signature is still verified.
+/// Accepts a server certificate for every name; the handshake signature is still verified.
 #[derive(Debug)]
-struct AcceptAnyCertificate {
+struct Lenient {
     provider: Arc<CryptoProvider>,
+    /// Who has to have issued it; `None` for anybody.
+    roots: Option<RootCertStore>,
 }
 
-impl ServerCertVerifier for AcceptAnyCertificate {
+impl ServerCertVerifier for Lenient {
     fn verify_server_cert(
         &self,
-        _end_entity: &CertificateDer<'_>,
-        _intermediates: &[CertificateDer<'_>],
+        end_entity: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
         _server_name: &ServerName<'_>,
         _ocsp_response: &[u8],
-        _now: UnixTime,
+        now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
+        if let Some(roots) = &self.roots {
+            let algorithms = self.provider.signature_verification_algorithms.all;
+            verify_server_cert_signed_by_trust_anchor(
+                &end_entity.try_into()?,
+                roots,
+                intermediates,
+                now,
+                algorithms,
+            )?;
+        }
         Ok(ServerCertVerified::assertion())
     }
 

@@ -212,15 +212,30 @@ impl Client {
         pass: &str,
         user: Option<&str>,
     ) -> Result<BTreeMap<String, TransactionStatus>, ClientError> {
+        let request = CheckRequest {
+            user: user.map(str::to_owned),
+            pass: Some(pass.to_owned()),
+            ..CheckRequest::default()
+        };
+        self.check_status_of(&request.answering(transaction_id)).await
+    }
+
+    /// As [`Client::check_status`], with realm and resolver: the request is the one that has triggered the challenge, with its
+    /// transaction id.
+    ///
+    /// # Errors
+    /// Transport errors and unreadable replies.
+    pub async fn check_status_of(
+        &self,
+        request: &CheckRequest,
+    ) -> Result<BTreeMap<String, TransactionStatus>, ClientError> {
         #[derive(Deserialize, Default)]
         struct Detail {
             #[serde(default)]
             transactions: BTreeMap<String, TransactionStatus>,
         }
         let path = "/validate/check_status";
-        let mut parameters = vec![("transactionid", transaction_id), ("pass", pass)];
-        parameters.extend(user.map(|user| ("user", user)));
-        let raw = self.validate(path, &parameters, None).await?;
+        let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
         let reply = Reply::parse(path, &raw)?;
         let detail: Detail = reply
             .detail

@@ -1,0 +1,106 @@
+"""For `gateways.py`: sshd and FreeRADIUS, set up as the manual says."""
+
+import re
+import secrets
+import shutil
+import socket
+import subprocess
+import threading
+
+from gateway_nodes import USERS
+from package import REPOSITORY, run
+from pods import wait_for
+
+# Everybody's password on the host.
+PASSWORD = "password-of-the-host"
+# Hands the prompts of ssh to the test, a line each, and its answers back.
+ASKPASS = """#!/bin/sh
+printf 'prompt %s' "$1" | tr '\\n' '\\t' >&2; echo >&2
+IFS= read -r answer; printf '%s\\n' "$answer"
+"""
+
+
+def blocks(page, kind):
+    return re.findall(rf"```{kind}\n(.*?)```", (REPOSITORY / "docs" / page).read_text(), re.DOTALL)
+
+
+class SshHost:
+    def __init__(self, root, nodes, package):
+        self.root, self.lines = root, []
+        # Devices of its own, for the socket of syslog.
+        run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", root / "dev")
+        for name in ("null", "urandom", "random", "tty"):
+            (root / "dev" / name).touch()
+            run("mount", "--bind", f"/dev/{name}", root / "dev" / name)
+        self.syslog = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.syslog.bind(str(root / "dev/log"))
+        threading.Thread(target=self.keep_log, daemon=True).start()
+        for source, target in [(package, "pam.deb"), (nodes.ca, "ca.pem"), (nodes.hosts, "etc/hosts")]:
+            shutil.copy(source, root / target)
+        (root / "askpass").write_text(ASKPASS)
+        (root / "etc/pam.d/tessera").write_text("".join(blocks("ssh.md", "pam")))
+        (root / "etc/ssh/sshd_config.d/10-tessera.conf").write_text("".join(blocks("ssh.md", "sshd")))
+        self.run(f"""
+            dpkg --install --no-triggers /pam.deb
+            install -D -m 644 /ca.pem /etc/ssl/tessera/ca.pem
+            for user in {" ".join(USERS)}; do id $user || useradd -d / $user; echo $user:{PASSWORD} | chpasswd; done
+            groupadd -f emergency; usermod -aG emergency boss; usermod -aG emergency carla
+            sed -i 's/@include common-auth/@include tessera/; /pam_loginuid/d' /etc/pam.d/sshd
+            chmod +x /askpass; mkdir -p /run/sshd; ssh-keygen -A; ssh-keygen -q -t ed25519 -N '' -f /key
+            /usr/sbin/sshd -o AuthorizedKeysFile=/key.pub -o StrictModes=no -o ListenAddress=127.0.0.1:22
+        """)
+        wait_for("sshd", lambda: "Server listening" in self.log())
+
+    def run(self, script):
+        return run("chroot", self.root, "sh", "-ec", script)
+
+    def keep_log(self):
+        while True:
+            self.lines.append(self.syslog.recv(65536).decode(errors="replace"))
+
+    def log(self):
+        return "\n".join(self.lines)
+
+    def ssh(self, user, *answers):
+        """Whether the user gets in, and the prompts. An answer that is a function is called with the prompt, and is Enter."""
+        command = ["chroot", self.root, "env", "LC_ALL=C.UTF-8", "SSH_ASKPASS=/askpass", "SSH_ASKPASS_REQUIRE=force"]
+        command += "timeout 60 ssh -F none -i /key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null".split()
+        command += ["-o", "NumberOfPasswordPrompts=1", "-o", "KexAlgorithms=curve25519-sha256", f"{user}@127.0.0.1", "true"]
+        answers, prompts = iter(answers), []
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8") as ssh:
+            for line in ssh.stderr:
+                if found := re.match(r"prompt \(\S+\) (.*)", line):
+                    prompts.append(found[1].replace("\t", "\n"))
+                    answer = next(answers, "")
+                    print((answer(prompts[-1]) or "") if callable(answer) else answer, file=ssh.stdin, flush=True)
+        return ssh.returncode == 0, prompts
+
+    def pam(self, options, user, typed, encoding="utf-8"):
+        """What pamtester says about the module alone, without an emergency rule."""
+        service = f"test-{secrets.token_hex(4)}"
+        (self.root / "etc/pam.d" / service).write_text(f"auth requisite pam_tessera.so {options}\n")
+        command = ["chroot", self.root, "pamtester", service, user, "authenticate"]
+        done = subprocess.run(command, input=f"{typed}\n", capture_output=True, encoding=encoding, timeout=60, check=False)
+        return re.search("pamtester: (.*)", done.stdout + done.stderr)[1]
+
+
+class Radius:
+    def __init__(self, host):
+        shutil.copytree(REPOSITORY / "deploy/freeradius", host.root / "deploy/freeradius")
+        steps = blocks("gateways.md", "sh")[0].splitlines()
+        host.run("\n".join(step for step in steps if not step.startswith("apt ") and "systemctl" not in step))
+        self.file = host.root / "radius.log"
+        with self.file.open("w") as log:
+            self.server = subprocess.Popen(["chroot", host.root, "freeradius", "-fxxl", "stdout"], stdout=log, stderr=log)
+        wait_for("FreeRADIUS", lambda: self.server.poll() is not None or "Ready to process" in self.file.read_text())
+        assert self.server.poll() is None, self.file.read_text()[-2000:]
+
+    def ask(self, user, password, state=None):
+        """Type and attributes of the reply; nothing for silence."""
+        packet = f"User-Name = '{user}'\nUser-Password = '{password}'\nMessage-Authenticator = 0x00\n"
+        packet += f"State = {state}\n" if state else ""
+        command = "radclient -x -r 1 -t 10 127.0.0.1 auth testing123".split()
+        said = subprocess.run(command, input=packet, capture_output=True, encoding="utf-8", check=False).stdout
+        assert "Sent Access-Request" in said, said
+        reply = said.partition("Received ")[2]
+        return {"type": reply.split()[0], **dict(re.findall(r"\t(\S+) = (.*)", reply))} if reply else {}

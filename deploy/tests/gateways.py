@@ -1,0 +1,147 @@
+#!/usr/bin/env python3
+"""sshd with the PAM module, and FreeRADIUS with `deploy/freeradius`, in front of three nodes: gateways.py PROGRAM
+
+Everything runs in a network of its own, on a copy of this system that is thrown away. The module comes from its Debian package
+and is set up with the text of `docs/ssh.md`.
+
+Needs what `package.py` needs, OpenSSH, pamtester, oathtool, FreeRADIUS with its module `rest`, and Python's `cryptography`.
+"""
+
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from gateway_hosts import PASSWORD, Radius, SshHost
+from gateway_nodes import PIN, Nodes, Phone
+from package import REPOSITORY, check_lint, run, throw_away
+
+UNAVAILABLE = "Authentication service cannot retrieve authentication info"
+REFUSED, ACCEPTED, BROKEN = "Authentication failure", "successfully authenticated", "Error in service module"
+NODE = "url=https://otp1.example.com:7480 CA_file=/etc/ssl/tessera/ca.pem"
+
+
+def together(*cases):
+    """They wait more than they compute."""
+    with ThreadPoolExecutor(len(cases)) as pool:
+        return list(pool.map(lambda case: case(), cases))
+
+
+def codes(nodes, host):
+    right = PIN + nodes.otp("alice")
+    assert host.ssh("alice", right) == (True, ["Your OTP: "])
+    assert host.ssh("alice", right) == (False, ["Your OTP: "])
+    assert host.ssh("alice", PIN, nodes.otp("alice")) == (True, ["Your OTP: ", "Please enter your otp value: "])
+    assert not host.ssh("alice", PIN, "000000")[0]
+    for wrong in (PIN + "000000", "", PASSWORD, "x" * 900):
+        assert host.ssh("boss", wrong, PASSWORD) == (False, ["Your OTP: "]), "no emergency"
+    assert host.ssh("root") == (True, [])
+
+
+def phones(nodes, host):
+    phone = Phone(nodes, "carla")
+    assert host.ssh("carla", PIN, lambda prompt: phone.answer_later(0.5, button=prompt.splitlines()[0][-1]))[0]
+    is_in, prompts = host.ssh("carla", PIN, lambda _: phone.answer_later(0, declines=True), PASSWORD)
+    assert not is_in and len(prompts) == 2, prompts
+    # Meanwhile the module has asked a second node, which waits for the same phone.
+    nodes.policy("wait", "authentication", "push_wait=30, push_confirmation=plain")
+    phone.answer_later(3)
+    assert host.ssh("carla", PIN) == (True, ["Your OTP: "])
+    assert host.pam(f"{NODE} timeout=1", "carla", PIN) == REFUSED, "a silent phone is no outage"
+    nodes.tessera("policy", "delete", "wait")
+
+
+def options(nodes, host):
+    by_address = "url=https://127.0.1.1:7480/validate/simplecheck"
+    for line, wanted in [
+        (f"{by_address} CA_path=/etc/ssl/tessera nosslhostnameverify", ACCEPTED),
+        (f"{by_address} CA_path=/etc/ssl/tessera", UNAVAILABLE),
+        (f"{by_address} nosslhostnameverify", UNAVAILABLE),
+        ("url=https://otp1.example.com:7480", UNAVAILABLE),
+        (f"{by_address} nosslcertverify", ACCEPTED),
+        (f"{NODE} realm=elsewhere", REFUSED),
+        (f"{NODE} relam=office", BROKEN),
+        (f"{NODE} CA_file=/nothing", BROKEN),
+    ]:
+        assert host.pam(line, "alice", PIN + nodes.otp("alice")) == wanted, line
+    assert host.pam(NODE, "alice", PIN + nodes.otp("alice"), encoding="latin-1") == ACCEPTED
+    nodes.tessera("token", "set-pin", "dora", "")
+    stacked = f"{NODE} use_first_pass tokenlength=8,6\nauth required pam_unix.so use_first_pass nodelay"
+    assert host.pam(stacked, "dora", PASSWORD + nodes.otp("dora")) == ACCEPTED
+    assert host.pam(stacked, "dora", "wrong" + nodes.otp("dora")) == REFUSED
+    assert host.pam(stacked, "dora", PASSWORD + "000000") == REFUSED
+
+
+def vpn(nodes, radius):
+    right = PIN + nodes.otp("bob")
+    assert radius.ask("bob", right)["type"] == "Access-Accept"
+    for wrong in (right, PIN + "000000", ":-)", "%{User-Name}"):
+        assert radius.ask("bob", wrong)["type"] == "Access-Reject", wrong
+    assert radius.ask("eve&user=bob", PIN + nodes.otp("bob"))["type"] == "Access-Reject"
+    asked = radius.ask("bob", PIN)
+    assert (asked["type"], asked["Reply-Message"]) == ("Access-Challenge", '"Please enter your otp value:"'), asked
+    assert radius.ask("bob", nodes.otp("bob"), asked["State"])["type"] == "Access-Accept"
+    assert radius.ask("bob", nodes.otp("bob"), asked["State"])["type"] == "Access-Reject"
+
+
+def outages(nodes, host, radius):
+    def logins():
+        return together(
+            lambda: host.ssh("alice", PIN + nodes.otp("alice"), PASSWORD),
+            lambda: host.ssh("boss", PIN + nodes.otp("boss"), PASSWORD),
+            lambda: host.pam(NODE.replace("otp1", "otp3"), "dora", nodes.otp("dora")),
+            lambda: radius.ask("bob", PIN + nodes.otp("bob")).get("type"),
+        )
+
+    working = [(True, ["Your OTP: "]), (True, ["Your OTP: "]), ACCEPTED, "Access-Accept"]
+    out = [(False, ["Your OTP: "]), (True, ["Your OTP: ", "Password: "]), UNAVAILABLE, None]
+    for what, node, sent, wanted in [
+        ("the leader frozen", 0, signal.SIGSTOP, working),
+        ("one node dead", 0, signal.SIGKILL, working),
+        ("two nodes dead", 1, signal.SIGKILL, out),
+        ("all nodes dead", 2, signal.SIGKILL, out),
+    ]:
+        nodes.processes[node].send_signal(sent)
+        found = logins()
+        assert found == wanted, (what, found)
+        print(f"{what}: sshd and FreeRADIUS answer as they should", flush=True)
+    assert not host.ssh("boss", "", "wrong")[0]
+    host.run("dpkg --purge libpam-tessera")
+    assert host.ssh("boss", PASSWORD) == (True, ["Password: "])
+    assert host.ssh("alice", PASSWORD) == (False, [])
+
+
+def story(program, folder, package):
+    run("ip", "link", "set", "lo", "up")
+    nodes = Nodes(program, folder)
+    host = SshHost(throw_away(folder), nodes, package)
+    radius = Radius(host)
+    together(lambda: codes(nodes, host), lambda: phones(nodes, host), lambda: vpn(nodes, radius))
+    options(nodes, host)
+    print("codes, challenges, phones and options work", flush=True)
+    nodes.lead(1)
+    outages(nodes, host, radius)
+    log = host.log()
+    assert 'user "alice": option relam: there is no such option' in log and "no node can decide" in log, log
+    assert PIN not in log and PASSWORD not in log
+
+
+def main():
+    program, *inside = (Path(argument).resolve() for argument in sys.argv[1:])
+    if inside:
+        assert os.getpid() == 1, "the other arguments are for the test itself"
+        story(program, *inside)
+        return
+    run(REPOSITORY / "deploy/debian/build-pam", program.with_name("libpam_tessera.so"), "--fast")
+    package = max((REPOSITORY / "target/debian").glob("libpam-tessera_*.deb"), key=lambda path: path.stat().st_mtime)
+    # All servers end with the first process.
+    alone = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, __file__]
+    with tempfile.TemporaryDirectory(prefix="tessera-gateways-") as folder:
+        together(lambda: subprocess.run([*alone, program, folder, package], check=True), lambda: check_lint(package))
+
+
+if __name__ == "__main__":
+    main()
