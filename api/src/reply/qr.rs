@@ -92,11 +92,14 @@ fn svg(text: &str) -> Result<String, TooLong> {
     let side = width + 2 * BORDER;
     let mut path = String::new();
     for (row, colors) in code.into_colors().chunks(width).enumerate() {
-        for (column, color) in colors.iter().enumerate() {
-            if *color == Color::Dark {
+        let mut column = BORDER;
+        for run in colors.chunk_by(PartialEq::eq) {
+            let length = run.len();
+            if run.first() == Some(&Color::Dark) {
                 // Writing to a String cannot fail.
-                let _ = write!(path, "M{} {}h1v1h-1z", BORDER + column, BORDER + row);
+                let _ = write!(path, "M{column} {}h{length}v1h-{length}z", BORDER + row);
             }
+            column += length;
         }
     }
     Ok(format!(
@@ -193,14 +196,20 @@ mod tests {
         assert!(length < 3 * 1024, "{length} bytes");
     }
 
-    /// The dark modules of the SVG are those of the symbol: as many, and the corner of the finder pattern behind the border.
+    /// The dark modules of the SVG are those of the symbol, with the edge of the finder pattern behind the border.
     #[test]
     fn the_svg_has_the_modules_of_the_symbol() {
-        let dark = QrCode::with_error_correction_level("A", EcLevel::M).unwrap().into_colors();
-        let dark = dark.iter().filter(|color| **color == Color::Dark).count();
+        let symbol = QrCode::with_error_correction_level("A", EcLevel::M).unwrap().into_colors();
         let svg = svg("A").unwrap();
-        assert_eq!(svg.matches("h1v1h-1z").count(), dark);
-        assert!(svg.contains("viewBox=\"0 0 29 29\"") && svg.contains("\"M4 4h1v1h-1z"), "{svg}");
+        let mut drawn = vec![Color::Light; 21 * 21];
+        // The first path is the background.
+        for run in svg.split('M').skip(2) {
+            let numbers: Vec<usize> =
+                run.split([' ', 'h', 'v']).take(3).map(|n| n.parse().unwrap()).collect();
+            drawn[(numbers[1] - 4) * 21 + numbers[0] - 4..][..numbers[2]].fill(Color::Dark);
+        }
+        assert_eq!(drawn, symbol);
+        assert!(svg.contains("viewBox=\"0 0 29 29\"") && svg.contains("\"M4 4h7v1h-7z"), "{svg}");
         assert!(!svg.contains("M3 ") && !svg.contains("M25 "), "the border is white");
         assert_eq!(svg_uri(&"x".repeat(3000)), "");
     }

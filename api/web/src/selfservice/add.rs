@@ -222,7 +222,7 @@ impl ToScan<'_> {
                         }
                     }
                     div.scan data-secret {
-                        a.button.wide.near href=(self.url) { (reader.say("Open the app", "App öffnen")) }
+                        a.button.main.wide.near href=(self.url) { (reader.say("Open the app", "App öffnen")) }
                         p.soft.small.near { (reader.say("or scan this with another phone", "oder mit einem anderen Handy scannen")) }
                         img.qr src=(self.image) alt=(reader.say("Code to scan", "Code zum Scannen"));
                     }
