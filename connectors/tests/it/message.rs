@@ -459,7 +459,7 @@ async fn templates_stay_in_their_folder() {
     for (template, problem) in [
         ("file://../x", "outside of the folder"),
         ("file://link", "outside of the folder"),
-        ("file://../../x", "No such file"),
+        ("file://../nosuch", "No such file"),
         ("file:///etc/passwd", "No such file"),
         ("file://nosuch", "No such file"),
     ] {
