@@ -15,7 +15,7 @@ use crate::decide::selfservice::pin_rule::{PinRule, chooses_pin};
 use crate::decide::selfservice::session::{Errand, Session, is_checked_elsewhere};
 use crate::decide::tokens::first_code::is_awaited;
 use crate::decide::tokens::pending::is_pending;
-use crate::decide::tokens::show::{TokenRow, row_of};
+use crate::decide::tokens::show::{TokenRow, bare_row};
 use crate::decide::usage::limits::{Obstacle, Occasion, find_obstacle};
 use crate::decision::Stop;
 use crate::policy::Scope;
@@ -235,7 +235,7 @@ impl Errand for OpenHistory {
 fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, Stop> {
     let mut all = Vec::new();
     for (serial, token) in session.tokens(cx)? {
-        let Some(mut row) = row_of(cx, &serial) else { continue };
+        let Some(mut row) = bare_row(cx, &serial) else { continue };
         row.info.0.retain(|key, _| !UNTOLD.iter().any(|untold| key.starts_with(untold)));
         let rules = token.token_type.rules();
         all.push(OwnToken {

@@ -32,7 +32,6 @@ use crate::user::{Owner, Serial};
 
 pub use group::{Group, Groups};
 pub use long::{Listing, LongPage, NextRows, ROWS_MAX, Rows};
-pub(crate) use row::row_of;
 pub use row::{InfoView, RowUser, TokenRow};
 
 pub(crate) use filter::NO_USER_INFO;

@@ -213,12 +213,6 @@ pub(super) fn rows(
     Ok(shown.iter().map(row).collect())
 }
 
-/// The row of one token, without asking for its owner's name.
-pub(crate) fn row_of(cx: &mut Context<'_>, serial: &Serial) -> Option<TokenRow> {
-    let shown = Shown::new(serial, cx.view.read(&Key::Token(serial.clone()))?)?;
-    Some(row(cx, &shown, None, &[]))
-}
-
 /// One row; an owner without a name counts as unknown.
 pub(super) fn row(
     cx: &mut Context<'_>,
