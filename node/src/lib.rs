@@ -13,6 +13,7 @@ mod autopilot;
 mod background;
 pub mod backup;
 pub mod config;
+mod confirmation;
 pub mod entropy;
 pub mod file;
 mod import;

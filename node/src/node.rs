@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use tessera_connectors::{Connectors, Outlook};
@@ -16,12 +15,9 @@ use tessera_core::decide::rights::Permission;
 use tessera_core::decision::{LoginSubject, Refusal};
 use tessera_core::facts::{Caller, LongList};
 use tessera_core::message::Outgoing;
-use tessera_core::record::{Key, Record};
 use tessera_core::secret::Keyring;
-use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
-use tessera_core::user::TransactionId;
 use tessera_raft::cluster::{CommitError, OpenError, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
 use tessera_raft::level::FORMAT_LEVEL;
@@ -44,9 +40,6 @@ use crate::{admission, audit, autopilot, background, file, outbox, retention, ro
 
 /// Searches of the audit trail that run at the same time; they share the processors with logins.
 const SEARCHES_MAX: usize = 2;
-
-/// How often a login that waits for a phone looks whether it was confirmed.
-const CONFIRMATION_POLL: Duration = Duration::from_millis(50);
 
 /// A running node. Cheap to clone; all clones are the same node.
 #[derive(Clone)]
@@ -316,22 +309,6 @@ impl Node {
     #[must_use]
     pub fn store(&self) -> &Store {
         &self.inner.runner.store
-    }
-
-    /// Waits until a challenge is answered, as far as this node knows, and tells whether it was accepted on a phone.
-    pub async fn is_confirmed(&self, id: &TransactionId, limit: Duration) -> bool {
-        let deadline = Instant::now() + limit;
-        loop {
-            match self.store().view().record(&Key::Challenge(id.clone())).map(|slot| slot.record) {
-                Some(Record::Challenge(challenge)) if challenge.open => {}
-                Some(Record::Challenge(challenge)) => return challenge.confirmed == Some(true),
-                Some(_) | None => return false,
-            }
-            if Instant::now() >= deadline {
-                return false;
-            }
-            sleep(CONFIRMATION_POLL).await;
-        }
     }
 
     /// The cluster keys for the newest state of this node.

@@ -27,7 +27,7 @@ where
 {
     let checked = decide(call, request).await?;
     let Checked::Verdict(verdict) = &checked else { return Ok(checked) };
-    match wait::for_phone(call, verdict).await {
+    match wait::for_phone(call, verdict).await? {
         Phone::Unasked => Ok(checked),
         Phone::Confirmed(check) => decide(call, again(*check)).await,
         Phone::Unconfirmed => Ok(Checked::Verdict(Box::default())),

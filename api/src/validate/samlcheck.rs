@@ -42,7 +42,7 @@ pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
 
 async fn run(call: &Call, request: CheckSaml) -> Result<SamlVerdict, Failure> {
     let told = call.run(request).await?;
-    match wait::for_phone(call, &told.verdict).await {
+    match wait::for_phone(call, &told.verdict).await? {
         Phone::Unasked => Ok(told),
         Phone::Confirmed(check) => call.run(CheckSaml(*check)).await,
         Phone::Unconfirmed => Ok(SamlVerdict::default()),

@@ -6,6 +6,7 @@ use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::secret::SecretText;
 
 use crate::call::Call;
+use crate::error::Failure;
 
 /// What has become of a login that a phone may have to confirm.
 pub(super) enum Phone {
@@ -18,16 +19,16 @@ pub(super) enum Phone {
 }
 
 /// Waits for the phone if a policy says so.
-pub(super) async fn for_phone(call: &Call, verdict: &Verdict) -> Phone {
-    let Some(seconds) = verdict.wait else { return Phone::Unasked };
+pub(super) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, Failure> {
+    let Some(seconds) = verdict.wait else { return Ok(Phone::Unasked) };
     let mut asked = verdict.challenges().iter().filter(|token| token.token_type == "push");
-    let Some(token) = asked.next() else { return Phone::Unasked };
+    let Some(token) = asked.next() else { return Ok(Phone::Unasked) };
     let limit = Duration::from_secs(seconds);
     call.waits_for_person(limit);
-    if !call.shared.node.is_confirmed(&token.transaction_id, limit).await {
-        return Phone::Unconfirmed;
+    if !call.shared.node.is_confirmed(&token.transaction_id, limit).await? {
+        return Ok(Phone::Unconfirmed);
     }
-    Phone::Confirmed(Box::new(Check {
+    Ok(Phone::Confirmed(Box::new(Check {
         user: call.user(),
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
@@ -35,5 +36,5 @@ pub(super) async fn for_phone(call: &Call, verdict: &Verdict) -> Phone {
         // A repeated request may wait at another node, and has to get the same answer. No key of a client has a blank.
         repeat_key: call.repeat_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
         ..Check::default()
-    }))
+    })))
 }
