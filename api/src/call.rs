@@ -368,7 +368,7 @@ async fn answer(
         },
         Err(failure) => audit.failed(shared, failure, errors).await,
     };
-    let reply = guard::settled(shared, concerned, &findings, reply);
+    let reply = guard::settle(shared, concerned, &findings, reply.ending).unwrap_or(reply);
     admission::refresh(shared, session.as_ref(), reply)
 }
 

@@ -126,13 +126,18 @@ impl<R: Request> Request for Guarded<'_, R> {
     }
 }
 
-/// Counts how a request ended.
+/// Counts how a request ended; returns the reply that takes the place of its own if it was not decided.
 ///
 /// If it was not decided, the first time counts as the client's refusal; from then on the name is known, and stopped before any
 /// look-up. So a server is not held up by those who guess at one of its users, but clients that keep inventing spellings are.
-pub(crate) fn settled(shared: &Shared, mut concerned: Vec<Who>, findings: &Findings, reply: Reply) -> Reply {
+pub(crate) fn settle(
+    shared: &Shared,
+    mut concerned: Vec<Who>,
+    findings: &Findings,
+    ending: Ending,
+) -> Option<Reply> {
     if concerned.is_empty() {
-        return reply;
+        return None;
     }
     let waits = *findings.waits.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some((who, time)) = waits {
@@ -140,13 +145,13 @@ pub(crate) fn settled(shared: &Shared, mut concerned: Vec<Who>, findings: &Findi
         concerned.retain(|who| matches!(who, Who::Client(..)));
         shared.refusals.settle(&concerned, Ending::Rejected);
         shared.metrics.turned_away(who.into());
-        return limits::wait(who, time);
+        return Some(limits::wait(who, time));
     }
     let mut decided = limits::decided(&findings.about.lock().unwrap_or_else(PoisonError::into_inner));
     decided.retain(|who| !concerned.contains(who));
     concerned.extend(decided);
-    shared.refusals.settle(&concerned, reply.ending);
-    reply
+    shared.refusals.settle(&concerned, ending);
+    None
 }
 
 #[cfg(test)]

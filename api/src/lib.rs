@@ -1,4 +1,4 @@
-//! The ways into a Tessera node: LinOTP's web API, administrators' sessions, health, metrics.
+//! The ways into a Tessera node: LinOTP's web API, RADIUS, administrators' sessions, health, metrics.
 //!
 //! This crate translates. It reads parameters, identifies the caller, lets the node run the request, and renders the result; it
 //! decides nothing about tokens or users, keeps no state of its own and sends no request to another node. All of LinOTP's
@@ -33,6 +33,7 @@ pub mod params;
 mod patience;
 mod portal;
 pub mod proxy_protocol;
+mod radius;
 pub mod reply;
 mod reporting;
 mod request_id;
@@ -56,6 +57,7 @@ use tokio::sync::Semaphore;
 pub use auth::client::{InvalidNetwork, Network};
 pub use call::FILE_BYTES_MAX;
 pub use limits::Limits;
+pub use radius::Radius;
 pub use server::{Pem, Serving, Tls, TlsError, serve, serve_behind};
 pub use settings::{ApiSettings, BODY_BYTES_MAX};
 use uploads::{Uploads, memory_max};
@@ -79,6 +81,14 @@ pub struct Api {
 /// # Errors
 /// If two metrics have the same name, which a test rules out.
 pub fn router(api: Api) -> Result<axum::Router, prometheus::Error> {
+    services(api).map(|(router, _)| router)
+}
+
+/// As [`router`], with the RADIUS server beside it.
+///
+/// # Errors
+/// As [`router`].
+pub fn services(api: Api) -> Result<(axum::Router, Radius), prometheus::Error> {
     let memory = memory_max();
     let imports = if memory < MEMORY_FOR_IMPORTS { 1 } else { IMPORTS_MAX };
     let shared = call::Shared {
@@ -93,5 +103,6 @@ pub fn router(api: Api) -> Result<axum::Router, prometheus::Error> {
         pulse: desk::Pulse::default(),
         description: OnceLock::new(),
     };
-    Ok(routes::routes(&Arc::new(shared)))
+    let shared = Arc::new(shared);
+    Ok((routes::routes(&shared), Radius::new(shared)))
 }

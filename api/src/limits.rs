@@ -181,6 +181,13 @@ impl Refusals {
         all
     }
 
+    /// Whom a login by RADIUS concerns. Its gateway is known, and must not be locked out by those who guess through it.
+    pub(crate) fn behind_gateway(&self, client: &str, user: &UserParams, settings: &Settings) -> Vec<Who> {
+        let mut all = self.concerned(client, "/validate/check", &Params::default(), user, settings);
+        all.retain(|who| matches!(who, Who::User(_)));
+        all
+    }
+
     /// Remembers whom the name in a request led to, so that the next request with it need not be decided to find out.
     pub(crate) fn recognise(&self, concerned: &[Who], found: Who) {
         let Some(name) = concerned.iter().find(|who| matches!(who, Who::User(_))) else { return };

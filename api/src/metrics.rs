@@ -16,6 +16,7 @@ use crate::call::Call;
 use crate::describe::{Content, Doc};
 use crate::error::Failure;
 use crate::limits::Who;
+use crate::radius::drops::Drops;
 use crate::reply::{Ending, Reply};
 
 /// Bucket bounds of the request duration in seconds.
@@ -31,6 +32,7 @@ pub(crate) struct Metrics {
     turned_away: [IntCounter; 4],
     blur: discreet::Blur,
     readings: load::Readings,
+    pub(crate) drops: Drops,
 }
 
 /// Which limit turned a request away. A closed set.
@@ -106,7 +108,16 @@ impl Metrics {
         let turned_away =
             ["client", "user", "size", "time"].map(|limit| turned_away.with_label_values(&[limit]));
         let (blur, readings) = (discreet::Blur::default(), load::Readings::default());
-        Ok(Self { registry, requests, duration, in_flight, turned_away, blur, readings })
+        Ok(Self {
+            drops: Drops::new(&registry)?,
+            registry,
+            requests,
+            duration,
+            in_flight,
+            turned_away,
+            blur,
+            readings,
+        })
     }
 
     /// Counts a request as being answered until the result is dropped.

@@ -21,7 +21,7 @@ impl RequestId {
     }
 
     /// 64 random bits: ids only have to differ from those of the same days.
-    fn fresh() -> Self {
+    pub(crate) fn fresh() -> Self {
         let (high, low) = uuid::Uuid::new_v4().as_u64_pair();
         // The UUID's version and variant are at different places in the two halves.
         Self(format!("{:016x}", high ^ low.rotate_left(32)))

@@ -1,5 +1,6 @@
 //! The complete route table.
 
+mod gateways;
 mod selfservice;
 
 use std::future::Future;
@@ -70,7 +71,7 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Router {
     use Methods::{Any, Get, Post};
 
     let calls = admins(watching(cluster(manage(api_v2(system(policies(about_tokens(Table::new(shared)))))))));
-    let table = selfservice::pages(selfservice::calls(logins(pages(calls))));
+    let table = selfservice::pages(selfservice::calls(gateways::radius(logins(pages(calls)))));
     table
         .add("/admin/login", Post, Open, login::login, &login::LOGIN)
         .add("/admin/logout", Any, SESSION, logout::logout, &logout::LOGOUT)

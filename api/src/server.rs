@@ -18,11 +18,11 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::server::{ClientHello, ResolvesServerCert, VerifierBuilderError, WebPkiClientVerifier};
 use rustls::sign::CertifiedKey;
+use rustls::{RootCertStore, ServerConfig};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, watch};
@@ -44,7 +44,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long silent connections may still send a request once nothing new is accepted.
 const LINGER: Duration = Duration::from_millis(300);
 /// Pause after a failed accept (too many open files), so that the loop does not spin.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 const CLOSE: HeaderValue = HeaderValue::from_static("close");
 const HEADERS_MAX: usize = 100;
 const HEAD_BYTES_MAX: usize = 64 * 1024;
@@ -118,6 +118,9 @@ pub enum TlsError {
     /// They do not match, or are of an unknown kind.
     #[error("certificate and private key cannot be used")]
     Unusable(#[from] rustls::Error),
+    /// There is no authority for the certificates of clients.
+    #[error("the authorities of clients cannot be used")]
+    Authorities(#[from] VerifierBuilderError),
 }
 
 impl Tls {
@@ -138,6 +141,18 @@ impl Tls {
             .with_cert_resolver(certificates.clone());
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
         Ok(Self { acceptor: TlsAcceptor::from(Arc::new(config)), certificates })
+    }
+
+    /// Shows the same certificates, but only to clients that have one of these authorities.
+    pub(crate) fn for_clients_of(&self, authorities: RootCertStore) -> Result<TlsAcceptor, TlsError> {
+        let provider = self.acceptor.config().crypto_provider();
+        let verifier =
+            WebPkiClientVerifier::builder_with_provider(Arc::new(authorities), provider.clone()).build()?;
+        let config = ServerConfig::builder_with_provider(provider.clone())
+            .with_safe_default_protocol_versions()?
+            .with_client_cert_verifier(verifier)
+            .with_cert_resolver(self.certificates.clone());
+        Ok(TlsAcceptor::from(Arc::new(config)))
     }
 
     /// Replaces the public certificate, for example after a renewal.
@@ -260,7 +275,7 @@ fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
 
 /// Where one socket serves both families, IPv4 clients appear as `::ffff:192.0.2.1`. Nobody writes that in a policy or looks
 /// for it in the audit trail.
-fn canonical(peer: SocketAddr) -> SocketAddr {
+pub(crate) fn canonical(peer: SocketAddr) -> SocketAddr {
     SocketAddr::new(peer.ip().to_canonical(), peer.port())
 }
 

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::facts::ResolverRef;
+use crate::gateway::Gateway;
 use crate::message::Providers;
 use crate::policy::{Changes, PolicySet};
 use crate::record::Channel;
@@ -17,7 +18,7 @@ use crate::txn::Revision;
 use crate::user::{ProviderName, RealmName, ResolverName, ResolverSpec};
 use crate::zone::Zone;
 
-/// Settings, realms, resolvers, policies and providers at one revision.
+/// Settings, realms, resolvers, policies, providers and RADIUS clients at one revision.
 #[derive(Clone, Debug, Default)]
 pub struct Configuration {
     /// The revision of [`IndexKey::Configuration`] this was loaded at.
@@ -32,6 +33,8 @@ pub struct Configuration {
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
     /// The providers of messages.
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
+    /// The RADIUS clients, by name.
+    pub gateways: Vec<Gateway>,
     /// All policies, compiled.
     pub policies: PolicySet,
     /// The time zone of their time columns.
@@ -103,6 +106,9 @@ impl Configuration {
             }
             (Key::Provider(channel, name), Record::Provider(provider)) => {
                 self.providers.insert((*channel, name.clone()), provider);
+            }
+            (Key::Gateway(name), Record::Gateway(record)) => {
+                self.gateways.push(Gateway::new(name.clone(), record));
             }
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),
             _ => {}

@@ -229,6 +229,9 @@ pub const PHONES_LEVEL: u32 = 4;
 /// The format level from which users have sessions, and get e-mails without an OTP.
 pub const SESSIONS_LEVEL: u32 = 4;
 
+/// The format level from which there are RADIUS clients, and logins that may be repeated.
+pub const GATEWAYS_LEVEL: u32 = 4;
+
 /// Whether passwords in URLs may be sealed. Members running an older version would misread the sealed form, so until
 /// all are upgraded passwords are stored the old way; [`crate::decide::cluster::upgrade::SealUrls`] seals them later.
 pub(crate) fn seals_urls(cx: &mut Context<'_>) -> bool {

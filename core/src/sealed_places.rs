@@ -5,8 +5,8 @@ use std::sync::Arc;
 use crate::policy::forward::{ForwardError, SEALED_IN, replace_sealed};
 use crate::record::Channel;
 use crate::record::{
-    AdminV1, ClusterSecretV1, InfoValue, Key, MessageV1, Parameter, Pin, PolicyV1, ProviderV1, Record,
-    ResolverV1, SettingV1, SettingValue, TokenV1,
+    AdminV1, ClusterSecretV1, GatewayCredential, GatewayV1, InfoValue, Key, MessageV1, Parameter, Pin,
+    PolicyV1, ProviderV1, Record, ResolverV1, SettingV1, SettingValue, TokenV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_place};
@@ -44,23 +44,19 @@ impl Record {
                 policy_with(policy, visit)?.map(|new| Self::Policy(Arc::new(new)))
             }
             (Self::Provider(provider), Key::Provider(channel, name)) => {
-                let place = provider_place(*channel, name);
-                let config = visit(Purpose::Provider, &place, &provider.config)?;
-                let managed = match &provider.managed {
-                    Some(password) => visit(Purpose::Provider, &managed_place(&place), password)?,
-                    None => None,
-                };
-                if config.is_none() && managed.is_none() {
-                    return Ok(None);
-                }
-                let mut new = ProviderV1::clone(provider);
-                new.config = config.unwrap_or(new.config);
-                new.managed = managed.or(new.managed);
-                Some(Self::Provider(Arc::new(new)))
+                provider_with(provider, &provider_place(*channel, name), visit)?
+                    .map(|new| Self::Provider(Arc::new(new)))
             }
             (Self::Message(message), Key::Message(id)) => {
                 let content = visit(Purpose::Message, id.as_str(), &message.content)?;
                 content.map(|content| Self::Message(Arc::new(MessageV1 { content, ..(**message).clone() })))
+            }
+            (Self::Gateway(gateway), Key::Gateway(name)) => {
+                let GatewayCredential::Secret(secret) = &gateway.credential else { return Ok(None) };
+                let fresh = visit(Purpose::Gateway, name.as_str(), secret)?.map(GatewayCredential::Secret);
+                fresh.map(|credential| {
+                    Self::Gateway(Arc::new(GatewayV1 { credential, ..(**gateway).clone() }))
+                })
             }
             // Nothing sealed, or a record stored under a key of another kind, which no decision writes.
             (
@@ -83,6 +79,8 @@ impl Record {
                 | Self::ReportFloors(_)
                 | Self::ApiKey(_)
                 | Self::Session(_)
+                | Self::Gateway(_)
+                | Self::CachedLogin(_)
                 | Self::Upgrades(_),
                 _,
             ) => None,
@@ -121,6 +119,8 @@ impl Record {
             | Self::ReportFloors(_)
             | Self::ApiKey(_)
             | Self::Session(_)
+            | Self::Gateway(_)
+            | Self::CachedLogin(_)
             | Self::Upgrades(_) => None,
             // Its hash is made like that of a PIN, and is forgotten a minute later.
             Self::Reply(_) => None,
@@ -180,6 +180,25 @@ fn resolver_with<E>(resolver: &ResolverV1, name: &str, visit: Visit<'_, E>) -> R
         new.parameters.insert(parameter.clone(), Parameter::Secret(fresh));
     }
     Ok(changed)
+}
+
+fn provider_with<E>(
+    provider: &ProviderV1,
+    place: &str,
+    visit: Visit<'_, E>,
+) -> Result<Option<ProviderV1>, E> {
+    let config = visit(Purpose::Provider, place, &provider.config)?;
+    let managed = match &provider.managed {
+        Some(password) => visit(Purpose::Provider, &managed_place(place), password)?,
+        None => None,
+    };
+    if config.is_none() && managed.is_none() {
+        return Ok(None);
+    }
+    let mut new = provider.clone();
+    new.config = config.unwrap_or(new.config);
+    new.managed = managed.or(new.managed);
+    Ok(Some(new))
 }
 
 fn setting_with<E>(setting: &SettingV1, name: &str, visit: Visit<'_, E>) -> Result<Option<SettingV1>, E> {

@@ -105,6 +105,8 @@ pub enum Purpose {
     Provider,
     /// A message on its way, bound to its id.
     Message,
+    /// The secret shared with a RADIUS client, bound to its name.
+    Gateway,
 }
 
 impl Purpose {
@@ -119,6 +121,7 @@ impl Purpose {
             Self::Policy => "policy",
             Self::Provider => "provider",
             Self::Message => "message",
+            Self::Gateway => "gateway",
         }
     }
 

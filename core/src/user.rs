@@ -64,6 +64,8 @@ names! {
     PolicyName;
     /// Name of a message provider: letters, digits, `_` and `-`.
     ProviderName;
+    /// Name of a RADIUS client: letters, digits, `_`, `-` and `.`.
+    GatewayName;
 }
 
 impl RealmName {

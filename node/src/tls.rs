@@ -347,6 +347,14 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
     Ok(ServerTls { certificate_pem, private_key_pem, days_left, hosts })
 }
 
+/// Reads the authorities that clients' certificates have to come from.
+///
+/// # Errors
+/// [`TlsError`].
+pub fn load_authorities(path: &Path) -> Result<RootCertStore, TlsError> {
+    roots(path, &file::read(path, PEM_BYTES_MAX)?)
+}
+
 fn check_key(
     certificate: &Path,
     private_key: &Path,

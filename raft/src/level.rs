@@ -18,7 +18,7 @@ use crate::{state_store::Published, status::VERSION, transport::proto, type_conf
 /// | 1 | the first release |
 /// | 2 | the list of upgrades |
 /// | 3 | setting the state's time back |
-/// | 4 | tokens of phones and security keys; sessions of users |
+/// | 4 | tokens of phones and security keys; sessions of users; RADIUS clients, cached logins |
 pub const FORMAT_LEVEL: u32 = 4;
 
 /// From this level on, the state's time can be set back.

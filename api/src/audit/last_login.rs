@@ -10,8 +10,8 @@ use crate::call::Call;
 use crate::error::Failure;
 
 /// The calls that log users in by name.
-pub(crate) const LOGINS: [&str; 4] =
-    ["validate/check", "validate/check_s", "validate/samlcheck", "validate/simplecheck"];
+pub(crate) const LOGINS: [&str; 5] =
+    ["validate/radius", "validate/check", "validate/check_s", "validate/samlcheck", "validate/simplecheck"];
 
 /// Finds the newest login in the audit trail. The caller must have the right to see the trail.
 pub(crate) async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<TrailRow>, Failure> {

@@ -26,7 +26,7 @@ pub(crate) const PARAMS: &[Param] = &[
 ];
 
 /// Calls that change nothing and tell no secret.
-const LOOKS: [&str; 33] = [
+const LOOKS: [&str; 34] = [
     "admin/show",
     "admin/userlist",
     "admin/check_serial",
@@ -42,6 +42,7 @@ const LOOKS: [&str; 33] = [
     "system/getDefaultRealm",
     "system/getPolicy*",
     "system/getProvider",
+    "system/getRadiusClients",
     "system/getRealms",
     "system/getResolver*",
     "system/getReportedStatuses",

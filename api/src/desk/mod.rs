@@ -12,6 +12,7 @@ pub(crate) mod enrol;
 pub(crate) mod events;
 pub(crate) mod fault;
 pub(crate) mod form;
+pub(crate) mod gateways;
 mod health;
 pub(crate) mod imports;
 pub(crate) mod keys;

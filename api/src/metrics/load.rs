@@ -8,7 +8,8 @@ use prometheus::core::Metric as _;
 use super::{BUCKETS, Metrics};
 
 /// The calls that let somebody in.
-const LOGINS: [&str; 6] = [
+const LOGINS: [&str; 7] = [
+    "radius",
     "/validate/check",
     "/validate/check_s",
     "/validate/check_t",

@@ -1,6 +1,7 @@
 //! `/system`: configuration, realms, resolvers, policies and providers.
 
 pub(crate) mod config;
+pub(crate) mod gateway;
 pub(crate) mod policy;
 pub(crate) mod provider;
 pub(crate) mod realm;

@@ -21,6 +21,7 @@ mod monitor;
 mod policy;
 mod prompt;
 mod provider;
+mod radius;
 mod realm;
 mod report;
 mod resolver;
@@ -96,6 +97,9 @@ enum Command {
     /// Lists, changes and tests providers: what sends SMS, e-mails and calls.
     #[command(subcommand)]
     Provider(provider::Provider),
+    /// Says which VPN gateways and firewalls may ask by RADIUS.
+    #[command(subcommand)]
+    Radius(radius::Radius),
     /// Lists and imports users.
     #[command(subcommand)]
     User(user::User),
@@ -140,6 +144,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Realm(realm) => connection::block_on(realm.run(connection)),
         Command::Policy(policy) => connection::block_on(policy.run(connection)),
         Command::Resolver(resolver) => connection::block_on(resolver.run(connection)),
+        Command::Radius(radius) => connection::block_on(radius.run(connection)),
         Command::Provider(provider) => connection::block_on(provider.run(connection)),
         Command::User(user) => connection::block_on(user.run(connection)),
         Command::Config(config) => connection::block_on(config.run(connection)),
@@ -246,6 +251,11 @@ mod tests {
         "tessera token check --owner alice --realm demo 1234755224",
         "tessera realm set demo --resolver files",
         "tessera realm default --clear",
+        "tessera radius client add vpn --address 192.0.2.10 --realm office --allow-unsigned",
+        "tessera radius client set vpn --secret-file - --allow-unsigned=false",
+        "tessera radius client list",
+        "tessera radius client test vpn alice",
+        "tessera radius client remove vpn",
         "tessera provider list --type sms",
         "tessera provider show gateway --json",
         "tessera provider add gateway --type sms --server https://a --number-key to --success ID --set MSISDN=true",

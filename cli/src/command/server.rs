@@ -3,14 +3,14 @@
 //! Replication has its own runtime inside the store; HTTP, user stores and password hashes share the one created here.
 
 use std::io::{self, Read as _};
-use std::net::SocketAddr;
+use std::net::{SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tessera_api::{Api, ApiSettings, Limits, Network, Pem, Serving, Tls};
+use tessera_api::{Api, ApiSettings, Limits, Network, Pem, Radius, Serving, Tls};
 use tessera_node::config::HttpTls;
 use tessera_node::tls::ServerTls;
 use tessera_node::{Fatal, Node, NodeConfig, telemetry, tls};
@@ -108,6 +108,9 @@ fn check(path: &std::path::Path, config: &NodeConfig) -> anyhow::Result<()> {
     anyhow::ensure!(problems.is_empty(), "{} is not usable:\n  {}", path.display(), problems.join("\n  "));
     output::line(&format!("{}: node {} of cluster {}", path.display(), config.node.id, config.cluster.id));
     output::line(&format!("clients: {} ({})", config.http.url, config.http.listen));
+    for place in config.radius.places() {
+        output::line(&format!("RADIUS: {place}"));
+    }
     output::line(&format!("cluster: {} ({})", config.cluster.advertise, config.cluster.listen));
     Ok(())
 }
@@ -138,6 +141,40 @@ fn take_port(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
+/// The ports of RADIUS, taken before the node reads its log.
+struct RadiusPorts {
+    udp: Option<UdpSocket>,
+    tls: Option<TcpSocket>,
+}
+
+impl RadiusPorts {
+    fn take(config: &NodeConfig) -> anyhow::Result<Self> {
+        let taken = |address| format!("cannot listen for RADIUS on {address}");
+        let udp = config.radius.listen.map(|address| UdpSocket::bind(address).context(taken(address)));
+        let tls = config.radius.tls.as_ref().map(|(address, _)| take_port(*address).context(taken(*address)));
+        Ok(Self { udp: udp.transpose()?, tls: tls.transpose()? })
+    }
+
+    /// Gateways see the certificate for HTTPS, or without one that of the node.
+    fn give_to(self, radius: &mut Radius, config: &NodeConfig, https: Option<&Tls>) -> anyhow::Result<()> {
+        if let Some(socket) = self.udp {
+            let address = radius.listen(socket)?;
+            tracing::info!(radius.listen = %address, "RADIUS is served");
+        }
+        let Some((port, (address, authorities))) = self.tls.zip(config.radius.tls.as_ref()) else {
+            return Ok(());
+        };
+        let files = &config.cluster.tls;
+        let shown = match https {
+            Some(https) => https.clone(),
+            None => Tls::new(pem(&tls::load_server(&files.certificate, &files.private_key)?), None)?,
+        };
+        radius.listen_tls(port.listen(BACKLOG)?, &shown, tls::load_authorities(authorities)?)?;
+        tracing::info!(radius.tls_listen = %address, "RADIUS is served over TLS");
+        Ok(())
+    }
+}
+
 async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()> {
     let mut signals = Signals::new()?;
     let https = https(&config)?;
@@ -147,14 +184,17 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     let proxies = if config.http.proxy_protocol { settings.trusted_proxies.clone() } else { Vec::new() };
     let no_port = || format!("cannot listen on {listen}");
     let port = take_port(listen).with_context(no_port)?;
+    let radius_ports = RadiusPorts::take(&config)?;
     let node = Node::start(config).await?;
     let listener = port.listen(BACKLOG).with_context(no_port)?;
     tracing::info!(node.id = node.config().node.id, http.listen = %listener.local_addr()?, "node started");
-    let router = tessera_api::router(Api { node: node.clone(), settings })?;
+    let (router, mut radius) = tessera_api::services(Api { node: node.clone(), settings })?;
+    radius_ports.give_to(&mut radius, node.config(), https.as_ref())?;
     let (phase, serving) = watch::channel(Serving::Normal);
     if let Some(https) = https.clone() {
         tokio::spawn(follow_renewals(https, node.config().http.tls.clone()));
     }
+    let radius = tokio::spawn(radius.serve(patience, serving.clone()));
     let web = tokio::spawn(async move {
         tessera_api::serve_behind(&proxies, patience, listener, https, router, serving).await;
     });
@@ -176,9 +216,10 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         signals.impatient_or(drain).await;
     }
     phase.send_replace(Serving::Stopped);
-    let web = web.await;
+    let (web, radius) = (web.await, radius.await);
     node.shutdown().await;
     web.context("the web server failed")?;
+    radius.context("the RADIUS server failed")?;
     match reason {
         Reason::Terminated | Reason::Asked(_) => {
             tracing::info!("node stopped");

@@ -11,13 +11,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use tessera_core::algo::radius::PACKET_MAX;
 use tessera_core::facts::RemoteReply;
 use tessera_core::secret::SecretText;
 use tokio::net::{UdpSocket, lookup_host};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use zeroize::Zeroizing;
 
-use self::packet::{Asked, PACKET_MAX, decode, encode};
+use self::packet::{Asked, decode, encode};
 pub(super) use self::packet::{RadiusError, Request};
 use crate::heard::{Heard, Name, SILENCE, Said};
 

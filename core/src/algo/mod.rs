@@ -10,6 +10,7 @@ pub mod ocra;
 pub mod otpauth;
 pub mod pbkdf2;
 pub mod phone;
+pub mod radius;
 pub mod rsa;
 pub mod totp;
 pub mod u2f;

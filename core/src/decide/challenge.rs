@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::messages::outbox::Trigger;
 use crate::decision::{Refusal, Stop};
-use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenV1, transaction_root};
+use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, transaction_root};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
 use crate::token::challenge::Attribute;
@@ -335,6 +335,21 @@ pub struct ChallengedToken {
 }
 
 impl ChallengedToken {
+    /// What its type tells under a name, as text or as JSON.
+    #[must_use]
+    pub fn text(&self, wanted: &str) -> Option<&str> {
+        match &self.attributes.iter().find(|(name, _)| name == wanted)?.1 {
+            Attribute::Text(text) | Attribute::Code(text) | Attribute::Json(text) => Some(text),
+            Attribute::Seed(_) => None,
+        }
+    }
+
+    /// The type of the device that answers: for a forward token that of its target.
+    #[must_use]
+    pub fn answers_as(&self) -> Option<TokenType> {
+        TokenType::find(self.text("linotp_forward_tokentype").unwrap_or(self.token_type))
+    }
+
     /// What an app has to scan first, if the token is set up by this login.
     #[must_use]
     pub fn seed(&self) -> Option<&str> {

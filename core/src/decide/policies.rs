@@ -12,7 +12,7 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::Administrator;
 use crate::policy::catalogue::Action;
 use crate::policy::condition::Class;
-use crate::policy::query::{Lookup, PolicyValue, Precedence};
+use crate::policy::query::{Lookup, PolicyValue};
 use crate::policy::value::{ActionValue, words};
 use crate::policy::{Directory, Identity, NO_REALM, Scope, Subject};
 use crate::record::TokenV1;
@@ -152,19 +152,21 @@ pub(crate) fn united(
     action: &Action<Box<str>>,
     who: Who<'_>,
 ) -> Result<Vec<Box<str>>, Stop> {
+    Ok(all_values(cx, action, who)?.iter().flat_map(|text| words(text)).map(Box::from).collect())
+}
+
+/// The values of all policies that apply, those of the closest ones first.
+pub(crate) fn all_values<T: ActionValue>(
+    cx: &mut Context<'_>,
+    action: &Action<T>,
+    who: Who<'_>,
+) -> Result<Vec<T>, Stop> {
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_active(action.scope) {
+    if !configuration.policies.may_say(action.scope, action.name) {
         return Ok(Vec::new());
     }
     let subject = subject(cx, who)?;
-    let lookup = Lookup { selection: Precedence::Lazy, ..Lookup::strict(action.scope, action.name) };
-    let mut all: Vec<Box<str>> = Vec::new();
-    for found in configuration.policies.select(&lookup, &subject, cx)? {
-        let written = found.policy.items().ok().and_then(|items| items.get(action.name));
-        let text = written.and_then(Box::<str>::read).unwrap_or_default();
-        all.extend(words(&text).map(Box::from));
-    }
-    Ok(all)
+    configuration.policies.all_values(action, &subject, cx)
 }
 
 /// What the policies of scope `authentication` say for the owner's realm, or else for the token's realms, which must agree.

@@ -14,6 +14,7 @@ pub mod form;
 pub mod forward;
 pub mod items;
 pub mod query;
+pub mod radius;
 #[cfg(test)]
 mod sample;
 mod scope;

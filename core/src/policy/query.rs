@@ -290,6 +290,36 @@ impl PolicySet {
         Ok(first)
     }
 
+    /// The values of all policies that apply, those of the closest ones first.
+    ///
+    /// # Errors
+    /// As [`Self::value`].
+    pub fn all_values<T: ActionValue>(
+        &self,
+        action: &Action<T>,
+        subject: &Subject<'_>,
+        directory: &mut dyn Directory,
+    ) -> Result<Vec<T>, Stop> {
+        let mut values = Vec::new();
+        for selection in [Precedence::Strict, Precedence::Lazy] {
+            for found in self.select(
+                &Lookup { selection, ..Lookup::strict(action.scope, action.name) },
+                subject,
+                directory,
+            )? {
+                let Some(written) = found.policy.items().ok().and_then(|items| items.get(action.name)) else {
+                    continue;
+                };
+                let value =
+                    T::read(written).ok_or_else(|| unreadable::<T>(found.policy, action.name, written))?;
+                if !values.contains(&value) {
+                    values.push(value);
+                }
+            }
+        }
+        Ok(values)
+    }
+
     /// Whether a permission is granted, or an action whose presence counts is set.
     ///
     /// # Errors

@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::catalogue::authorization::RADIUS_REPLY;
 use super::condition::client::{ClientCondition, InvalidClient};
 use super::condition::realm::RealmCondition;
 use super::condition::time::{InvalidTime, TimeCondition};
 use super::condition::user::{InvalidUser, UserCondition};
 use super::items::{Items, ItemsError};
+use super::radius::RadiusReply;
 use super::scope::Scope;
+use super::value::ActionValue as _;
 use crate::record::PolicyV1;
 use crate::user::PolicyName;
 
@@ -269,13 +272,18 @@ impl PolicySet {
         self.all.values()
     }
 
-    /// The attributes that conditions of active policies use, ordered by name.
+    /// The attributes of users that active policies look at or send, ordered by name.
     #[must_use]
     pub fn attributes(&self) -> Arc<[Box<str>]> {
         let active = self.all.values().filter(|policy| policy.fields.active);
+        let replies: Vec<RadiusReply> = active
+            .clone()
+            .filter_map(|policy| RadiusReply::read(policy.items().ok()?.get(RADIUS_REPLY.name)?))
+            .collect();
         let names: BTreeSet<&str> = active
             .filter_map(|policy| policy.user.as_ref().ok())
             .flat_map(UserCondition::attributes)
+            .chain(replies.iter().flat_map(RadiusReply::fields))
             .collect();
         names.into_iter().map(Box::from).collect()
     }

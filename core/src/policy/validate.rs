@@ -1,11 +1,14 @@
 //! What is checked before a policy is written.
 
+use super::catalogue::authentication::AUTH_CACHE;
+use super::catalogue::authorization::RADIUS_REPLY;
 use super::catalogue::{self, Definition, Values, admin};
 use super::condition::time::{self, InvalidTime};
 use super::items::{Items, Written};
+use super::radius::RadiusReply;
 use super::scope::Scope;
 use super::set::{Policy, given};
-use super::value::{ActionValue, IntOrDuration, Kind, words};
+use super::value::{ActionValue, AuthCache, IntOrDuration, Kind, words};
 use crate::record::PolicyV1;
 use crate::settings::parse_switch;
 
@@ -112,7 +115,21 @@ pub fn check_action(
     if *written == Written::On && matches!(definition.kind, Kind::Text | Kind::Set) {
         return Err(InvalidAction::Bare(definition.name));
     }
+    check_grammar(definition.name, written)?;
     if completely { check_value(definition, written) } else { Ok(()) }
+}
+
+/// Values with a grammar of their own are always checked: a mistake in them would refuse every login.
+fn check_grammar(action: &'static str, written: &Written) -> Result<(), InvalidAction> {
+    let value = Box::<str>::read(written).unwrap_or_default();
+    let expected = if action == RADIUS_REPLY.name {
+        RadiusReply::parse(&value).err()
+    } else if action == AUTH_CACHE.name && AuthCache::read(written).is_none() {
+        Some("a time of a day at most with a number of repeats, such as 10s/2,".to_owned())
+    } else {
+        None
+    };
+    expected.map_or(Ok(()), |expected| Err(InvalidAction::Value { action, value, expected: expected.into() }))
 }
 
 /// LinOTP's own list of scopes misspells `gettoken`, with `*` as its only action. Such policies are kept and have no

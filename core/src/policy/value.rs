@@ -183,6 +183,33 @@ impl ActionValue for LockEnds {
     }
 }
 
+/// The value of `auth_cache`: `10s/2`, or `8h` for any number of repeats.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AuthCache {
+    /// From the login on; 0 turns it off.
+    pub seconds: u64,
+    /// How often the login may be repeated.
+    pub repeats: u32,
+}
+
+impl ActionValue for AuthCache {
+    const KIND: Kind = Kind::Text;
+
+    fn read(written: &Written) -> Option<Self> {
+        const DAY: u64 = 86_400;
+        let text = match written {
+            Written::On => return None,
+            Written::Off => "0",
+            Written::Text(text) => text,
+        };
+        let (time, repeats) = match text.split_once('/') {
+            Some((time, repeats)) => (time, repeats.trim().parse().ok()?),
+            None => (text, u32::MAX),
+        };
+        Some(Self { seconds: parse_duration(time.trim()).filter(|seconds| *seconds <= DAY)?, repeats })
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

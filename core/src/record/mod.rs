@@ -8,6 +8,7 @@ mod api_key;
 mod challenge;
 mod cluster;
 mod configuration;
+mod gateway;
 mod head;
 mod message;
 mod node;
@@ -21,7 +22,8 @@ use std::sync::Arc;
 
 use crate::time::UnixMillis;
 use crate::user::{
-    AdminLogin, Owner, PolicyName, ProviderName, RealmName, ResolverName, Serial, SettingKey, TransactionId,
+    AdminLogin, GatewayName, Owner, PolicyName, ProviderName, RealmName, ResolverName, Serial, SettingKey,
+    TransactionId,
 };
 
 pub use api_key::ApiKeyV1;
@@ -31,6 +33,7 @@ pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
+pub use gateway::{CachedLoginV1, GatewayCredential, GatewayV1};
 pub use head::{HeldText, Names, OwnerHead, TokenHead, TokenRecord, UsageRecord};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
@@ -81,6 +84,10 @@ pub enum Key {
     Upgrades,
     /// A user's session or link, by a hash of its secret. Format level 4.
     Session(Arc<str>),
+    /// A RADIUS client. Format level 4.
+    Gateway(GatewayName),
+    /// A login that may be repeated, by a keyed hash of client and credential. Format level 4.
+    CachedLogin(Arc<str>),
 }
 
 /// A record. Cheap to clone: the contents are shared.
@@ -126,13 +133,17 @@ pub enum Record {
     Upgrades(Arc<UpgradesV1>),
     /// Under [`Key::Session`].
     Session(Arc<SessionV1>),
+    /// Under [`Key::Gateway`].
+    Gateway(Arc<GatewayV1>),
+    /// Under [`Key::CachedLogin`].
+    CachedLogin(Arc<CachedLoginV1>),
 }
 
 /// A set of keys with its own revision, derived from the records, so that a decision notices when something *appears*
 /// that it would have looked at.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum IndexKey {
-    /// Settings, realms, resolvers, policies and providers: everything in [`crate::configuration::Configuration`].
+    /// Settings, realms, resolvers, policies, providers and gateways: everything in [`crate::configuration::Configuration`].
     /// Unlike for the other indexes, the revision also changes when the *content* of a member does.
     Configuration,
     /// The tokens of one owner.
@@ -183,7 +194,12 @@ impl Record {
                 IndexKey::ChallengesOfTransaction(challenge::root(id)),
             ],
             (
-                Self::Realm(_) | Self::Resolver(_) | Self::Setting(_) | Self::Policy(_) | Self::Provider(_),
+                Self::Realm(_)
+                | Self::Resolver(_)
+                | Self::Setting(_)
+                | Self::Policy(_)
+                | Self::Provider(_)
+                | Self::Gateway(_),
                 _,
             ) => {
                 vec![IndexKey::Configuration]
@@ -202,6 +218,7 @@ impl Record {
                 | Self::HistoryAnchor(_)
                 | Self::ReportFloors(_)
                 | Self::FormatLevel(_)
+                | Self::CachedLogin(_)
                 | Self::Upgrades(_),
                 _,
             ) => Vec::new(),
@@ -217,6 +234,7 @@ impl Record {
             Self::Reply(reply) => Some(reply.expires_at),
             Self::Message(message) => Some(message.expires_at),
             Self::ApiKey(key) => key.expires_at,
+            Self::CachedLogin(login) => Some(login.expires_at),
             Self::Session(session) => Some(session.expires_at),
             Self::Token(_)
             | Self::Usage(_)
@@ -231,6 +249,7 @@ impl Record {
             | Self::Policy(_)
             | Self::Provider(_)
             | Self::ReportFloors(_)
+            | Self::Gateway(_)
             | Self::Upgrades(_) => None,
         }
     }

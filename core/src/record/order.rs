@@ -36,6 +36,8 @@ impl Key {
             Self::ApiKey(name) => (17, name.as_str()),
             Self::Upgrades => (18, ""),
             Self::Session(hash) => (19, &**hash),
+            Self::Gateway(name) => (20, name.as_str()),
+            Self::CachedLogin(hash) => (21, &**hash),
         };
         to.push(kind);
         to.extend_from_slice(text.as_bytes());
@@ -71,6 +73,8 @@ impl Key {
             17 => Self::ApiKey(text.into()),
             18 => Self::Upgrades,
             19 => Self::Session(text.into()),
+            20 => Self::Gateway(text.into()),
+            21 => Self::CachedLogin(text.into()),
             _ => return None,
         })
     }
@@ -144,7 +148,7 @@ mod tests {
     const TEXTS: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
     fn keys() -> Vec<Key> {
-        let text: [fn(&str) -> Key; 15] = [
+        let text: [fn(&str) -> Key; 17] = [
             |text| Key::Token(text.into()),
             |text| Key::Usage(text.into()),
             |text| Key::Challenge(text.into()),
@@ -159,6 +163,8 @@ mod tests {
             |text| Key::Message(text.into()),
             |text| Key::ApiKey(text.into()),
             |text| Key::Session(text.into()),
+            |text| Key::Gateway(text.into()),
+            |text| Key::CachedLogin(text.into()),
             |text| Key::Provider(Channel::Email, text.into()),
         ];
         let mut all: Vec<Key> = text.iter().flat_map(|key| TEXTS.map(key)).collect();

@@ -151,6 +151,8 @@ const fn kind(key: &Key) -> &'static str {
         Key::ApiKey(_) => "API keys",
         Key::Upgrades => "lists of upgrades",
         Key::Session(_) => "sessions of users",
+        Key::Gateway(_) => "RADIUS clients",
+        Key::CachedLogin(_) => "cached logins",
     }
 }
 

@@ -63,6 +63,11 @@ impl NodeConfig {
         {
             problems.push(format!("[http] TLS files: {}", error_chain(&error)));
         }
+        if let Some((_, authorities)) = &self.radius.tls
+            && let Err(error) = tls::load_authorities(authorities)
+        {
+            problems.push(format!("radius.client_ca_file: {}", error_chain(&error)));
+        }
         problems
     }
 }

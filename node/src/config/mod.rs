@@ -4,6 +4,7 @@
 //! `deploy/node.example.toml` describes every key.
 
 mod check;
+mod radius;
 mod reader;
 mod sections;
 
@@ -13,6 +14,7 @@ use std::time::Duration;
 
 use tessera_core::secret::SecretText;
 
+pub use self::radius::RadiusSection;
 use self::reader::{BaseUrl, HostPort, Kind, Located, Reader, Value};
 pub use self::reader::{Origin, Problem, environment_name};
 use self::sections::PRIVATE_NETWORKS;
@@ -62,6 +64,9 @@ const KEYS: &[(&str, Kind)] = &[
     ("http.disabled_controllers", Kind::List),
     ("http.selfservice_dir", Kind::Text),
     ("http.metrics_clients", Kind::List),
+    ("radius.listen", Kind::Text),
+    ("radius.tls_listen", Kind::Text),
+    ("radius.client_ca_file", Kind::Text),
     ("session.lifetime_seconds", Kind::Number),
     ("session.refresh_seconds", Kind::Number),
     ("session.cookie_secure", Kind::Switch),
@@ -107,6 +112,8 @@ pub struct NodeConfig {
     pub cluster: ClusterSection,
     /// How clients reach it.
     pub http: HttpSection,
+    /// How gateways reach it.
+    pub radius: RadiusSection,
     /// Administrators' sessions.
     pub session: SessionSection,
     /// How often clients and users may be refused.
@@ -180,6 +187,7 @@ impl NodeConfig {
         let cluster = read_cluster(&mut reader);
         let http = read_http(&mut reader, &cluster.advertise);
         let mut config = Self {
+            radius: RadiusSection::read(&mut reader),
             session: read_session(&mut reader),
             limits: read_limits(&mut reader),
             admin: read_admin(&mut reader),

@@ -260,6 +260,8 @@ FILES = {
         "api_key": variant(17, text("deploy")),
         "upgrades": variant(18),
         "session": variant(19, text("ab12")),
+        "gateway": variant(20, text("vpn")),
+        "cached_login": variant(21, text("ab12")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -289,7 +291,10 @@ FILES = {
             OWNER + text("alice") + text("corp") + text("10.0.0.1") + u(300),
             variant(2) + option(u(200)) + option(text("4711")) + option(text("T1")),
         ),
+        "gateway": variant(20, many([text("10.0.0.0/8")]), variant(0, SEALED), option(text("corp")), flag(True)),
+        "cached_login": variant(21, text("T1"), option(bytes([5] * 12)), u(200), u(300), u(2)),
     },
+    "gateway_credential": {"secret": variant(0, SEALED), "certificate": variant(1, text("vpn.example"))},
     "stage": {"password": variant(0), "complete": variant(1), "invited": variant(2)},
     "index_key": {
         "configuration": variant(0),

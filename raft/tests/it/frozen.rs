@@ -11,10 +11,11 @@ use serde::{Serialize, de::DeserializeOwned};
 use tessera_core::audit::seal::SealV1;
 use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
 use tessera_core::record::{
-    AdminV1, ApiKeyV1, AutoResync, ChallengeAttributeV1, ChallengeV1, ChallengedV1, Channel, ClusterSecretV1,
-    HistoryAnchorV1, IndexKey, InfoValue, InvitationV1, Key, MessageV1, NodeEntry, NodeMemberV1, NodesV1,
-    Parameter, Pin, PolicyV1, ProviderV1, RealmV1, Record, ReplyV1, ReportFloorsV1, ResolverKind, ResolverV1,
-    RevocationV1, SessionV1, SettingV1, SettingValue, Stage, TokenType, TokenV1, UpgradesV1, UsageV1,
+    AdminV1, ApiKeyV1, AutoResync, CachedLoginV1, ChallengeAttributeV1, ChallengeV1, ChallengedV1, Channel,
+    ClusterSecretV1, GatewayCredential, GatewayV1, HistoryAnchorV1, IndexKey, InfoValue, InvitationV1, Key,
+    MessageV1, NodeEntry, NodeMemberV1, NodesV1, Parameter, Pin, PolicyV1, ProviderV1, RealmV1, Record,
+    ReplyV1, ReportFloorsV1, ResolverKind, ResolverV1, RevocationV1, SessionV1, SettingV1, SettingValue,
+    Stage, TokenType, TokenV1, UpgradesV1, UsageV1,
 };
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::time::UnixMillis;
@@ -326,6 +327,8 @@ fn keys_have_their_frozen_bytes() {
             ("api_key", Key::ApiKey("deploy".into())),
             ("upgrades", Key::Upgrades),
             ("session", Key::Session("ab12".into())),
+            ("gateway", Key::Gateway("vpn".into())),
+            ("cached_login", Key::CachedLogin("ab12".into())),
         ],
     );
     check_enum(
@@ -399,11 +402,43 @@ fn records_have_their_frozen_bytes() {
             ("report_floors", Record::ReportFloors(Arc::new(floors))),
             ("upgrades", Record::Upgrades(Arc::new(upgrades))),
             ("session", Record::Session(Arc::new(user_session()))),
+            ("gateway", Record::Gateway(Arc::new(gateway()))),
+            ("cached_login", Record::CachedLogin(Arc::new(cached_login()))),
         ],
     );
     check_enum(
         "stage",
         vec![("password", Stage::Password), ("complete", Stage::Complete), ("invited", Stage::Invited)],
+    );
+}
+
+fn gateway() -> GatewayV1 {
+    GatewayV1 {
+        networks: vec!["10.0.0.0/8".into()],
+        credential: GatewayCredential::Secret(sealed()),
+        realm: Some("corp".into()),
+        allows_unsigned: true,
+    }
+}
+
+fn cached_login() -> CachedLoginV1 {
+    CachedLoginV1 {
+        serial: "T1".into(),
+        seed_nonce: Some([5; 12]),
+        accepted_at: UnixMillis(200),
+        expires_at: UnixMillis(300),
+        repeats: 2,
+    }
+}
+
+#[test]
+fn credentials_of_gateways_have_their_frozen_bytes() {
+    check_enum(
+        "gateway_credential",
+        vec![
+            ("secret", GatewayCredential::Secret(sealed())),
+            ("certificate", GatewayCredential::Certificate("vpn.example".into())),
+        ],
     );
 }
 

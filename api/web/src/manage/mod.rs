@@ -6,6 +6,7 @@ pub mod cluster;
 pub mod deletion;
 pub mod enrol;
 pub mod fault;
+pub mod gateways;
 pub mod imports;
 pub mod keys;
 pub mod login;

@@ -20,6 +20,8 @@ pub enum Tab {
     Administrators,
     /// API keys.
     Keys,
+    /// RADIUS clients.
+    Radius,
     /// The subscription.
     Subscription,
     /// Numbers of tokens and users.
@@ -27,8 +29,8 @@ pub enum Tab {
 }
 
 impl Tab {
-    const ALL: [Self; 5] =
-        [Self::Settings, Self::Administrators, Self::Keys, Self::Subscription, Self::Reports];
+    const ALL: [Self; 6] =
+        [Self::Settings, Self::Administrators, Self::Keys, Self::Radius, Self::Subscription, Self::Reports];
 
     /// Its address.
     #[must_use]
@@ -37,6 +39,7 @@ impl Tab {
             Self::Settings => "/manage/settings",
             Self::Administrators => "/manage/administrators",
             Self::Keys => "/manage/keys",
+            Self::Radius => "/manage/radius",
             Self::Subscription => "/manage/subscription",
             Self::Reports => "/manage/reports",
         }
@@ -49,6 +52,7 @@ impl Tab {
             Self::Settings => language.say("Settings", "Einstellungen"),
             Self::Administrators => language.say("Administrators", "Administratoren"),
             Self::Keys => language.say("API keys", "API-Schlüssel"),
+            Self::Radius => "RADIUS",
             Self::Subscription => language.say("Subscription", "Subskription"),
             Self::Reports => language.say("Reports", "Berichte"),
         }

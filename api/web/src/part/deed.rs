@@ -104,6 +104,10 @@ const CALLS: &[(&str, &str, &str)] = &[
     ("system/checkpolicy", "Policies tried out", "Richtlinien ausprobiert"),
     ("system/explainpolicy", "Policies tried out", "Richtlinien ausprobiert"),
     // Messages.
+    ("system/setradiusclient", "RADIUS client saved", "RADIUS-Client gespeichert"),
+    ("system/delradiusclient", "RADIUS client removed", "RADIUS-Client entfernt"),
+    ("system/getradiusclients", "RADIUS clients looked at", "RADIUS-Clients angesehen"),
+    ("system/testradiusclient", "RADIUS client tested", "RADIUS-Client getestet"),
     ("system/setprovider", "Message provider saved", "Nachrichtenanbieter gespeichert"),
     ("system/delprovider", "Message provider deleted", "Nachrichtenanbieter gelöscht"),
     ("system/setdefaultprovider", "Default message provider chosen", "Standard-Nachrichtenanbieter gewählt"),

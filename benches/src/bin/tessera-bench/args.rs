@@ -1,5 +1,6 @@
 //! Command line.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::ensure;
@@ -45,6 +46,9 @@ pub(crate) struct Args {
     /// Base URL of a node; repeat it for a cluster.
     #[arg(long = "url", required = true, value_name = "URL")]
     pub(crate) urls: Vec<String>,
+    /// Log in by RADIUS at this address; one for each --url.
+    #[arg(long, value_name = "IP:PORT")]
+    pub(crate) radius: Vec<SocketAddr>,
     /// Administrator who enrols the tokens.
     #[arg(long, value_name = "NAME")]
     pub(crate) admin: String,
@@ -121,6 +125,10 @@ impl Args {
     /// Checks what the parser cannot.
     pub(crate) fn check(&self) -> anyhow::Result<()> {
         ensure!(self.connections > 0, "--connections must be at least 1");
+        ensure!(
+            self.radius.is_empty() || self.radius.len() == self.urls.len(),
+            "one --radius is needed for each --url"
+        );
         ensure!(self.seconds > 0, "--seconds must be at least 1");
         ensure!(self.timeout > 0, "--timeout must be at least 1");
         ensure!(self.rate != Some(0), "--rate must be at least 1");

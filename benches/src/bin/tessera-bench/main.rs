@@ -11,6 +11,7 @@ mod args;
 mod hotp;
 mod http_client;
 mod plan;
+mod radius_client;
 mod report;
 mod setup;
 mod stats;
@@ -23,6 +24,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Parser as _;
+use tessera_client::Secret;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -73,9 +75,17 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         .iter()
         .map(|url| http_client::Target::parse(url, &tls))
         .collect::<anyhow::Result<Vec<_>>>()?;
-    let (stats, longest_gap) = drive(args, Arc::from(targets), prepared.tokens, prepared.window).await?;
+    let secret = match args.radius.first() {
+        Some(node) => radius_client::register(&admin, *node).await.context("cannot add the RADIUS client")?,
+        None => Secret::new(""),
+    };
+    let (stats, longest_gap) =
+        drive(args, Arc::from(targets), prepared.tokens, prepared.window, &secret).await?;
     let report = Report::new(args, &stats, longest_gap, prepared.enrolment);
     report.print(args.json)?;
+    if !args.radius.is_empty() {
+        admin.remove_radius_client(radius_client::GATEWAY).await?;
+    }
     if args.cleanup {
         setup::clean_up(args, &admin).await?;
     }
@@ -88,6 +98,7 @@ async fn drive(
     targets: Arc<[http_client::Target]>,
     tokens: Vec<BenchToken>,
     window: u64,
+    secret: &Secret,
 ) -> anyhow::Result<(Stats, Duration)> {
     let first = Instant::now();
     let begin = first.checked_add(Duration::from_secs(args.warmup)).context("--warmup is too long")?;
@@ -97,7 +108,10 @@ async fn drive(
     let mut workers = JoinSet::new();
     for (index, tokens) in plan::deal(tokens, args.connections).into_iter().enumerate() {
         let plan = Plan::new(args.mode, tokens, window, u64::try_from(index)?);
-        let worker = Worker::new(index, args, Arc::clone(&targets), plan, Arc::clone(&gap));
+        let mut worker = Worker::new(index, args, Arc::clone(&targets), plan, Arc::clone(&gap));
+        for node in &args.radius {
+            worker.lines.push(radius_client::Line::open(*node, secret).await?);
+        }
         workers.spawn(worker.run(clock));
     }
     let mut total = Stats::new(targets.len())?;

@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use crate::args::{Args, Spread};
 use crate::http_client::{Connection, Target};
 use crate::plan::{Count, Kind, Outcome, Plan, Step};
+use crate::radius_client::Line;
 use crate::setup::REALM;
 use crate::stats::{GapMeter, Stats};
 
@@ -26,6 +27,8 @@ pub(crate) struct Clock {
 pub(crate) struct Worker {
     targets: Arc<[Target]>,
     connections: Vec<Connection>,
+    /// One for each node, if logins go by RADIUS.
+    pub(crate) lines: Vec<Line>,
     /// The node of the next request.
     node: usize,
     spread: Spread,
@@ -47,6 +50,7 @@ impl Worker {
     ) -> Self {
         Self {
             connections: targets.iter().map(|_| Connection::default()).collect(),
+            lines: Vec::new(),
             node: index % targets.len().max(1),
             targets,
             spread: args.spread,
@@ -93,9 +97,12 @@ impl Worker {
     }
 
     async fn send(&mut self, node: usize, step: &Step) -> Outcome {
-        let login = self.plan.login(step);
+        let user = format!("{}@{REALM}", self.plan.login(step));
+        if let Some(line) = self.lines.get_mut(node) {
+            return line.check(&user, &step.otp, self.timeout).await;
+        }
         let body = form_urlencoded::Serializer::new(String::new())
-            .append_pair("user", &format!("{login}@{REALM}"))
+            .append_pair("user", &user)
             .append_pair("pass", &step.otp)
             .finish();
         match (self.targets.get(node), self.connections.get_mut(node)) {

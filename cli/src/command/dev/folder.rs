@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::fs;
 use std::io::ErrorKind;
-use std::net::TcpListener;
+use std::net::{TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -21,6 +21,7 @@ const VERSION: u32 = 1;
 const BYTES_MAX: u64 = 64 * 1024;
 const HTTP_PORT: u16 = 7480;
 const CLUSTER_PORT: u16 = 7580;
+const RADIUS_PORT: u16 = 7680;
 /// Letters and digits that are not easily confused.
 const PASSWORD_ALPHABET: &[u8; 32] = b"abcdefghijkmnpqrstuvwxyz23456789";
 
@@ -30,6 +31,7 @@ pub(super) struct Wanted {
     pub(super) nodes: Option<u16>,
     pub(super) http_port: Option<u16>,
     pub(super) cluster_port: Option<u16>,
+    pub(super) radius_port: Option<u16>,
     pub(super) admin_password: Option<String>,
 }
 
@@ -41,6 +43,8 @@ struct Kept {
     nodes: u16,
     http_port: u16,
     cluster_port: u16,
+    #[serde(default)]
+    radius_port: Option<u16>,
     admin_password: String,
     #[serde(default)]
     demo: Option<Demo>,
@@ -60,6 +64,7 @@ pub(super) struct NodePlace {
     pub(super) url: String,
     pub(super) http: String,
     pub(super) cluster: String,
+    pub(super) radius: Option<String>,
 }
 
 impl Folder {
@@ -148,6 +153,9 @@ impl Folder {
             // Writing to a string cannot fail.
             let _ = write!(text, "\n[admin]\nuser = \"{ADMIN}\"\npassword_file = \"../admin-password\"\n");
         }
+        if let Some(radius) = &place.radius {
+            let _ = write!(text, "\n[radius]\nlisten = \"{radius}\"\n");
+        }
         for member in 1..=self.kept.nodes {
             let place = self.node(member);
             let (cluster, http) = (&place.cluster, &place.url);
@@ -169,6 +177,7 @@ impl Folder {
             url: format!("http://{http}"),
             http,
             cluster: format!("127.0.0.1:{}", self.kept.cluster_port.saturating_add(offset)),
+            radius: self.kept.radius_port.map(|port| format!("127.0.0.1:{}", port.saturating_add(offset))),
             folder,
         }
     }
@@ -207,6 +216,10 @@ impl Folder {
             for address in [&place.http, &place.cluster] {
                 TcpListener::bind(address).with_context(|| format!("{address} of node {id} is not free"))?;
             }
+            if let Some(address) = &place.radius {
+                UdpSocket::bind(address)
+                    .with_context(|| format!("{address} (UDP) of node {id} is not free"))?;
+            }
         }
         Ok(())
     }
@@ -235,6 +248,8 @@ impl Kept {
             nodes: wanted.nodes.unwrap_or(1),
             http_port: wanted.http_port.unwrap_or(HTTP_PORT),
             cluster_port: wanted.cluster_port.unwrap_or(CLUSTER_PORT),
+            // Whoever moves the other ports may run a second cluster.
+            radius_port: wanted.radius_port.or(wanted.http_port.is_none().then_some(RADIUS_PORT)),
             admin_password: password,
             demo: None,
         })
@@ -257,6 +272,8 @@ impl Kept {
             !ports,
             "{place} holds a cluster at the ports {http} (clients) and {cluster} (nodes): {ELSEWHERE}"
         );
+        let radius = wanted.radius_port.is_none() || wanted.radius_port == self.radius_port;
+        anyhow::ensure!(radius, "{place} holds a cluster without this port for RADIUS: {ELSEWHERE}");
         let password = wanted.admin_password.as_ref().is_none_or(|password| *password == self.admin_password);
         anyhow::ensure!(password, "{place} holds a cluster with another administrator password: {ELSEWHERE}");
         Ok(())
@@ -281,7 +298,13 @@ mod tests {
     }
 
     fn wanted() -> Wanted {
-        Wanted { nodes: Some(3), http_port: Some(17480), cluster_port: Some(17580), admin_password: None }
+        Wanted {
+            radius_port: None,
+            nodes: Some(3),
+            http_port: Some(17480),
+            cluster_port: Some(17580),
+            admin_password: None,
+        }
     }
 
     #[test]

@@ -53,6 +53,9 @@ pub(crate) struct Dev {
     /// Port for the other nodes of the first node; 7580 unless given
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
     cluster_port: Option<u16>,
+    /// UDP port for RADIUS of the first node; 7680, or none with --http-port
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
+    radius_port: Option<u16>,
     /// Password of the administrator `admin`; random unless given, and kept with the folder
     #[arg(long, value_name = "PASSWORD")]
     admin_password: Option<String>,
@@ -67,6 +70,7 @@ impl Dev {
             nodes: self.nodes,
             http_port: self.http_port,
             cluster_port: self.cluster_port,
+            radius_port: self.radius_port,
             admin_password: self.admin_password,
         };
         let folder = Folder::plan(&self.data_dir, wanted)?;
@@ -122,6 +126,10 @@ async fn bring_up(folder: &mut Folder, children: &mut Children, with_demo: bool)
     output::line(&format!("Tessera {} is ready.", env!("CARGO_PKG_VERSION")));
     for (id, url) in (1..).zip(folder.urls()) {
         output::line(&format!("  node {id}: {url}"));
+    }
+    let radius: Vec<String> = folder.ids().filter_map(|id| folder.node(id).radius).collect();
+    if !radius.is_empty() {
+        output::line(&format!("  RADIUS: {}", radius.join(", ")));
     }
     output::line(&format!("  administrator: {ADMIN}, password: {}", folder.admin_password()));
     output::line("Open any of these addresses in a browser to administer the cluster.");

@@ -1,32 +1,11 @@
-//! Packets of a RADIUS client (RFC 2865, RFC 3579 section 3.2 for Message-Authenticator).
+//! What we ask a RADIUS server, and what its replies mean.
 
-use hmac::{Hmac, KeyInit as _, Mac as _};
-use md5::{Digest as _, Md5};
-use subtle::ConstantTimeEq as _;
+use tessera_core::algo::radius::dictionary::{NAS_IDENTIFIER, REPLY_MESSAGE, STATE, USER_NAME};
+use tessera_core::algo::radius::{
+    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, ACCESS_REQUEST, Draft, Packet, Signature, VALUE_MAX,
+};
 use tessera_core::facts::RemoteReply;
 use tessera_core::secret::SecretText;
-use zeroize::Zeroizing;
-
-/// The longest packet (RFC 2865 section 3).
-pub(super) const PACKET_MAX: usize = 4096;
-/// Code, identifier, length and authenticator.
-const HEADER: usize = 20;
-/// The longest value of an attribute.
-const VALUE_MAX: usize = 253;
-/// The longest password (RFC 2865 section 5.2).
-const PASSWORD_MAX: usize = 128;
-
-const ACCESS_REQUEST: u8 = 1;
-const ACCESS_ACCEPT: u8 = 2;
-const ACCESS_REJECT: u8 = 3;
-const ACCESS_CHALLENGE: u8 = 11;
-
-const USER_NAME: u8 = 1;
-const USER_PASSWORD: u8 = 2;
-const REPLY_MESSAGE: u8 = 18;
-const STATE: u8 = 24;
-const NAS_IDENTIFIER: u8 = 32;
-const MESSAGE_AUTHENTICATOR: u8 = 80;
 
 /// Why a request could not be made. A server that is silent is no error.
 #[derive(Debug, thiserror::Error)]
@@ -60,100 +39,47 @@ pub(super) fn encode(
     secret: &[u8],
     request: &Request<'_>,
 ) -> Result<Vec<u8>, RadiusError> {
-    let mut attributes = Vec::new();
-    // First, so that its place is known (and as RFC 5997 and later advice want it).
-    attribute(&mut attributes, MESSAGE_AUTHENTICATOR, &[0; 16], "authenticator")?;
-    attribute(&mut attributes, USER_NAME, request.user.as_bytes(), "login")?;
-    let hidden = hide(request.password.expose().as_bytes(), authenticator, secret)?;
-    attribute(&mut attributes, USER_PASSWORD, &hidden, "password")?;
-    attribute(&mut attributes, NAS_IDENTIFIER, request.nas_identifier.as_bytes(), "NAS identifier")?;
+    let long = |what| move |_| RadiusError::Long(what);
+    let mut packet = Draft::new(ACCESS_REQUEST, identifier, *authenticator, secret);
+    packet.add(USER_NAME, request.user.as_bytes()).map_err(long("login"))?;
+    packet.add_password(request.password.expose().as_bytes()).map_err(long("password"))?;
+    packet.add(NAS_IDENTIFIER, request.nas_identifier.as_bytes()).map_err(long("NAS identifier"))?;
     if let Some(state) = request.state {
-        attribute(&mut attributes, STATE, &state_bytes(state), "state")?;
+        packet.add(STATE, &state_bytes(state)).map_err(long("state"))?;
     }
-    let length = u16::try_from(HEADER + attributes.len()).map_err(|_| RadiusError::Long("request"))?;
-    let mut packet = vec![ACCESS_REQUEST, identifier];
-    packet.extend_from_slice(&length.to_be_bytes());
-    packet.extend_from_slice(authenticator);
-    packet.extend_from_slice(&attributes);
-    let mac = message_authenticator(secret, &packet);
-    if let Some(place) = packet.get_mut(HEADER + 2..HEADER + 18) {
-        place.copy_from_slice(&mac);
-    }
-    Ok(packet)
-}
-
-fn attribute(all: &mut Vec<u8>, kind: u8, value: &[u8], what: &'static str) -> Result<(), RadiusError> {
-    let length = u8::try_from(value.len() + 2).map_err(|_| RadiusError::Long(what))?;
-    all.extend_from_slice(&[kind, length]);
-    all.extend_from_slice(value);
-    Ok(())
-}
-
-/// Hides a password (RFC 2865 section 5.2).
-fn hide(password: &[u8], authenticator: &[u8; 16], secret: &[u8]) -> Result<Zeroizing<Vec<u8>>, RadiusError> {
-    if password.len() > PASSWORD_MAX {
-        return Err(RadiusError::Long("password"));
-    }
-    let mut padded = Zeroizing::new(password.to_vec());
-    padded.resize(password.len().div_ceil(16).max(1) * 16, 0);
-    let mut before = *authenticator;
-    for block in padded.chunks_exact_mut(16) {
-        let pad: [u8; 16] = Md5::new().chain_update(secret).chain_update(before).finalize().into();
-        for (byte, pad) in block.iter_mut().zip(pad) {
-            *byte ^= pad;
-        }
-        before.copy_from_slice(block);
-    }
-    Ok(padded)
-}
-
-/// HMAC-MD5 over the packet with zeros in the attribute's place.
-fn message_authenticator(secret: &[u8], packet: &[u8]) -> [u8; 16] {
-    match Hmac::<Md5>::new_from_slice(secret) {
-        Ok(mac) => mac.chain_update(packet).finalize().into_bytes().into(),
-        // HMAC accepts keys of every length (RFC 2104).
-        Err(_) => [0; 16],
-    }
+    Ok(packet.finish())
 }
 
 /// The reply in a packet, and whether it has a Message-Authenticator; `None` if it is none to this request, or not from who
 /// knows the secret.
 pub(super) fn decode(packet: &[u8], asked: &Asked<'_>) -> Option<(RemoteReply, bool)> {
-    let (header, _) = packet.split_first_chunk::<HEADER>()?;
-    let [code, identifier, high, low, received @ ..] = *header;
-    let length = usize::from(u16::from_be_bytes([high, low]));
-    let packet = packet.get(..length)?;
-    let attributes = packet.get(HEADER..)?;
-    let expected: [u8; 16] = Md5::new()
-        .chain_update([code, identifier, high, low])
-        .chain_update(asked.authenticator)
-        .chain_update(attributes)
-        .chain_update(asked.secret)
-        .finalize()
-        .into();
-    if identifier != asked.identifier || !bool::from(expected.ct_eq(&received)) {
+    let packet = Packet::read(packet)?;
+    let signature = packet.signature(asked.authenticator, asked.secret);
+    let is_its_reply =
+        packet.identifier == asked.identifier && packet.answers(asked.authenticator, asked.secret);
+    if !is_its_reply || signature == Signature::Wrong {
         return None;
     }
-    let is_signed = has_mac(packet, asked)?;
-    let reply = match code {
+    let reply = match packet.code {
         ACCESS_ACCEPT => RemoteReply::Accepted,
         ACCESS_REJECT => RemoteReply::Rejected,
         ACCESS_CHALLENGE => {
-            let message = joined(attributes, REPLY_MESSAGE, b"\n");
+            let message = joined(packet.all(REPLY_MESSAGE), b"\n");
             let message = String::from_utf8_lossy(&message).into_owned();
-            RemoteReply::Challenged { state: state_text(&joined(attributes, STATE, b"")), message }
+            RemoteReply::Challenged { state: state_text(&joined(packet.all(STATE), b"")), message }
         }
         _ => return None,
     };
-    Some((reply, is_signed))
+    Some((reply, signature == Signature::Right))
 }
 
 /// The values of all attributes of a kind. A text that is too long for one attribute goes on in the next one; what follows a
 /// shorter one is separate from it.
-fn joined(attributes: &[u8], kind: u8, separator: &[u8]) -> Vec<u8> {
+fn joined(values: impl Iterator<Item = impl AsRef<[u8]>>, separator: &[u8]) -> Vec<u8> {
     let mut all = Vec::new();
     let mut is_full = true;
-    for (_, _, value) in values(attributes).filter(|(found, ..)| *found == kind) {
+    for value in values {
+        let value = value.as_ref();
         if !is_full {
             all.extend_from_slice(separator);
         }
@@ -161,36 +87,6 @@ fn joined(attributes: &[u8], kind: u8, separator: &[u8]) -> Vec<u8> {
         is_full = value.len() == VALUE_MAX;
     }
     all
-}
-
-/// Whether the reply has a Message-Authenticator; `None` if it has a wrong one.
-fn has_mac(packet: &[u8], asked: &Asked<'_>) -> Option<bool> {
-    let attributes = packet.get(HEADER..)?;
-    let Some((_, at, received)) = values(attributes).find(|(kind, ..)| *kind == MESSAGE_AUTHENTICATOR) else {
-        return Some(false);
-    };
-    let mut signed = packet.to_vec();
-    if let Some(place) = signed.get_mut(4..HEADER) {
-        place.copy_from_slice(asked.authenticator);
-    }
-    match signed.get_mut(HEADER + at..HEADER + at + 16) {
-        Some(place) if received.len() == 16 => place.fill(0),
-        _ => return None,
-    }
-    bool::from(message_authenticator(asked.secret, &signed).ct_eq(received)).then_some(true)
-}
-
-/// Kind, place and value of the attributes; ends where they are malformed.
-fn values(attributes: &[u8]) -> impl Iterator<Item = (u8, usize, &[u8])> {
-    let mut at = 0;
-    std::iter::from_fn(move || {
-        let kind = *attributes.get(at)?;
-        let length = usize::from(*attributes.get(at + 1)?);
-        let value = attributes.get(at + 2..at.checked_add(length)?)?;
-        let place = at + 2;
-        at += length;
-        Some((kind, place, value))
-    })
 }
 
 /// Marks a state that is written in hex.
@@ -228,17 +124,6 @@ mod tests {
 
     fn authenticator(text: &str) -> [u8; 16] {
         hex(text).try_into().unwrap()
-    }
-
-    /// RFC 2865 section 7.1: user nemo, password arctangent.
-    #[test]
-    fn passwords_are_hidden_as_in_the_rfc() {
-        let authenticator = authenticator("0f403f9473978057bd83d5cb98f4227a");
-        let hidden = hide(b"arctangent", &authenticator, SECRET).unwrap();
-        assert_eq!(*hidden, hex("0dbe708d93d413ce3196e43f782a0aee"));
-        assert_eq!(hide(b"", &authenticator, SECRET).unwrap().len(), 16);
-        assert_eq!(hide(&[b'x'; 17], &authenticator, SECRET).unwrap().len(), 32);
-        assert!(hide(&[b'x'; 129], &authenticator, SECRET).is_err());
     }
 
     /// The Access-Accept of RFC 2865 section 7.1.
@@ -285,8 +170,6 @@ mod tests {
 
     #[test]
     fn messages_are_lines_and_long_ones_go_on() {
-        let attribute =
-            |text: &str| [&[REPLY_MESSAGE, u8::try_from(text.len() + 2).unwrap()], text.as_bytes()].concat();
         let long = "x".repeat(VALUE_MAX);
         for (messages, expected) in [
             (&["Choose:", "1 push", "2 SMS"][..], "Choose:\n1 push\n2 SMS"),
@@ -294,8 +177,7 @@ mod tests {
             (&["one"], "one"),
             (&[], ""),
         ] {
-            let attributes: Vec<u8> = messages.iter().flat_map(|text| attribute(text)).collect();
-            assert_eq!(String::from_utf8(joined(&attributes, REPLY_MESSAGE, b"\n")).unwrap(), expected);
+            assert_eq!(String::from_utf8(joined(messages.iter(), b"\n")).unwrap(), expected);
         }
     }
 

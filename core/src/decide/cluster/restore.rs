@@ -106,10 +106,12 @@ const fn survives(key: &Key) -> bool {
         | Key::Policy(_)
         | Key::Provider(..)
         | Key::ApiKey(_)
+        | Key::Gateway(_)
         | Key::Upgrades => true,
         // The new cluster has its own nodes and audit trail.
         Key::Challenge(_)
         | Key::Session(_)
+        | Key::CachedLogin(_)
         | Key::Revocation(_)
         | Key::Reply(_)
         | Key::Nodes

@@ -34,6 +34,20 @@ pub enum LoginDetail {
     Remote(String),
 }
 
+impl LoginDetail {
+    /// Transaction and prompt, if the other server has asked back.
+    #[must_use]
+    pub fn remote_challenge(&self) -> Option<(String, String)> {
+        let Self::Remote(text) = self else { return None };
+        let told: serde_json::Value = serde_json::from_str(text).ok()?;
+        let member = |name: &str| Some(told.get(name)?.as_str()?.to_owned()).filter(|text| !text.is_empty());
+        Some((
+            member("transactionid").or_else(|| member("transaction_id"))?,
+            member("message").unwrap_or_default(),
+        ))
+    }
+}
+
 /// The members of `detail` after a successful login.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SuccessDetail {
@@ -131,7 +145,7 @@ impl Visitor {
         }
     }
 
-    fn known(&self) -> Option<&KnownUser> {
+    pub(super) fn known(&self) -> Option<&KnownUser> {
         match &self.identified {
             Identified::Known(user) => Some(user),
             Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => None,
@@ -184,7 +198,7 @@ pub(crate) fn restrict_token(
         cx.audit.action_detail = format!("failed due to authorization/{violated} policy").into();
         cx.audit.success = false;
         verdict.accepted = false;
-        verdict.auth_info = None;
+        (verdict.auth_info, verdict.offline, verdict.warning) = (None, None, None);
     }
     Ok(verdict)
 }

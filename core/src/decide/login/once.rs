@@ -6,8 +6,12 @@
 
 use std::sync::Arc;
 
+use data_encoding::HEXLOWER;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use super::authorize::LoginDetail;
+use super::offline::Offline;
 use super::validate::{Check, Verdict};
 use crate::context::Context;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
@@ -16,14 +20,14 @@ use crate::decision::{Effect, Refusal, Stop};
 use crate::record::{ChallengeAttributeV1, ChallengedV1, Key, Record, ReplyV1, TokenType};
 use crate::secret::SecretText;
 use crate::token::challenge::Attribute;
-use crate::user::TransactionId;
+use crate::user::{Serial, TransactionId};
 
 /// How long an answer is kept: longer than clients retry, but no longer, because anyone who saw the request could ask for its
 /// answer as well.
 pub const KEPT_SECONDS: u32 = 60;
 
 /// All that the answer to a check depends on, secrets included, unambiguously.
-fn fingerprint(check: &Check, kind: &str) -> SecretText {
+pub(super) fn fingerprint(check: &Check, kind: &str) -> SecretText {
     text_of(
         &check.user,
         [
@@ -112,9 +116,7 @@ fn place(client: &str, key: &str) -> Key {
     hash.update(client.as_bytes());
     hash.update([0]);
     hash.update(key.as_bytes());
-    let hash: [u8; 32] = hash.finalize().into();
-    let hex: String = hash.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
-    Key::Reply(hex.into())
+    Key::Reply(HEXLOWER.encode(hash.finalize().split_at(16).0).into())
 }
 
 fn remember(
@@ -149,11 +151,38 @@ fn remember(
             .map(|all| all.iter().map(|(name, length)| (name.as_str().into(), *length)).collect()),
         root,
         challenges: challenges?,
-        detail: match &verdict.detail {
-            Some(detail) => Some(serde_json::to_string(detail).ok()?.into()),
-            None => None,
-        },
+        detail: Beside::of(verdict).into_text(),
     })
+}
+
+/// What an answer has besides verdict and challenges.
+#[derive(Default, Serialize, Deserialize)]
+struct Beside {
+    detail: Option<LoginDetail>,
+    warning: Option<String>,
+    offline: Option<(Serial, String, serde_json::Value)>,
+    attributes: Vec<(String, String)>,
+}
+
+impl Beside {
+    fn of(verdict: &Verdict) -> Self {
+        let Verdict { detail, warning, offline, attributes, .. } = verdict.clone();
+        let offline =
+            offline.map(|Offline { serial, token_type, info }| (serial, token_type.to_owned(), info));
+        Self { detail, warning, offline, attributes }
+    }
+
+    /// A detail alone is written by itself, as nodes of the first release read it.
+    fn into_text(self) -> Option<Box<str>> {
+        let is_alone = self.warning.is_none() && self.offline.is_none() && self.attributes.is_empty();
+        let text = if is_alone { serde_json::to_string(&self.detail?) } else { serde_json::to_string(&self) };
+        text.ok().map(Box::from)
+    }
+
+    fn read(text: &str) -> Self {
+        serde_json::from_str(text)
+            .unwrap_or_else(|_| Self { detail: serde_json::from_str(text).ok(), ..Self::default() })
+    }
 }
 
 /// `None` for a seed: such an answer is not kept, and the repeated request gets a new one.
@@ -191,17 +220,22 @@ fn recall(known: &ReplyV1) -> Verdict {
         }
         None => challenges.next().map(ChallengeReply::One),
     };
+    let Beside { detail, warning, offline, attributes } =
+        known.detail.as_deref().map(Beside::read).unwrap_or_default();
     let auth_info = known.auth_info.as_ref();
     Verdict {
         accepted: known.accepted,
         declined: false,
-        warning: None,
-        offline: None,
+        warning,
+        attributes,
+        offline: offline.and_then(|(serial, name, info)| {
+            Some(Offline { serial, token_type: TokenType::find(&name)?.stored_name(), info })
+        }),
         wait: None,
         auth_info: auth_info
             .map(|all| all.iter().map(|(name, length)| (name.to_string(), *length)).collect()),
         challenge,
-        detail: known.detail.as_deref().and_then(|text| serde_json::from_str(text).ok()),
+        detail,
         token: None,
     }
 }

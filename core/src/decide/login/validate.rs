@@ -12,6 +12,7 @@ use std::ops::ControlFlow::{Break, Continue};
 use super::attempt::{Login, check_tokens, detail, trigger};
 use super::authorize::{LoginDetail, Visitor, may_log_in, restrict_token, tell};
 use super::autoassign;
+use super::cache::Cached;
 use super::fallback;
 use super::forward::forwarded;
 use super::offline::Offline;
@@ -108,6 +109,8 @@ pub struct Verdict {
     pub warning: Option<String>,
     /// `detail.offline`, if the client asked for it.
     pub offline: Option<Offline>,
+    /// What a RADIUS client gets with its yes: names and values.
+    pub attributes: Vec<(String, String)>,
     /// For how many seconds the client's request waits for the phone.
     pub wait: Option<u64>,
     /// What else policies let the client know.
@@ -178,11 +181,23 @@ impl Request for Check {
 impl Check {
     /// The verdict, and the user it is about.
     fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
+        self.log_in_from(cx, ["", ""])
+    }
+
+    /// The same for one of several senders behind the client's address: a gateway, and the station that calls it.
+    pub(super) fn log_in_from(
+        &self,
+        cx: &mut Context<'_>,
+        origin: [&str; 2],
+    ) -> Result<(Verdict, Visitor), Stop> {
         let visitor = Visitor::answering(cx, &self.user, sent(self.transaction_id.as_deref()))?;
         visitor.note_login(cx);
         let mut verdict = Verdict::default();
         if may_log_in(cx, &visitor)? {
-            verdict = self.check(cx, &visitor.identified)?;
+            verdict = match Cached::find(cx, self, visitor.known(), origin)? {
+                Some(cached) => cached.or(cx, |cx| self.check(cx, &visitor.identified))?,
+                None => self.check(cx, &visitor.identified)?,
+            };
             verdict = restrict_token(cx, &visitor, verdict)?;
         }
         Ok((tell(cx, &visitor, verdict)?, visitor))
@@ -190,7 +205,7 @@ impl Check {
 
     /// The verdict with the time for which the request waits for a phone. One that names a transaction, or that only asks for a
     /// challenge, can ask again.
-    fn waiting(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
+    pub(super) fn waiting(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
         let is_login = self.pass.is_some() && sent(self.transaction_id.as_deref()).is_none();
         let wait = if is_login { Self::wait(cx, &verdict)? } else { None };
         Ok(Verdict { wait, ..verdict })

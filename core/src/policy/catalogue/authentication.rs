@@ -3,6 +3,7 @@
 use super::Values::{OneOf, Parts, Within};
 use super::actions;
 use crate::policy::scope::Scope::Authentication;
+use crate::policy::value::AuthCache;
 use crate::policy::value::LockEnds;
 use crate::policy::value::OtpPinMode;
 use crate::policy::value::Words;
@@ -33,6 +34,9 @@ actions! { DEFINITIONS in Authentication;
     QRTANURL_INIT: Text = "qrtanurl_init";
     /// Token types, separated by blanks, for which data for offline use is handed out.
     SUPPORT_OFFLINE: Words = "support_offline", Parts(&["qr", "u2f", "forward", "fido2"]);
+    /// For how long, and how many more times, the very same PIN and OTP from the same client stand for the login they had:
+    /// 10s/2. A day at most.
+    AUTH_CACHE: AuthCache = "auth_cache";
     /// After how long a token that failed too often is unlocked by itself: seconds, or a duration such as 15m; 0 for never.
     ///
     /// Each further lock in a row lasts twice as long as the one before, up to a day.

@@ -1,6 +1,7 @@
 //! Scope `authorization`: whether an authenticated user is let in, and what the client is told.
 
 use super::actions;
+use crate::policy::radius::RadiusReply;
 use crate::policy::scope::Scope::Authorization;
 
 type Text = Box<str>;
@@ -18,6 +19,8 @@ actions! { DEFINITIONS in Authorization;
     DETAIL_ON_SUCCESS: bool = "detail_on_success";
     /// A failed login answers why it failed.
     DETAIL_ON_FAIL: bool = "detail_on_fail";
+    /// Attributes of an Access-Accept, separated by semicolons: `Session-Timeout=3600; Class={groups}`.
+    RADIUS_REPLY: RadiusReply = "radius_reply";
     /// AAGUIDs, separated by blanks, of FIDO2 authenticators that may be used to log in.
     FIDO2_ALLOWED_AUTHENTICATORS: Text = "fido2_allowed_authenticators";
 }

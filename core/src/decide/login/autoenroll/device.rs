@@ -42,9 +42,9 @@ pub(super) fn begin(
     password: &SecretText,
 ) -> Result<Verdict, Stop> {
     sessions::require_level(cx)?;
-    // The reply of `simplecheck` is one line of text.
-    let by_link =
-        cx.facts.caller.action == "validate/simplecheck" || is_on(cx, &AUTOENROLLMENT_LINK, Who::user(user))?;
+    // These replies are one line of text.
+    let by_link = matches!(&*cx.facts.caller.action, "validate/simplecheck" | "validate/radius")
+        || is_on(cx, &AUTOENROLLMENT_LINK, Who::user(user))?;
     if by_link && let Some(sent) = just_sent(cx, user)? {
         return pose(cx, user, sent, SENT, Vec::new());
     }

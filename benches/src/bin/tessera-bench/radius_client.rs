@@ -1,0 +1,89 @@
+//! Logins by RADIUS, as a gateway sends them.
+
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::time::Duration;
+
+use tessera_client::{Client, RadiusClientChange, Secret};
+use tessera_core::algo::radius::dictionary::USER_NAME;
+use tessera_core::algo::radius::{
+    ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, Draft, PACKET_MAX, Packet, Signature,
+};
+use tokio::net::UdpSocket;
+use tokio::time::timeout;
+
+use crate::plan::Outcome;
+use crate::verdict::Verdict;
+
+/// The name under which the load generator is a RADIUS client.
+pub(crate) const GATEWAY: &str = "tessera-bench";
+
+/// Makes this machine a RADIUS client, and returns the secret.
+pub(crate) async fn register(admin: &Client, node: SocketAddr) -> anyhow::Result<Secret> {
+    let secret = Secret::new(format!("{:032x}", u128::from_le_bytes(random()?)));
+    let addresses = Some(connect(node).await?.local_addr()?.ip().to_string());
+    let change =
+        RadiusClientChange { addresses, secret: Some(secret.clone()), ..RadiusClientChange::default() };
+    admin.set_radius_client(GATEWAY, &change).await?;
+    Ok(secret)
+}
+
+async fn connect(node: SocketAddr) -> std::io::Result<UdpSocket> {
+    let any = if node.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    let socket = UdpSocket::bind(SocketAddr::new(any, 0)).await?;
+    socket.connect(node).await?;
+    Ok(socket)
+}
+
+fn random() -> anyhow::Result<[u8; 16]> {
+    let mut bytes = [0; 16];
+    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("no random bytes: {error}"))?;
+    Ok(bytes)
+}
+
+/// One client's way to one node.
+pub(crate) struct Line {
+    socket: UdpSocket,
+    secret: Secret,
+    identifier: u8,
+    room: Vec<u8>,
+}
+
+impl Line {
+    pub(crate) async fn open(node: SocketAddr, secret: &Secret) -> anyhow::Result<Self> {
+        Ok(Self {
+            socket: connect(node).await?,
+            secret: secret.clone(),
+            identifier: 0,
+            room: vec![0; PACKET_MAX],
+        })
+    }
+
+    /// Sends a login once, and waits for a reply that is signed.
+    pub(crate) async fn check(&mut self, user: &str, otp: &str, limit: Duration) -> Outcome {
+        let verdict = timeout(limit, self.exchange(user, otp)).await.ok().and_then(Result::ok);
+        verdict.map_or(Outcome::Unknown, Outcome::Verdict)
+    }
+
+    async fn exchange(&mut self, user: &str, otp: &str) -> anyhow::Result<Verdict> {
+        let (authenticator, secret) = (random()?, self.secret.expose().as_bytes());
+        self.identifier = self.identifier.wrapping_add(1);
+        let mut request = Draft::new(ACCESS_REQUEST, self.identifier, authenticator, secret);
+        request.add(USER_NAME, user.as_bytes())?;
+        request.add_password(otp.as_bytes())?;
+        self.socket.send(&request.finish()).await?;
+        loop {
+            let length = self.socket.recv(&mut self.room).await?;
+            let reply = self.room.get(..length).and_then(Packet::read);
+            match reply
+                .filter(|reply| reply.signature(&authenticator, secret) == Signature::Right)
+                .map(|reply| reply.code)
+            {
+                Some(ACCESS_ACCEPT) => return Ok(Verdict::Accepted),
+                Some(ACCESS_REJECT) => return Ok(Verdict::Refused),
+                Some(_) => return Ok(Verdict::Unreadable),
+                // The late reply to an earlier request.
+                None => {}
+            }
+        }
+    }
+}

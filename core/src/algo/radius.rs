@@ -1,0 +1,299 @@
+//! RADIUS packets, for servers and clients (RFC 2865; RFC 2869 section 5.14 for Message-Authenticator).
+
+pub mod dictionary;
+
+use std::fmt;
+
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use md5::{Digest as _, Md5};
+use zeroize::Zeroizing;
+
+use self::dictionary::{MESSAGE_AUTHENTICATOR, USER_PASSWORD};
+use crate::secret::equal;
+
+/// The longest packet.
+pub const PACKET_MAX: usize = 4096;
+/// Code, identifier, length and authenticator.
+pub const HEADER: usize = 20;
+/// The longest value of an attribute.
+pub const VALUE_MAX: usize = 253;
+const PASSWORD_MAX: usize = 128;
+
+/// Code of a login.
+pub const ACCESS_REQUEST: u8 = 1;
+/// Code of a yes.
+pub const ACCESS_ACCEPT: u8 = 2;
+/// Code of a no.
+pub const ACCESS_REJECT: u8 = 3;
+/// Code of a question back.
+pub const ACCESS_CHALLENGE: u8 = 11;
+/// Code of a health check (RFC 5997).
+pub const STATUS_SERVER: u8 = 12;
+
+/// The random bytes of a request, to which its password and its reply are bound.
+pub type Authenticator = [u8; 16];
+
+/// A well-formed packet. Who has sent it is still to be checked.
+#[derive(Clone, Copy)]
+pub struct Packet<'a> {
+    /// What it is.
+    pub code: u8,
+    /// Tells the open requests of a client apart.
+    pub identifier: u8,
+    /// Random in a request, a hash in a reply.
+    pub authenticator: Authenticator,
+    length: [u8; 2],
+    attributes: &'a [u8],
+}
+
+/// What the Message-Authenticator of a packet shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Signature {
+    /// The sender knows the secret.
+    Right,
+    /// Another secret, or a changed packet.
+    Wrong,
+    /// There is none.
+    Absent,
+}
+
+impl<'a> Packet<'a> {
+    /// `None` unless the attributes fill exactly the length in the header. Bytes behind that are padding.
+    #[must_use]
+    pub fn read(bytes: &'a [u8]) -> Option<Self> {
+        let [code, identifier, high, low, authenticator @ ..] = *bytes.first_chunk::<HEADER>()?;
+        let length = usize::from(u16::from_be_bytes([high, low]));
+        let attributes = bytes.get(HEADER..length).filter(|_| length <= PACKET_MAX)?;
+        let packet = Self { code, identifier, authenticator, length: [high, low], attributes };
+        let filled: usize = packet.attributes().map(|(_, value)| 2 + value.len()).sum();
+        (filled == attributes.len()).then_some(packet)
+    }
+
+    /// Type and value of each attribute.
+    pub fn attributes(&self) -> impl Iterator<Item = (u8, &'a [u8])> + use<'a> {
+        let mut rest = self.attributes;
+        std::iter::from_fn(move || {
+            let (&[kind, length], tail) = rest.split_first_chunk()?;
+            let (value, tail) = tail.split_at_checked(usize::from(length).checked_sub(2)?)?;
+            rest = tail;
+            Some((kind, value))
+        })
+    }
+
+    /// The values of a type, in their order.
+    pub fn all(&self, wanted: u8) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+        self.attributes().filter(move |(kind, _)| *kind == wanted).map(|(_, value)| value)
+    }
+
+    /// The first value of a type.
+    #[must_use]
+    pub fn get(&self, wanted: u8) -> Option<&'a [u8]> {
+        self.all(wanted).next()
+    }
+
+    /// Checks the Message-Authenticator. `request` is the packet's own authenticator, or that of the request it answers.
+    #[must_use]
+    pub fn signature(&self, request: &Authenticator, secret: &[u8]) -> Signature {
+        let Some(sent) = self.get(MESSAGE_AUTHENTICATOR) else { return Signature::Absent };
+        let earlier = self.attributes().take_while(|(kind, _)| *kind != MESSAGE_AUTHENTICATOR);
+        let at = 2 + earlier.map(|(_, value)| 2 + value.len()).sum::<usize>();
+        let around = self.attributes.get(..at).zip(self.attributes.get(at + sent.len()..));
+        let right = around
+            .and_then(|(before, after)| hmac(secret, &[&self.head(), request, before, &[0; 16], after]));
+        if right.is_some_and(|right| equal(&right, sent)) { Signature::Right } else { Signature::Wrong }
+    }
+
+    /// Whether the Response Authenticator fits a request. That alone can be forged (CVE-2024-3596).
+    #[must_use]
+    pub fn answers(&self, request: &Authenticator, secret: &[u8]) -> bool {
+        equal(&md5(&[&self.head(), request, self.attributes, secret]), &self.authenticator)
+    }
+
+    /// The User-Password of a request; `None` if there is none, or it has an impossible length.
+    #[must_use]
+    pub fn password(&self, secret: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+        let hidden = self
+            .get(USER_PASSWORD)
+            .filter(|hidden| hidden.len() % 16 == 0 && hidden.len() <= PASSWORD_MAX)?;
+        let mut clear = Zeroizing::new(hidden.to_vec());
+        let before = std::iter::once(&self.authenticator[..]).chain(hidden.chunks(16));
+        clear.chunks_mut(16).zip(before).for_each(|(block, before)| mask(block, secret, before));
+        while clear.pop_if(|last| *last == 0).is_some() {}
+        Some(clear)
+    }
+
+    const fn head(&self) -> [u8; 4] {
+        let [high, low] = self.length;
+        [self.code, self.identifier, high, low]
+    }
+}
+
+/// A value or a packet is longer than RADIUS allows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("longer than RADIUS allows")]
+pub struct TooLong;
+
+/// A packet that is being written. Its first attribute is a Message-Authenticator, which keeps replies from being forged even
+/// for clients that do not check it.
+pub struct Draft<'a> {
+    code: u8,
+    identifier: u8,
+    request: Authenticator,
+    secret: &'a [u8],
+    attributes: Vec<u8>,
+}
+
+/// Type and length of a Message-Authenticator.
+const SIGNED: [u8; 2] = [MESSAGE_AUTHENTICATOR, 18];
+const DRAFT_MIN: usize = HEADER + 18;
+
+impl<'a> Draft<'a> {
+    /// A request with this identifier and authenticator, or a reply to it.
+    #[must_use]
+    pub const fn new(code: u8, identifier: u8, request: Authenticator, secret: &'a [u8]) -> Self {
+        Self { code, identifier, request, secret, attributes: Vec::new() }
+    }
+
+    /// Adds an attribute.
+    ///
+    /// # Errors
+    /// [`TooLong`].
+    pub fn add(&mut self, kind: u8, value: &[u8]) -> Result<(), TooLong> {
+        let length = u8::try_from(value.len() + 2).map_err(|_| TooLong)?;
+        if DRAFT_MIN + self.attributes.len() + usize::from(length) > PACKET_MAX {
+            return Err(TooLong);
+        }
+        self.attributes.extend([kind, length]);
+        self.attributes.extend_from_slice(value);
+        Ok(())
+    }
+
+    /// Adds a User-Password (RFC 2865 section 5.2).
+    ///
+    /// # Errors
+    /// [`TooLong`].
+    pub fn add_password(&mut self, password: &[u8]) -> Result<(), TooLong> {
+        let mut room = [0; PASSWORD_MAX];
+        let hidden = room.get_mut(..password.len().div_ceil(16).max(1) * 16).ok_or(TooLong)?;
+        hidden.iter_mut().zip(password).for_each(|(place, byte)| *place = *byte);
+        let mut before = self.request;
+        for block in hidden.chunks_exact_mut(16) {
+            mask(block, self.secret, &before);
+            before.copy_from_slice(block);
+        }
+        self.add(USER_PASSWORD, hidden)
+    }
+
+    /// The signed packet.
+    #[must_use]
+    pub fn finish(self) -> Vec<u8> {
+        let Self { code, identifier, request, secret, attributes } = self;
+        let [.., high, low] = (DRAFT_MIN + attributes.len()).to_be_bytes();
+        let head = [code, identifier, high, low];
+        let mac = hmac(secret, &[&head, &request, &SIGNED, &[0; 16], &attributes]).unwrap_or_default();
+        let authenticator = match code {
+            ACCESS_REQUEST | STATUS_SERVER => request,
+            _ => md5(&[&head, &request, &SIGNED, &mac, &attributes, secret]),
+        };
+        [&head[..], &authenticator, &SIGNED, &mac, &attributes].concat()
+    }
+}
+
+impl fmt::Debug for Packet<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Packet(code {})", self.code)
+    }
+}
+
+impl fmt::Debug for Draft<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Draft(code {})", self.code)
+    }
+}
+
+fn mask(block: &mut [u8], secret: &[u8], before: &[u8]) {
+    block.iter_mut().zip(md5(&[secret, before])).for_each(|(byte, pad)| *byte ^= pad);
+}
+
+fn md5(parts: &[&[u8]]) -> [u8; 16] {
+    parts.iter().fold(Md5::new(), Md5::chain_update).finalize().into()
+}
+
+/// Always `Some`: HMAC takes keys of every length.
+fn hmac(secret: &[u8], parts: &[&[u8]]) -> Option<[u8; 16]> {
+    let mac = Hmac::<Md5>::new_from_slice(secret).ok()?;
+    Some(parts.iter().fold(mac, Hmac::chain_update).finalize().into_bytes().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    const SECRET: &[u8] = b"xyzzy5461";
+    /// RFC 2865 section 7.1: user nemo, password arctangent.
+    const LOGIN: &str = "010000380f403f9473978057bd83d5cb98f4227a01066e656d6f\
+        02120dbe708d93d413ce3196e43f782a0aee0406c0a80110050600000003";
+    /// RFC 5997 section 6.1.
+    const STATUS: &str = "0cda00268a54f4686fb394c52866e302185d062350125a665e2e1e8411f3e243822097c84fa3";
+
+    fn hex(text: &str) -> Vec<u8> {
+        data_encoding::HEXLOWER.decode(text.as_bytes()).unwrap()
+    }
+
+    #[test]
+    fn passwords_are_hidden_and_found_as_in_the_rfc() {
+        let bytes = hex(LOGIN);
+        let packet = Packet::read(&bytes).unwrap();
+        assert_eq!(*packet.password(SECRET).unwrap(), b"arctangent");
+        assert_eq!(packet.signature(&packet.authenticator, SECRET), Signature::Absent);
+        let mut draft = Draft::new(ACCESS_REQUEST, 0, packet.authenticator, SECRET);
+        assert_eq!(draft.add_password(&[b'x'; 129]), Err(TooLong));
+        draft.add_password(b"arctangent").unwrap();
+        assert_eq!(Packet::read(&draft.finish()).unwrap().get(USER_PASSWORD), packet.get(USER_PASSWORD));
+    }
+
+    #[test]
+    fn packets_are_signed_as_in_the_rfc_and_no_bit_can_be_changed() {
+        let is_signed = |bytes: &[u8]| {
+            Packet::read(bytes)
+                .is_some_and(|packet| packet.signature(&packet.authenticator, SECRET) == Signature::Right)
+        };
+        let bytes = hex(STATUS);
+        assert!(is_signed(&bytes));
+        assert!(is_signed(&[&bytes[..], b"padding"].concat()));
+        assert_eq!(Draft::new(STATUS_SERVER, 0xda, bytes[4..20].try_into().unwrap(), SECRET).finish(), bytes);
+        for bit in 0..bytes.len() * 8 {
+            let mut changed = bytes.clone();
+            changed[bit / 8] ^= 1 << (bit % 8);
+            assert!(!is_signed(&changed) && !is_signed(&bytes[..bit / 8]), "{bit}");
+        }
+    }
+
+    #[test]
+    fn attributes_have_to_fill_the_packet() {
+        for length in [0, 1, 5, 7, 255] {
+            let mut bytes = hex(LOGIN);
+            bytes[51] = length;
+            assert!(Packet::read(&bytes).is_none(), "{length}");
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(2865), cases: 64, ..ProptestConfig::default() })]
+
+        #[test]
+        fn what_a_draft_takes_is_read_back(password in vec(1_u8.., 0..=128), mut values in vec(vec(any::<u8>(), 0..270), 0..50)) {
+            let mut draft = Draft::new(ACCESS_REQUEST, 7, [3; 16], SECRET);
+            draft.add_password(&password).unwrap();
+            values.retain(|value| draft.add(25, value).is_ok());
+            let bytes = draft.finish();
+            let packet = Packet::read(&bytes).unwrap();
+            prop_assert_eq!(&*packet.password(SECRET).unwrap(), &password);
+            prop_assert_eq!(packet.all(25).collect::<Vec<_>>(), values);
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! Adding, changing, listing, trying and removing RADIUS clients.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use ipnet::IpNet;
+
+use crate::context::{Context, GATEWAYS_LEVEL, Request, format_level};
+use crate::decide::login::radius::{RadiusLogin, gateway};
+use crate::decide::login::validate::Verdict;
+use crate::decision::{Refusal, Stop};
+use crate::gateway::Gateway;
+use crate::policy::catalogue::access::SystemRight;
+use crate::random_text;
+use crate::record::{GatewayCredential, GatewayV1, Key, Record};
+use crate::secret::{Purpose, SecretText};
+use crate::user::{GatewayName, RealmName, TransactionId};
+
+/// Each packet is compared with all networks of all gateways.
+const GATEWAYS_MAX: usize = 1000;
+const NETWORKS_MAX: usize = 32;
+const NAME_MAX: usize = 64;
+const HOST_NAME_MAX: usize = 253;
+/// One overheard packet is enough to try secrets at leisure (RFC 2865 section 3 asks for 16 bytes).
+const SECRET_BYTES: std::ops::RangeInclusive<usize> = 16..=128;
+/// Letters and digits of a secret that is made here. Some devices take no more than 31.
+const MADE_LENGTH: u32 = 28;
+
+/// Adds or changes a RADIUS client. What is `None` stays as it is.
+#[derive(Clone, Debug, Default)]
+pub struct SetGateway {
+    /// Its name.
+    pub name: String,
+    /// Whether it has to be a new one, or has to exist.
+    pub is_new: Option<bool>,
+    /// Addresses and networks, separated by commas or blanks.
+    pub addresses: Option<String>,
+    /// The shared secret; one is made for a client that has neither this nor a certificate.
+    pub secret: Option<SecretText>,
+    /// The host name in its certificate; empty for a client that asks over UDP.
+    pub certificate: Option<String>,
+    /// The realm of its users; empty for none.
+    pub realm: Option<String>,
+    /// Whether its requests may lack a Message-Authenticator.
+    pub allows_unsigned: Option<bool>,
+}
+
+fn invalid(name: &str, problem: impl Into<String>) -> Refusal {
+    Refusal::InvalidParameter { name: name.to_owned(), problem: problem.into() }
+}
+
+fn is_name(text: &str, length_max: usize) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+    (1..=length_max).contains(&text.len()) && text.bytes().all(is_plain)
+}
+
+impl Request for SetGateway {
+    /// The secret, if one was made. It cannot be shown again.
+    type Reply = Option<SecretText>;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let name = GatewayName::from(self.name.trim());
+        let former = self.former(cx, &name)?;
+        let networks = match (&self.addresses, &former) {
+            (None, Some(former)) => former.networks.clone(),
+            (text, _) => networks(text.as_deref().unwrap_or_default())?,
+        };
+        let configuration = cx.view.configuration();
+        let realm = match self.realm.as_deref().map(RealmName::folded) {
+            None => former.as_ref().and_then(|former| former.realm.clone()),
+            Some(realm) if realm.as_str().is_empty() => None,
+            Some(realm) if configuration.realms.contains_key(&realm) => Some(realm),
+            Some(realm) => return Err(invalid("realm", format!("there is no realm {realm}")).into()),
+        };
+        let (credential, made) = self.credential(cx, &name, former.as_deref())?;
+        let allows_unsigned =
+            self.allows_unsigned.unwrap_or(former.is_some_and(|former| former.allows_unsigned));
+        let new = Gateway::new(name, Arc::new(GatewayV1 { networks, credential, realm, allows_unsigned }));
+        let is_twin = |other: &&Gateway| {
+            other.name != new.name
+                && other.certificate() == new.certificate()
+                && other.networks.iter().any(|network| new.networks.contains(network))
+        };
+        if let Some(twin) = configuration.gateways.iter().find(is_twin) {
+            return Err(invalid("address", format!("the RADIUS client {} has it already", twin.name)).into());
+        }
+        cx.audit.success = true;
+        let exception = if allows_unsigned { ", without Message-Authenticator" } else { "" };
+        cx.note(&format!("{} at {}{exception}", new.name, new.addresses().join(" ")));
+        cx.view.put(Key::Gateway(new.name), Record::Gateway(new.record));
+        Ok(made)
+    }
+}
+
+impl SetGateway {
+    /// What is stored under the name, if the name may be written.
+    fn former(&self, cx: &mut Context<'_>, name: &GatewayName) -> Result<Option<Arc<GatewayV1>>, Refusal> {
+        if format_level(cx) < GATEWAYS_LEVEL {
+            return Err(Refusal::Other(
+                "RADIUS clients can be added once all nodes run this version".to_owned(),
+            ));
+        }
+        if !is_name(name.as_str(), NAME_MAX) {
+            return Err(invalid(
+                "name",
+                format!("1 to {NAME_MAX} letters, digits, '-', '_' and '.' are needed"),
+            ));
+        }
+        let configuration = cx.view.configuration();
+        match (gateway(&configuration, name.as_str()), self.is_new) {
+            (Ok(_), Some(true)) => Err(invalid("name", format!("there is a RADIUS client {name} already"))),
+            (Ok(former), _) => Ok(Some(former.record.clone())),
+            (Err(unknown), Some(false)) => Err(unknown),
+            (Err(_), _) if configuration.gateways.len() < GATEWAYS_MAX => Ok(None),
+            (Err(_), _) => Err(Refusal::Other(format!(
+                "there can be {GATEWAYS_MAX} RADIUS clients; one can stand for a network"
+            ))),
+        }
+    }
+
+    /// The credential, and the secret if it is made here.
+    fn credential(
+        &self,
+        cx: &mut Context<'_>,
+        name: &GatewayName,
+        former: Option<&GatewayV1>,
+    ) -> Result<(GatewayCredential, Option<SecretText>), Stop> {
+        let former = former.map(|former| &former.credential);
+        let secret = match (&self.secret, self.certificate.as_deref().map(str::trim), former) {
+            (None, None, Some(kept)) | (None, Some(""), Some(kept @ GatewayCredential::Secret(_))) => {
+                return Ok((kept.clone(), None));
+            }
+            (None, None | Some(""), _) => {
+                random_text::make(&mut cx.random, MADE_LENGTH, &random_text::alphabet(""))
+            }
+            (Some(given), None | Some(""), _) => given.clone(),
+            (Some(_), Some(_), _) => {
+                return Err(invalid("secret", "a client with a certificate has none").into());
+            }
+            (None, Some(host), _) if is_name(host, HOST_NAME_MAX) => {
+                return Ok((GatewayCredential::Certificate(host.to_lowercase().into()), None));
+            }
+            (None, Some(_), _) => return Err(invalid("certificate", "a host name is needed").into()),
+        };
+        let bytes = secret.expose().as_bytes();
+        if !SECRET_BYTES.contains(&bytes.len()) {
+            let (least, most) = SECRET_BYTES.into_inner();
+            return Err(invalid("secret", format!("{least} to {most} characters are needed")).into());
+        }
+        let sealed = cx.facts.keyring.seal(Purpose::Gateway, name.as_str(), bytes, cx.random.bytes())?;
+        Ok((GatewayCredential::Secret(sealed), self.secret.is_none().then_some(secret)))
+    }
+}
+
+fn networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
+    let words: Vec<&str> = text.split([',', ';']).flat_map(str::split_whitespace).collect();
+    if !(1..=NETWORKS_MAX).contains(&words.len()) {
+        return Err(invalid("address", format!("1 to {NETWORKS_MAX} addresses or networks are needed")));
+    }
+    let read = |word: &str| {
+        let single = word.parse::<IpAddr>().map(|address| IpNet::from(address.to_canonical()));
+        match single.or_else(|_| word.parse::<IpNet>()) {
+            Ok(network) => Ok(network.trunc().to_string().into()),
+            Err(_) => Err(invalid(
+                "address",
+                format!("'{word}' is neither an IP address nor a network such as 192.0.2.0/24"),
+            )),
+        }
+    };
+    words.into_iter().map(read).collect()
+}
+
+/// Lists the RADIUS clients by name.
+#[derive(Clone, Copy, Debug)]
+pub struct ListGateways;
+
+impl Request for ListGateways {
+    type Reply = Vec<Gateway>;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        cx.audit.success = true;
+        Ok(cx.view.configuration().gateways.clone())
+    }
+}
+
+/// Removes the RADIUS client with this name.
+#[derive(Clone, Debug)]
+pub struct RemoveGateway(pub String);
+
+impl Request for RemoveGateway {
+    type Reply = ();
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let name = gateway(&cx.view.configuration(), &self.0)?.name.clone();
+        cx.audit.success = true;
+        cx.note(name.as_str());
+        cx.view.delete(Key::Gateway(name));
+        Ok(())
+    }
+}
+
+/// A real login that an administrator makes as if it came from the first address of a gateway.
+#[derive(Clone, Debug)]
+pub struct TryGateway(pub RadiusLogin);
+
+impl Request for TryGateway {
+    /// The verdict, and the reason in the words of the audit trail.
+    type Reply = (Verdict, String);
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn undelivered((verdict, reason): Self::Reply, challenge: &TransactionId) -> Self::Reply {
+        (verdict.without(challenge), reason)
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let configuration = cx.view.configuration();
+        let first = gateway(&configuration, &self.0.gateway)?.networks.first();
+        cx.imagined_client = first.map(|network| network.addr().to_string());
+        let verdict = Verdict { wait: None, ..self.0.decide(cx)? };
+        Ok((verdict, cx.audit.action_detail.to_string()))
+    }
+}

@@ -1,0 +1,163 @@
+//! The value of `radius_reply`: `Session-Timeout=3600; Class={groups:vpn-*}`.
+
+use super::items::Written;
+use super::value::{ActionValue, Kind};
+use crate::algo::radius::dictionary::ReplyAttribute;
+use crate::pattern::matches_pattern;
+use crate::user::UserEntry;
+
+/// Stands for the short names of a user's groups.
+const GROUPS: &str = "groups";
+/// Where directories have them.
+const MEMBER_OF: &str = "memberOf";
+
+/// The attributes that a policy sends to RADIUS clients.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RadiusReply(pub(crate) Vec<Template>);
+
+/// One attribute with its value, which may have one placeholder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Template {
+    pub(crate) name: String,
+    pub(crate) attribute: ReplyAttribute,
+    /// Up to the placeholder.
+    text: String,
+    placeholder: Option<Placeholder>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Placeholder {
+    field: String,
+    /// Only values like this, in lower case.
+    pattern: String,
+    after: String,
+}
+
+impl ActionValue for RadiusReply {
+    const KIND: Kind = Kind::Text;
+
+    fn read(written: &Written) -> Option<Self> {
+        Self::parse(&Box::<str>::read(written)?).ok()
+    }
+}
+
+impl RadiusReply {
+    /// The error says what was expected.
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        // Two semicolons stand for one inside a value.
+        let text = text.replace(";;", "\0");
+        let pairs = text.split(';').filter(|pair| !pair.trim().is_empty());
+        pairs.map(|pair| Template::parse(&pair.replace('\0', ";"))).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// What user stores have to be asked for.
+    pub(super) fn fields(&self) -> impl Iterator<Item = &str> {
+        let fields = self.0.iter().filter_map(|template| Some(template.placeholder.as_ref()?.field.as_str()));
+        fields.map(|field| if field == GROUPS { MEMBER_OF } else { field })
+    }
+}
+
+impl Template {
+    fn parse(pair: &str) -> Result<Self, String> {
+        let (name, value) = pair.split_once('=').ok_or("a list such as 'Filter-Id=staff; Class={groups}'")?;
+        let (name, value) = (name.trim(), value.trim());
+        let attribute = ReplyAttribute::find(name).ok_or_else(|| {
+            let known: Vec<&str> = ReplyAttribute::names().collect();
+            format!("in the place of {name}, 26.VENDOR.TYPE or one of {}", known.join(", "))
+        })?;
+        let (text, placeholder) = match value.split_once('{') {
+            None => {
+                attribute.encode(value).map_err(|expected| format!("for {name}, {expected}"))?;
+                (value, None)
+            }
+            Some((text, rest)) => {
+                let closed =
+                    rest.split_once('}').filter(|(inside, _)| !inside.is_empty() && !rest.contains('{'));
+                let (inside, after) =
+                    closed.ok_or_else(|| format!("for {name}, one placeholder such as {{groups}}"))?;
+                let (field, pattern) = inside.split_once(':').unwrap_or((inside, "*"));
+                let (field, pattern) = (field.trim().to_owned(), pattern.trim().to_lowercase());
+                (text, Some(Placeholder { field, pattern, after: after.to_owned() }))
+            }
+        };
+        Ok(Self { name: name.to_owned(), attribute, text: text.to_owned(), placeholder })
+    }
+
+    /// One value for each that the user has in the placeholder's field.
+    pub(crate) fn values(&self, user: Option<&UserEntry>) -> Vec<String> {
+        let Some(Placeholder { field, pattern, after }) = &self.placeholder else {
+            return vec![self.text.clone()];
+        };
+        let of = |field: &str| user.and_then(|user| user.values(field));
+        let mut found: Vec<String> = match field.as_str() {
+            GROUPS => of(GROUPS)
+                .or(of(MEMBER_OF))
+                .unwrap_or_default()
+                .iter()
+                .map(|group| short_name(group))
+                .collect(),
+            _ => of(field).unwrap_or_default().to_vec(),
+        };
+        found.retain(|value| !value.is_empty() && matches_pattern(pattern, &value.to_lowercase()));
+        found.iter().map(|value| format!("{}{value}{after}", self.text)).collect()
+    }
+}
+
+/// The first value of a distinguished name, without its escapes (RFC 4514 section 2.4).
+fn short_name(group: &str) -> String {
+    let Some((_, value)) = group.split_once('=') else { return group.to_owned() };
+    let (mut rest, mut name) = (value.as_bytes(), Vec::new());
+    let hex = |digits: &[u8]| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok();
+    loop {
+        let (byte, tail) = match rest {
+            [] | [b',', ..] => return String::from_utf8_lossy(&name).into_owned(),
+            [b'\\', high, low, tail @ ..] if high.is_ascii_hexdigit() => {
+                (hex(&[*high, *low]).unwrap_or(b'?'), tail)
+            }
+            [b'\\', byte, tail @ ..] | [byte, tail @ ..] => (*byte, tail),
+        };
+        name.push(byte);
+        rest = tail;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn placeholders_give_one_value_for_each_of_the_user() {
+        let mut user =
+            UserEntry::new("1".into(), "eva".to_owned(), [("phone".to_owned(), String::new())].into());
+        let groups = [r"CN=VPN\, old,DC=example", r"CN=Lu\C4\8Di\C4\87", "cn=vpn; Class={phone},dc=example"];
+        user.several.insert(MEMBER_OF.to_owned(), groups.map(str::to_owned).into());
+        for (text, expected) in [
+            ("Class={groups}", &["VPN, old", "Lučić", "vpn; Class={phone}"][..]),
+            ("class = OU={groups:lu*};;; Idle-Timeout=5;", &["OU=Lučić;", "5"]),
+            ("26.9.1={memberOf:*old,dc=example}", &[groups[0]]),
+            ("Class=a{phone}; Class={room}", &[]),
+        ] {
+            let RadiusReply(templates) = RadiusReply::parse(text).unwrap();
+            let values: Vec<String> =
+                templates.iter().flat_map(|template| template.values(Some(&user))).collect();
+            assert_eq!(values, expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        for (text, told) in [
+            ("staff", "a list such as"),
+            ("State=1", "in the place of State"),
+            ("26.0.80=1", "in the place of 26.0.80"),
+            ("Session-Timeout=1h", "a number"),
+            ("26.9.2:ipaddr=::1", "an IPv4 address"),
+            ("Class=", "a text"),
+            ("Class={a}{b}", "one placeholder"),
+            ("Class={a", "one placeholder"),
+            (&format!("Cisco-AVPair={}", "x".repeat(248)), "a shorter text"),
+        ] {
+            assert!(RadiusReply::parse(text).unwrap_err().contains(told), "{text}");
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! `[radius]`: where the node takes RADIUS. Nowhere by default, because FreeRADIUS may run on the same machine.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use super::everywhere;
+use super::reader::Reader;
+
+/// `[radius]`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RadiusSection {
+    /// The address for UDP.
+    pub listen: Option<SocketAddr>,
+    /// The address for TLS, and the file with the authorities of the gateways' certificates.
+    pub tls: Option<(SocketAddr, PathBuf)>,
+}
+
+impl RadiusSection {
+    pub(super) fn read(reader: &mut Reader<'_>) -> Self {
+        let (tls, authorities) =
+            (address(reader, "radius.tls_listen"), reader.take_path("radius.client_ca_file"));
+        if tls.is_some() && authorities.is_none() {
+            reader.reject("radius.tls_listen", "radius.client_ca_file is missing");
+        }
+        Self { listen: address(reader, "radius.listen"), tls: tls.zip(authorities) }
+    }
+
+    /// The addresses with their transport, for people.
+    #[must_use]
+    pub fn places(&self) -> Vec<String> {
+        let udp = self.listen.map(|address| format!("{address} (UDP)"));
+        udp.into_iter().chain(self.tls.as_ref().map(|(address, _)| format!("{address} (TLS)"))).collect()
+    }
+}
+
+/// `:1812` stands for all addresses of the machine.
+fn address(reader: &mut Reader<'_>, key: &str) -> Option<SocketAddr> {
+    let text: String = reader.take(key)?;
+    let address = match text.strip_prefix(':') {
+        Some(port) => port.parse().ok().map(everywhere),
+        None => text.parse().ok(),
+    };
+    if address.is_none() {
+        reader.reject(
+            key,
+            "expected a port with or without an address, such as \":1812\" or \"192.0.2.1:1812\"",
+        );
+    }
+    address
+}
