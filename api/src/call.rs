@@ -93,6 +93,7 @@ impl Shared {
 pub(crate) struct Call {
     pub(crate) shared: Arc<Shared>,
     pub(crate) params: Params,
+    pub(crate) headers: HeaderMap,
     pub(crate) caller: Caller,
     /// The session, on calls of administrators.
     pub(crate) session: Option<Session>,
@@ -336,6 +337,7 @@ async fn answer(
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
         params,
         caller,
+        headers: HeaderMap::new(),
         session: None,
         access,
         path,
@@ -358,6 +360,7 @@ async fn answer(
     if let Some(page) = guard::caller_turned_away(&call, &mut concerned) {
         return page;
     }
+    call.headers = parts.headers;
     let session = call.session.clone();
     let audit = Audit::of(&call, endpoint);
     let reply = match handled(call, endpoint, handler).await {

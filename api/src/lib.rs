@@ -32,6 +32,7 @@ mod openapi;
 pub mod params;
 mod patience;
 mod portal;
+mod privacyidea;
 pub mod proxy_protocol;
 mod radius;
 pub mod reply;

@@ -21,6 +21,7 @@ use tessera_core::typed::composed;
 use crate::auth::client::Network;
 use crate::params::Params;
 use crate::reply::{Ending, Reply, plain_page};
+use crate::settings::PRIVACYIDEA;
 
 /// The most clients and users remembered; a record takes about 100 bytes.
 const REMEMBERED_MAX: usize = 100_000;
@@ -69,9 +70,10 @@ pub(crate) struct Refusals {
 
 /// Whether a path's replies allow guessing. Those of the probes are constant and must not count as successes.
 pub(crate) fn guards(path: &str) -> bool {
-    let probe = matches!(path, "/validate/ok" | "/validate/fail");
+    let probe = matches!(path, "/validate/ok" | "/validate/fail" | "/validate/initialize");
     (path.starts_with("/validate/") && !probe)
-        || matches!(path, "/admin/login" | "/manage/login" | "/tools/setPassword")
+        || matches!(path, "/admin/login" | "/admin/getsession" | "/manage/login" | "/tools/setPassword")
+        || matches!(path.strip_prefix(PRIVACYIDEA), Some("auth" | "validate/check" | "validate/radiuscheck"))
         || path.starts_with("/auth/")
         || is_guessed_by_users(path)
 }
@@ -100,7 +102,9 @@ fn named(path: &str, params: &Params, user: &UserParams, settings: &Settings) ->
         Some(who("challenge", &[id.split('.').next().unwrap_or_default()]))
     };
     match path {
-        "/admin/login" | "/manage/login" => params.filled("username").map(|login| who("admin", &[login])),
+        "/admin/login" | "/manage/login" | "/privacyidea/auth" => {
+            params.filled("username").map(|login| who("admin", &[login]))
+        }
         // Apart from the user's other logins, and without the realm, which can be spelt in many ways.
         _ if is_guessed_by_users(path) => {
             let typed = params.filled("username").or_else(|| params.filled("login"))?;
@@ -108,7 +112,7 @@ fn named(path: &str, params: &Params, user: &UserParams, settings: &Settings) ->
         }
         "/validate/check_s" => serial().or_else(user),
         "/validate/check_t" => challenge(),
-        "/validate/check_yubikey" => None,
+        "/validate/check_yubikey" | "/admin/getsession" => None,
         _ => user().or_else(serial).or_else(challenge),
     }
 }

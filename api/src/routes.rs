@@ -71,7 +71,8 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Router {
     use Methods::{Any, Get, Post};
 
     let calls = admins(watching(cluster(manage(api_v2(system(policies(about_tokens(Table::new(shared)))))))));
-    let table = selfservice::pages(selfservice::calls(gateways::radius(logins(pages(calls)))));
+    let table =
+        selfservice::pages(selfservice::calls(gateways::plugins(gateways::radius(logins(pages(calls))))));
     table
         .add("/admin/login", Post, Open, login::login, &login::LOGIN)
         .add("/admin/logout", Any, SESSION, logout::logout, &logout::LOGOUT)

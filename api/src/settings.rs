@@ -11,6 +11,9 @@ use crate::limits::Limits;
 /// The largest body of an ordinary call, in bytes.
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 
+/// How the paths for privacyIDEA's plug-ins begin.
+pub(crate) const PRIVACYIDEA: &str = "/privacyidea/";
+
 /// Settings of the web API.
 #[derive(Clone, Debug)]
 pub struct ApiSettings {
@@ -41,6 +44,10 @@ pub struct ApiSettings {
     pub https: bool,
     /// Parts of the interface that are not served, by the first segment of their paths (`DISABLE_CONTROLLERS`).
     pub disabled_controllers: Vec<String>,
+    /// Whether there is `/admin/getsession` (`LEGACY_ADMIN_SESSION`).
+    pub serves_getsession: bool,
+    /// Whether there are the calls for privacyIDEA's plug-ins.
+    pub serves_privacyidea: bool,
     /// The folder with LinOTP's self-service application, which is then served instead of the portal.
     pub selfservice_dir: Option<PathBuf>,
     /// The longest a request may take before it gets a 503. Longer than the node's own time limit, so that the node's answer
@@ -64,6 +71,8 @@ impl Default for ApiSettings {
             limits: Limits::default(),
             https: false,
             disabled_controllers: vec!["gettoken".to_owned()],
+            serves_getsession: false,
+            serves_privacyidea: false,
             selfservice_dir: None,
             request_timeout: Duration::from_secs(30),
         }
@@ -73,7 +82,13 @@ impl Default for ApiSettings {
 impl ApiSettings {
     /// Whether the endpoint with this path belongs to a part that is not served.
     pub(crate) fn is_disabled(&self, path: &str) -> bool {
-        let controller = path.split('/').nth(1).unwrap_or_default();
+        let controller = match path.strip_prefix(PRIVACYIDEA) {
+            Some(_) if !self.serves_privacyidea => return true,
+            Some("auth" | "token/" | "token/init" | "validate/triggerchallenge") => "admin",
+            Some(_) => "validate",
+            None if path == "/admin/getsession" && !self.serves_getsession => return true,
+            None => path.split('/').nth(1).unwrap_or_default(),
+        };
         self.disabled_controllers.iter().any(|disabled| disabled == controller)
     }
 

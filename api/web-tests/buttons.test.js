@@ -150,6 +150,31 @@ test("an administrator and a key come and go", async () => {
   assert.equal((await asks("/cluster/status")).status, 401);
 });
 
+test("a gateway is added, changed, tried and removed", async () => {
+  const seed = await office.equip("hmac", "VPN1", "alice");
+  await does("/manage/radius", "New gateway");
+  await admin.types(/^Name$/, "vpn");
+  await admin.types("Addresses", "<b>vpn</b>");
+  await admin.presses("Save");
+  await admin.reads("'<b>vpn</b>' is neither");
+  await admin.types("Addresses", "192.0.2.10");
+  await admin.presses("Save");
+  assert.match(await page.locator(".secret").innerText(), /^\w{28}$/);
+  await does("/manage/radius", "Change");
+  await admin.types("Addresses", "192.0.2.11");
+  await admin.presses("Save");
+  await admin.reads("vpn changed");
+  await does("/manage/radius", "Try");
+  await admin.types("Login", "alice");
+  for (const reply of ["Access-Accept", "Access-Reject"]) {
+    await admin.types("PIN and code", PIN + codeAt(seed, 0));
+    await admin.presses("Log in");
+    await admin.reads(reply);
+  }
+  await does("/manage/radius", "Remove", "Remove$");
+  await admin.reads("No gateways yet");
+});
+
 test("a policy is switched off, changed back and exported", async () => {
   await does("/manage/policies", "People type the password of the user store, then the code$");
   await admin.types("Name", "pin_office");

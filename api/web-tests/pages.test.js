@@ -40,6 +40,7 @@ const PAGES = {
   settings: "/manage/settings",
   administrators: "/manage/administrators",
   keys: "/manage/keys",
+  radius: "/manage/radius?ask=create",
   subscription: "/manage/subscription",
   reports: "/manage/reports",
   cluster: "/manage/cluster",
@@ -52,6 +53,7 @@ const office = new Office(cluster);
 await office.open();
 await office.furnish();
 const balancer = await Balancer.start(cluster.nodes);
+await cluster.call("/system/setRadiusClient", { name: "vpn", address: "192.0.2.10, 2001:db8::/32", allow_unsigned: "1" });
 const browser = await openBrowser(cluster);
 after(async () => {
   await browser.close();

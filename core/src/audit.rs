@@ -117,7 +117,8 @@ impl Login {
     pub fn of(history: &[HistoryRow]) -> Option<Self> {
         let HistoryRow::Audit(row) = history.first()? else { return None };
         // A phone that sends its key, or a page that asks for a challenge, is no login.
-        let is_other = matches!(&*row.action, "validate/pair" | "validate/initialize");
+        let is_other =
+            matches!(&*row.action, "validate/pair" | "validate/initialize" | "validate/offlinerefill");
         if !row.action.starts_with("validate/") || is_other {
             return None;
         }

@@ -17,7 +17,7 @@ FROM scratch
 COPY --from=build /root-of-image /
 USER 65532:65532
 VOLUME /var/lib/tessera
-EXPOSE 7480 7580
+EXPOSE 7480 7580 1812/udp 2083
 STOPSIGNAL SIGTERM
 # Asks the node itself. Kubernetes has probes of its own.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s \

@@ -415,7 +415,9 @@ def check_configuration():
         ([plain, *gateway, "config.session.cookie_secure=false"], False),
     ]:
         assert node_toml(*sets).get("session", {}).get("cookie_secure", True) == secure, sets
-    assert "listen" not in node_toml()["http"]
+    assert "listen" not in node_toml()["http"] and "radius" not in node_toml()
+    radius = node_toml("radius.enabled=true", "radius.clientCaFile=ca", "files.ca=text")["radius"]
+    assert radius == {"listen": ":1812", "tls_listen": ":2083", "client_ca_file": "/srv/tessera/ca"}
     both = node_toml("ipv6=true")
     assert (both["http"]["listen"], both["cluster"]["listen"]) == ("[::]:7480", "[::]:7580")
     for sets, seconds in [([], 10), (["http.drainSeconds=25"], 25), (["config.http.drain_seconds=90"], 90)]:
@@ -461,7 +463,7 @@ def check_routes():
 
 def check_former_values():
     """`helm upgrade --reuse-values` hides the defaults of new keys."""
-    new = ["ipv6", "rbac", "upgradeWhileDegraded", "ingress.snippets", "gateway.caConfigMap"]
+    new = ["ipv6", "radius", "rbac", "upgradeWhileDegraded", "ingress.snippets", "gateway.caConfigMap"]
     routes = ["gateway.enabled=true", "gateway.parentRefs[0].name=a", "ingress.enabled=true", "ingress.hosts[0]=b"]
     assert len(render(sets=routes)) == len(render(sets=[*routes, *(f"{key}=null" for key in new)]))
 

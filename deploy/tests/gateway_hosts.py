@@ -7,12 +7,15 @@ import socket
 import subprocess
 import threading
 
-from gateway_nodes import USERS
+from gateway_nodes import HOST_USERS
+from gateway_packets import log_in, start_freeradius
 from package import REPOSITORY, run
 from pods import wait_for
 
 # Everybody's password on the host.
 PASSWORD = "password-of-the-host"
+# The port of a second sshd, without the emergency rule. Its name is that of its PAM service.
+STRICT = 23
 # Hands the prompts of ssh to the test, a line each, and its answers back.
 ASKPASS = """#!/bin/sh
 printf 'prompt %s' "$1" | tr '\\n' '\\t' >&2; echo >&2
@@ -43,13 +46,16 @@ class SshHost:
         self.run(f"""
             dpkg --install --no-triggers /pam.deb
             install -D -m 644 /ca.pem /etc/ssl/tessera/ca.pem
-            for user in {" ".join(USERS)}; do id $user || useradd -d / $user; echo $user:{PASSWORD} | chpasswd; done
+            for user in {" ".join(HOST_USERS)}; do id $user || useradd -d / $user; echo $user:{PASSWORD} | chpasswd; done
             groupadd -f emergency; usermod -aG emergency boss; usermod -aG emergency carla
             sed -i 's/@include common-auth/@include tessera/; /pam_loginuid/d' /etc/pam.d/sshd
+            cp /etc/pam.d/sshd /etc/pam.d/strict; sed -i 's/@include tessera/@include alone/' /etc/pam.d/strict
+            head -n -2 /etc/pam.d/tessera | sed 's/\\[.*]/requisite/' >/etc/pam.d/alone; ln -s sshd /usr/sbin/strict
             chmod +x /askpass; mkdir -p /run/sshd; ssh-keygen -A; ssh-keygen -q -t ed25519 -N '' -f /key
             /usr/sbin/sshd -o AuthorizedKeysFile=/key.pub -o StrictModes=no -o ListenAddress=127.0.0.1:22
+            /usr/sbin/strict -o AuthorizedKeysFile=/key.pub -o StrictModes=no -o ListenAddress=127.0.0.1:{STRICT}
         """)
-        wait_for("sshd", lambda: "Server listening" in self.log())
+        wait_for("sshd", lambda: self.log().count("Server listening") == 2)
 
     def run(self, script):
         return run("chroot", self.root, "sh", "-ec", script)
@@ -61,10 +67,12 @@ class SshHost:
     def log(self):
         return "\n".join(self.lines)
 
-    def ssh(self, user, *answers):
+    def ssh(self, user, *answers, port=22):
         """Whether the user gets in, and the prompts. An answer that is a function is called with the prompt, and is Enter."""
         command = ["chroot", self.root, "env", "LC_ALL=C.UTF-8", "SSH_ASKPASS=/askpass", "SSH_ASKPASS_REQUIRE=force"]
-        command += "timeout 60 ssh -F none -i /key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null".split()
+        command += (
+            f"timeout 60 ssh -p {port} -F none -i /key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null".split()
+        )
         command += ["-o", "NumberOfPasswordPrompts=1", "-o", "KexAlgorithms=curve25519-sha256", f"{user}@127.0.0.1", "true"]
         answers, prompts = iter(answers), []
         with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8") as ssh:
@@ -89,18 +97,7 @@ class Radius:
         shutil.copytree(REPOSITORY / "deploy/freeradius", host.root / "deploy/freeradius")
         steps = blocks("gateways.md", "sh")[0].splitlines()
         host.run("\n".join(step for step in steps if not step.startswith("apt ") and "systemctl" not in step))
-        self.file = host.root / "radius.log"
-        with self.file.open("w") as log:
-            self.server = subprocess.Popen(["chroot", host.root, "freeradius", "-fxxl", "stdout"], stdout=log, stderr=log)
-        wait_for("FreeRADIUS", lambda: self.server.poll() is not None or "Ready to process" in self.file.read_text())
-        assert self.server.poll() is None, self.file.read_text()[-2000:]
+        start_freeradius(["chroot", host.root, "freeradius"], host.root / "radius.log")
 
     def ask(self, user, password, state=None):
-        """Type and attributes of the reply; nothing for silence."""
-        packet = f"User-Name = '{user}'\nUser-Password = '{password}'\nMessage-Authenticator = 0x00\n"
-        packet += f"State = {state}\n" if state else ""
-        command = "radclient -x -r 1 -t 10 127.0.0.1 auth testing123".split()
-        said = subprocess.run(command, input=packet, capture_output=True, encoding="utf-8", check=False).stdout
-        assert "Sent Access-Request" in said, said
-        reply = said.partition("Received ")[2]
-        return {"type": reply.split()[0], **dict(re.findall(r"\t(\S+) = (.*)", reply))} if reply else {}
+        return log_in(("127.0.0.1", 1812), "testing123", user, password, state)

@@ -1,6 +1,7 @@
 """For `gateways.py`: three nodes with HTTPS under the names of the manual, their users, and a phone."""
 
 import base64
+import contextlib
 import datetime
 import json
 import secrets
@@ -10,6 +11,7 @@ import threading
 import urllib.parse
 import urllib.request
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
@@ -20,9 +22,20 @@ from pods import wait_for
 
 # What has to be quoted on the way.
 PIN = "ä &+=%41"
-USERS = ["alice", "bob", "boss", "carla", "dora"]
+HOST_USERS = ["alice", "bob", "boss", "carla", "dora"]
+USERS = [*HOST_USERS, "eva", "finn", "gina", "hugo", "ida", "jan", "kim", "lea", "max"]
+WITHOUT_TOKEN = {"carla", "jan", "kim", "lea"}
 NAMES = {f"otp{number}.example.com": f"127.0.1.{number}" for number in (1, 2, 3)}
 URLS = [f"https://{name}:7480" for name in NAMES]
+RADIUS = [(address, port) for port, address in enumerate(NAMES.values(), 1821)]
+# Those on all addresses have to answer from the one that was asked.
+LISTEN = ["0.0.0.0:1821", ":1822", "127.0.1.3:1823"]
+
+
+def together(*cases):
+    """They wait more than they compute."""
+    with ThreadPoolExecutor(len(cases)) as pool:
+        return list(pool.map(lambda case: case(), cases))
 
 
 class Nodes:
@@ -32,16 +45,20 @@ class Nodes:
         run("mount", "--bind", self.hosts, "/etc/hosts")
         self.password = secrets.token_hex(8)
         self.start()
-        (folder / "users").write_text("".join(f"{user}:*:{id}:{id}::/:/bin/sh\n" for id, user in enumerate(USERS, 2000)))
+        self.account = {"TESSERA_USER": "admin", "TESSERA_PASSWORD": self.password}
+        key = self.tessera("admin", "api-key", "create", "test", "--scope=admin,system,audit,cluster,monitoring,manage")
+        self.account = {"TESSERA_API_KEY": key.strip()}
+        hashed = run("openssl", "passwd", "-6", PIN).strip()
+        (folder / "users").write_text("".join(f"{user}:{hashed}:{id}:{id}::/:/bin/sh\n" for id, user in enumerate(USERS, 2000)))
         self.tessera("resolver", "add-passwd", "files", folder / "users")
         self.tessera("realm", "set", "office", "--resolver", "files")
         self.policy("ask", "authentication", f"challenge_response=HMAC, pushtoken_pairing_callback_url={URLS[2]}/ttype/push")
         self.policy("app", "enrollment", "push_app=privacyidea")
         self.otps = {}
-        for user in set(USERS) - {"carla"}:
+        for user in set(USERS) - WITHOUT_TOKEN:
             seed = secrets.token_hex(20)
             self.tessera("token", "init", "--serial", user, "--otpkey", seed, "--owner", user, "--pin", PIN)
-            self.otps[user] = iter(run("oathtool", "--window", 50, seed).split())
+            self.otps[user] = iter(run("oathtool", "--window", 120, seed).split())
 
     def start(self):
         """`tessera dev` founds the cluster; its nodes are then started with certificates."""
@@ -57,10 +74,13 @@ class Nodes:
         files = ["--ca", self.ca, "--ca-key", ca_key, "--out", pem, "--key-out", key]
         run(self.program, "cert", "node", cluster, "--node-id=1", *files, *(f"--host={name}" for name in NAMES))
         self.tls = ssl.create_default_context(cafile=self.ca)
-        self.processes = []
-        for node, address in zip(nodes, NAMES.values(), strict=True):
+        self.pem, self.key, self.processes = pem, key, []
+        for node, address, radius in zip(nodes, NAMES.values(), LISTEN, strict=True):
             http = {"LISTEN": f"{address}:7480", "PLAIN": "false", "CERTIFICATE_FILE": pem, "PRIVATE_KEY_FILE": key}
             settings = {f"TESSERA_HTTP_{name}": value for name, value in http.items()}
+            settings["TESSERA_HTTP_COMPATIBILITY"] = "privacyidea,getsession"
+            for name, value in {"LISTEN": radius, "TLS_LISTEN": f"{address}:2083", "CLIENT_CA_FILE": self.ca}.items():
+                settings[f"TESSERA_RADIUS_{name}"] = value
             with (self.folder / f"{address}.log").open("w") as log:
                 command = [self.program, "server", "--config", node["config"]]
                 self.processes.append(subprocess.Popen(command, env=settings, stdout=log, stderr=log))
@@ -72,16 +92,34 @@ class Nodes:
         except OSError:
             return False
 
-    def tessera(self, *arguments):
-        settings = {"TESSERA_URL": URLS[0], "TESSERA_CA": self.ca, "TESSERA_USER": "admin", "TESSERA_PASSWORD": self.password}
-        return run(self.program, *arguments, env={"HOME": self.folder, **settings})
+    def tessera(self, *arguments, **options):
+        settings = {"HOME": self.folder, "TESSERA_URL": URLS[0], "TESSERA_CA": self.ca, **self.account}
+        return run(self.program, *arguments, env=settings, **options)
 
-    def policy(self, name, scope, action):
-        self.tessera("policy", "set", name, "--scope", scope, "--action", action, "--realm", "office")
+    def policy(self, name, scope, action, user="*"):
+        self.tessera("policy", "set", name, "--scope", scope, "--action", action, "--realm", "office", "--owner", user)
+
+    def get(self, path):
+        request = urllib.request.Request(URLS[0] + path, headers={"Authorization": f"Bearer {self.account['TESSERA_API_KEY']}"})
+        return urllib.request.urlopen(request, timeout=10, context=self.tls).read().decode()
+
+    def failures(self, serial):
+        return json.loads(self.get(f"/api/v2/tokens/{serial}"))["result"]["value"]["usageData"]["failedLoginAttempts"]
+
+    def password_of(self, user):
+        return PIN + self.otp(user)
+
+    def leader(self):
+        return json.loads(self.tessera("cluster", "status", "--json"))["leader"]
 
     def lead(self, node):
-        if json.loads(self.tessera("cluster", "status", "--json"))["leader"] != node:
-            self.tessera("cluster", "transfer-leadership", node)
+        def leads():
+            # Just after an election the cluster may refuse.
+            with contextlib.suppress(AssertionError):
+                return self.leader() == node or self.tessera("cluster", "transfer-leadership", node)
+            return False
+
+        wait_for(f"node {node} to lead", leads)
 
     def otp(self, user):
         return next(self.otps[user])
@@ -97,26 +135,27 @@ class Phone:
         self.tls, self.url, self.serial = nodes.tls, code["url"], code["serial"]
         self.key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
         public = base64.b64encode(self.key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo))
-        assert self.send("POST", enrollment_credential=code["enrollment_credential"], fbtoken="none", pubkey=public)
+        paired = self.send("POST", enrollment_credential=code["enrollment_credential"], fbtoken="none", pubkey=public)
+        assert paired["result"]["value"]
 
     def send(self, method, **fields):
         query = urllib.parse.urlencode({"serial": self.serial, **fields})
         request = (self.url, query.encode()) if method == "POST" else (f"{self.url}?{query}",)
-        return json.load(urllib.request.urlopen(*request, timeout=10, context=self.tls))["result"]["value"]
+        return json.load(urllib.request.urlopen(*request, timeout=10, context=self.tls))
 
     def sign(self, *parts):
         return base64.b32encode(self.key.sign("|".join(parts).encode(), padding.PKCS1v15(), hashes.SHA256()))
 
     def asked(self):
         now = datetime.datetime.now(datetime.UTC).isoformat()
-        return self.send("GET", timestamp=now, signature=self.sign(self.serial, now))
+        return self.send("GET", timestamp=now, signature=self.sign(self.serial, now))["result"]["value"]
 
-    def answer_later(self, seconds, button=None, declines=False):
-        def answer():
-            wait_for("the phone to be asked", self.asked)
-            (nonce,) = (request["nonce"] for request in self.asked())
-            fields = {"decline": 1} if declines else {"presence_answer": button} if button else {}
-            words = ["decline"] if declines else fields.values()
-            self.send("POST", nonce=nonce, signature=self.sign(nonce, self.serial, *words), **fields)
+    def answer(self, button=None, declines=False):
+        wait_for("the phone to be asked", self.asked)
+        (nonce,) = (request["nonce"] for request in self.asked())
+        fields = {"decline": 1} if declines else {"presence_answer": button} if button else {}
+        words = ["decline"] if declines else fields.values()
+        return self.send("POST", nonce=nonce, signature=self.sign(nonce, self.serial, *words), **fields)
 
-        threading.Timer(seconds, answer).start()
+    def answer_later(self, seconds, **how):
+        threading.Timer(seconds, self.answer, kwargs=how).start()

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""sshd with the PAM module, and FreeRADIUS with `deploy/freeradius`, in front of three nodes: gateways.py PROGRAM
+"""RADIUS clients, sshd, OpenVPN, FreeRADIUS and the plug-ins of others in front of three nodes: gateways.py PROGRAM
 
 Everything runs in a network of its own, on a copy of this system that is thrown away. The module comes from its Debian package
 and is set up with the text of `docs/ssh.md`.
 
-Needs what `package.py` needs, OpenSSH, pamtester, oathtool, FreeRADIUS with its module `rest`, and Python's `cryptography`.
+Needs what `package.py` needs, OpenSSH, OpenVPN, pamtester, oathtool, eapol_test, FreeRADIUS with its module `rest`, and
+Python's `cryptography`.
 """
 
 import os
@@ -12,22 +13,19 @@ import signal
 import subprocess
 import sys
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from gateway_hosts import PASSWORD, Radius, SshHost
-from gateway_nodes import PIN, Nodes, Phone
+from gateway_hosts import PASSWORD, STRICT, Radius, SshHost
+from gateway_nodes import PIN, Nodes, Phone, together
+from gateway_packets import ACCEPT
+from gateway_plugins import linotpadm, privacyidea
+from gateway_radius import Direct, openvpn
 from package import REPOSITORY, check_lint, run, throw_away
+from pods import wait_for
 
 UNAVAILABLE = "Authentication service cannot retrieve authentication info"
 REFUSED, ACCEPTED, BROKEN = "Authentication failure", "successfully authenticated", "Error in service module"
 NODE = "url=https://otp1.example.com:7480 CA_file=/etc/ssl/tessera/ca.pem"
-
-
-def together(*cases):
-    """They wait more than they compute."""
-    with ThreadPoolExecutor(len(cases)) as pool:
-        return list(pool.map(lambda case: case(), cases))
 
 
 def codes(nodes, host):
@@ -47,7 +45,7 @@ def phones(nodes, host):
     is_in, prompts = host.ssh("carla", PIN, lambda _: phone.answer_later(0, declines=True), PASSWORD)
     assert not is_in and len(prompts) == 2, prompts
     # Meanwhile the module has asked a second node, which waits for the same phone.
-    nodes.policy("wait", "authentication", "push_wait=30, push_confirmation=plain")
+    nodes.policy("wait", "authentication", "push_wait=30, push_confirmation=plain", "carla")
     phone.answer_later(3)
     assert host.ssh("carla", PIN) == (True, ["Your OTP: "])
     assert host.pam(f"{NODE} timeout=1", "carla", PIN) == REFUSED, "a silent phone is no outage"
@@ -87,27 +85,36 @@ def vpn(nodes, radius):
     assert radius.ask("bob", nodes.otp("bob"), asked["State"])["type"] == "Access-Reject"
 
 
-def outages(nodes, host, radius):
+def outages(nodes, host, radius, direct):
     def logins():
         return together(
             lambda: host.ssh("alice", PIN + nodes.otp("alice"), PASSWORD),
             lambda: host.ssh("boss", PIN + nodes.otp("boss"), PASSWORD),
-            lambda: host.pam(NODE.replace("otp1", "otp3"), "dora", nodes.otp("dora")),
+            lambda: host.ssh("dora", nodes.otp("dora"), PASSWORD, port=STRICT),
             lambda: radius.ask("bob", PIN + nodes.otp("bob")).get("type"),
+            direct.is_working,
         )
 
-    working = [(True, ["Your OTP: "]), (True, ["Your OTP: "]), ACCEPTED, "Access-Accept"]
-    out = [(False, ["Your OTP: "]), (True, ["Your OTP: ", "Password: "]), UNAVAILABLE, None]
+    working = [(True, ["Your OTP: "]), (True, ["Your OTP: "]), (True, ["Your OTP: "]), "Access-Accept", True]
+    out = [(False, ["Your OTP: "]), (True, ["Your OTP: ", "Password: "]), (False, ["Your OTP: "]), None, False]
+    host.run("usermod -aG emergency dora")
+    lost = direct.request("eva")
+    assert (answered := lost.send(0))[0] == ACCEPT
     for what, node, sent, wanted in [
         ("the leader frozen", 0, signal.SIGSTOP, working),
-        ("one node dead", 0, signal.SIGKILL, working),
+        ("the leader killed", 0, signal.SIGKILL, working),
         ("two nodes dead", 1, signal.SIGKILL, out),
         ("all nodes dead", 2, signal.SIGKILL, out),
     ]:
         nodes.processes[node].send_signal(sent)
         found = logins()
         assert found == wanted, (what, found)
-        print(f"{what}: sshd and FreeRADIUS answer as they should", flush=True)
+        assert wanted is out or lost.send(1) == answered
+        print(f"{what}: all answer as they should", flush=True)
+        if sent == signal.SIGSTOP:
+            nodes.processes[node].send_signal(signal.SIGCONT)
+            wait_for("the node to be back", lambda: nodes.are_ready() and direct.request("eva").send(0)[0] == ACCEPT)
+            nodes.lead(1)
     assert not host.ssh("boss", "", "wrong")[0]
     host.run("dpkg --purge libpam-tessera")
     assert host.ssh("boss", PASSWORD) == (True, ["Password: "])
@@ -118,15 +125,24 @@ def story(program, folder, package):
     run("ip", "link", "set", "lo", "up")
     nodes = Nodes(program, folder)
     host = SshHost(throw_away(folder), nodes, package)
-    radius = Radius(host)
+    radius, direct = Radius(host), Direct(nodes)
+    # The first node is asked most. As a follower it hears of commits before it has applied them.
+    nodes.lead(2)
     together(lambda: codes(nodes, host), lambda: phones(nodes, host), lambda: vpn(nodes, radius))
     options(nodes, host)
     print("codes, challenges, phones and options work", flush=True)
+    together(direct.codes, direct.phones, direct.strangers, lambda: openvpn(nodes, host))
+    print("RADIUS and OpenVPN work", flush=True)
+    privacyidea(nodes)
+    linotpadm(nodes)
+    print("the clients made for others work", flush=True)
     nodes.lead(1)
-    outages(nodes, host, radius)
+    outages(nodes, host, radius, direct)
     log = host.log()
     assert 'user "alice": option relam: there is no such option' in log and "no node can decide" in log, log
     assert PIN not in log and PASSWORD not in log
+    for file in [*folder.glob("127.*.log"), *folder.glob("nodes/*/data/**/*")]:
+        assert not file.is_file() or direct.secret.encode() not in file.read_bytes(), file
 
 
 def main():
@@ -140,7 +156,9 @@ def main():
     # All servers end with the first process.
     alone = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, __file__]
     with tempfile.TemporaryDirectory(prefix="tessera-gateways-") as folder:
-        together(lambda: subprocess.run([*alone, program, folder, package], check=True), lambda: check_lint(package))
+        told, _ = together(lambda: subprocess.run([*alone, program, folder, package], check=False), lambda: check_lint(package))
+    # No second traceback: the last lines of the output name the cause.
+    sys.exit(told.returncode)
 
 
 if __name__ == "__main__":

@@ -231,7 +231,7 @@ fn code(description: &'static str, url: &SecretText) -> Displayed {
 }
 
 /// What the `qr` reply form encodes.
-fn url_of(enrolled: &Enrolled) -> Option<&SecretText> {
+pub(crate) fn url_of(enrolled: &Enrolled) -> Option<&SecretText> {
     let code = enrolled.detail.iter().find_map(|(name, shown)| match shown {
         Shown::Code(url) => Some(url),
         Shown::Text(url) => Some(url).filter(|_| *name == "pairing_url"),

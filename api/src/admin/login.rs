@@ -3,6 +3,7 @@
 use http::StatusCode;
 use tessera_core::decide::admins::session::{AdminLogin, Admitted};
 use tessera_core::decide::login::second_factor::{SecondFactor, SecondStep};
+use tessera_core::secret::SecretText;
 
 use super::Message;
 use crate::auth::session;
@@ -23,21 +24,37 @@ pub(crate) const LOGIN: Doc =
         .statuses(&[(401, "Name or password are wrong, or an OTP is needed.")]);
 
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
-    let login = call.params.text("username").unwrap_or_default().to_owned();
     let password = call.params.take_secret("password").unwrap_or_default();
-    let admitted = match call.run(AdminLogin { login, password }).await {
+    let second = call.params.take_secret("otp").map(|otp| (otp, call.params.owned("transactionid")));
+    Ok(match sign_in(&call, call.params.text("username").unwrap_or_default(), password, second).await? {
+        Ok(admitted) => welcome(&call, &admitted, false),
+        Err(why) => refused(why),
+    })
+}
+
+/// Checks the password, and the OTP with its transaction if a policy wants one. The inner error is for the caller.
+pub(crate) async fn sign_in(
+    call: &Call,
+    login: &str,
+    password: SecretText,
+    second: Option<(SecretText, Option<String>)>,
+) -> Result<Result<Admitted, &'static str>, Failure> {
+    let admitted = match call.run(AdminLogin { login: login.to_owned(), password }).await {
         Ok(Some(admitted)) => admitted,
         // Unknown, ambiguous and wrong logins get the same reply.
-        Ok(None) | Err(Failure::Refused { .. }) => return Ok(refused(BAD)),
+        Ok(None) | Err(Failure::Refused { .. }) => return Ok(Err(BAD)),
         Err(other) => return Err(other),
     };
-    let otp = call.params.take_secret("otp");
-    let transaction = call.params.owned("transactionid");
-    let request = SecondFactor { administrator: admitted.administrator.clone(), otp, transaction };
+    let (otp, transaction) = second.unzip();
+    let request = SecondFactor {
+        administrator: admitted.administrator.clone(),
+        otp,
+        transaction: transaction.flatten(),
+    };
     Ok(match call.run(request).await? {
-        SecondStep::NotNeeded | SecondStep::Right => welcome(&call, &admitted),
-        SecondStep::Wrong => refused(BAD),
-        SecondStep::Needed { .. } => refused(NEEDS_OTP),
+        SecondStep::NotNeeded | SecondStep::Right => Ok(admitted),
+        SecondStep::Wrong => Err(BAD),
+        SecondStep::Needed { .. } => Err(NEEDS_OTP),
     })
 }
 
@@ -45,19 +62,21 @@ const BAD: &str = "Bad username or password";
 /// Clients compare this text to ask for the OTP.
 const NEEDS_OTP: &str = "The OTP of your token is needed, too: parameter otp";
 
-fn refused(why: &str) -> Reply {
+pub(super) fn refused(why: &str) -> Reply {
     reply::success(false, 1, Some(Message::new(why)))
         .status(StatusCode::UNAUTHORIZED)
         .ending(Ending::Rejected)
 }
 
-fn welcome(call: &Call, admitted: &Admitted) -> Reply {
+pub(super) fn welcome(call: &Call, admitted: &Admitted, is_legacy: bool) -> Reply {
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     match session::begin(&*state, &shared.node.keyring(), admitted, now, shared.settings.lifetime()) {
         Ok((issued, names)) => {
             let detail = Message::new(format!("Login successful for {}", admitted.administrator.login));
             let reply = reply::success(true, 1, Some(detail));
+            let reply =
+                if is_legacy { shared.settings.cookies().set_legacy(reply, &issued.id) } else { reply };
             shared.settings.cookies().set(reply, &names, &issued.token, &issued.csrf)
         }
         Err(_) => Reply::unavailable(),

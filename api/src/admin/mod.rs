@@ -3,6 +3,7 @@
 pub(crate) mod check_status;
 pub(crate) mod copy;
 pub(crate) mod find;
+pub(crate) mod getsession;
 pub(crate) mod init;
 pub(crate) mod invite;
 pub(crate) mod lifecycle;

@@ -18,6 +18,7 @@ use crate::call::{self, Call, Shared};
 use crate::endpoint::{Access, Endpoint, Methods};
 use crate::error::{self, Failure, HttpErrors};
 use crate::reply::{Reply, plain_page};
+use crate::settings::PRIVACYIDEA;
 
 /// The message of every 401 on administrative calls; clients compare it.
 const NOT_AUTHENTICATED: &str = "Not authenticated";
@@ -44,9 +45,17 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| key.trim())
 }
 
+/// What `/privacyidea/auth` has handed out; it comes without a scheme.
+fn plugin_token(headers: &HeaderMap) -> Option<&str> {
+    headers.get("pi-authorization").or_else(|| headers.get(AUTHORIZATION))?.to_str().ok()
+}
+
 /// The part of the interface a path belongs to, as scopes of API keys name it. No scope covers managing administrators and
 /// keys, so only people can do that.
 pub(crate) fn part(path: &str) -> &str {
+    if path.starts_with(PRIVACYIDEA) {
+        return "admin";
+    }
     let path = path.trim_start_matches('/');
     match path.strip_prefix("api/v2/") {
         Some(rest) if rest.starts_with("auditlog") => "audit",
@@ -78,11 +87,23 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     if let Some(key) = bearer(&parts.headers).filter(|_| !endpoint.is_page) {
         return admit_key(call, endpoint, &*state, key);
     }
+    if let Some(token) =
+        plugin_token(&parts.headers).filter(|_| endpoint.metrics.path.starts_with(PRIVACYIDEA))
+    {
+        let checked = session::Proof::PLUGIN.check(&*state, &node.keyring(), token, node.store().now());
+        let mut claims = checked.map_err(|_| Denied::NotAuthenticated)?;
+        if !call.shared.watch.allows(node, &mut claims).await {
+            return Err(Denied::NotAuthenticated);
+        }
+        call.caller.administrator = Some(claims.administrator());
+        return Ok(());
+    }
     let form_csrf = call.params.control().csrf_token.as_deref();
     let presented = Presented {
         method: &parts.method,
         headers: &parts.headers,
         form_csrf: form_csrf.filter(|_| call.shared.settings.csrf_from_form || endpoint.is_page),
+        legacy: call.params.control().session.as_deref().filter(|_| call.shared.settings.serves_getsession),
     };
     let mut session = session::resume(&*state, &node.keyring(), presented, node.store().now())
         .map_err(|_| Denied::NotAuthenticated)?;
@@ -143,7 +164,8 @@ pub(crate) fn is_known(shared: &Shared, parts: &Parts) -> bool {
         return Holder::of(&*state, key, now).is_some();
     }
     // A form's CSRF value is not known yet, so check as for a GET.
-    let presented = Presented { method: &Method::GET, headers: &parts.headers, form_csrf: None };
+    let presented =
+        Presented { method: &Method::GET, headers: &parts.headers, form_csrf: None, legacy: None };
     session::resume(&*state, &shared.node.keyring(), presented, now).is_ok()
 }
 

@@ -86,6 +86,11 @@ impl CookieRules {
         format!("{name}={value};{age}{secure}{http_only} Path=/; SameSite=Lax")
     }
 
+    /// Adds the cookie that clients of `/admin/getsession` repeat in their calls.
+    pub(crate) fn set_legacy(self, reply: Reply, id: &str) -> Reply {
+        with_cookie(reply, &self.line("admin_session", id, true))
+    }
+
     /// Puts the cookies of a session into a reply.
     pub(crate) fn set(self, reply: Reply, names: &Names, token: &str, csrf: &str) -> Reply {
         names.pairs().iter().fold(reply, |reply, [access, readable]| {

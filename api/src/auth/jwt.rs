@@ -37,7 +37,7 @@ pub(crate) struct Claims {
     pub(crate) iat: u64,
     /// Identifies the session for logout. Renewals keep it, so a logout ends every copy of the session.
     pub(crate) jti: String,
-    /// [`ACCESS`] or [`PASSWORD`].
+    /// [`ACCESS`], [`PASSWORD`] or [`PLUGIN`].
     #[serde(rename = "type")]
     pub(crate) kind: String,
     /// The administrator.
@@ -108,6 +108,8 @@ pub(crate) fn is_signed(token: &str, key: &[u8]) -> bool {
 pub(crate) const ACCESS: &str = "access";
 /// The kind of a token that only proves a right password, while the second factor is missing.
 pub(crate) const PASSWORD: &str = "password";
+/// The kind of a token for the service account of a plug-in.
+pub(crate) const PLUGIN: &str = "plugin";
 
 /// Checks signature, kind and times of a session token.
 ///

@@ -38,6 +38,8 @@ pub(crate) struct Issued {
     pub(crate) token: String,
     /// The CSRF value.
     pub(crate) csrf: String,
+    /// Stays the same when the session is renewed.
+    pub(crate) id: String,
 }
 
 /// The key that signs sessions; `None` until the cluster's first start is complete.
@@ -104,35 +106,47 @@ fn basis(
     Ok(Basis { jti: Uuid::new_v4().to_string(), standing, credential: credential.unwrap_or_default() })
 }
 
-/// How long the second step of a sign-in may take, in seconds.
-const SECOND_STEP: u64 = 300;
-
-/// Proves to the second step of a sign-in that the password was right, without a session and without keeping anything here.
-pub(crate) fn begin_first_step(
-    state: &dyn StateRead,
-    keyring: &Keyring,
-    admitted: &Admitted,
-    now: UnixMillis,
-) -> Result<String, Refused> {
-    let key = key(state, keyring).ok_or(Refused)?;
-    let basis = basis(state, keyring, &key, admitted)?;
-    let lifetime = Lifetime { expires: SECOND_STEP, refresh: 0 };
-    let claims =
-        Claims { kind: jwt::PASSWORD.to_owned(), ..claims(&admitted.administrator, basis, now, lifetime) };
-    jwt::sign(&claims, &key)
+/// A token that proves a sign-in for one purpose, without a session and without keeping anything here.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Proof {
+    kind: &'static str,
+    seconds: u64,
 }
 
-/// Who has shown the right password a moment ago, and still has it.
-pub(crate) fn first_step(
-    state: &dyn StateRead,
-    keyring: &Keyring,
-    proof: &str,
-    now: UnixMillis,
-) -> Result<Claims, Refused> {
-    let key = key(state, keyring).ok_or(Refused)?;
-    let claims = jwt::verify_kind(proof, &key, now.seconds(), jwt::PASSWORD)?;
-    let standing = standing(state, keyring, &key, &claims.administrator()).ok_or(Refused)?;
-    if equal(standing.as_bytes(), claims.standing.as_bytes()) { Ok(claims) } else { Err(Refused) }
+impl Proof {
+    /// To the second step of a sign-in, that the password was right.
+    pub(crate) const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: 300 };
+    /// To the calls for privacyIDEA's plug-ins.
+    pub(crate) const PLUGIN: Self = Self { kind: jwt::PLUGIN, seconds: 3600 };
+
+    pub(crate) fn issue(
+        self,
+        state: &dyn StateRead,
+        keyring: &Keyring,
+        admitted: &Admitted,
+        now: UnixMillis,
+    ) -> Result<String, Refused> {
+        let key = key(state, keyring).ok_or(Refused)?;
+        let basis = basis(state, keyring, &key, admitted)?;
+        let lifetime = Lifetime { expires: self.seconds, refresh: 0 };
+        let claims =
+            Claims { kind: self.kind.to_owned(), ..claims(&admitted.administrator, basis, now, lifetime) };
+        jwt::sign(&claims, &key)
+    }
+
+    /// Who has shown the right password, and still has it.
+    pub(crate) fn check(
+        self,
+        state: &dyn StateRead,
+        keyring: &Keyring,
+        proof: &str,
+        now: UnixMillis,
+    ) -> Result<Claims, Refused> {
+        let key = key(state, keyring).ok_or(Refused)?;
+        let claims = jwt::verify_kind(proof, &key, now.seconds(), self.kind)?;
+        let standing = standing(state, keyring, &key, &claims.administrator()).ok_or(Refused)?;
+        if equal(standing.as_bytes(), claims.standing.as_bytes()) { Ok(claims) } else { Err(Refused) }
+    }
 }
 
 /// The names of this cluster's cookies.
@@ -157,7 +171,7 @@ pub(crate) fn renew(
 /// value.
 pub(crate) fn rewrite(state: &dyn StateRead, keyring: &Keyring, claims: &Claims) -> Result<Issued, Refused> {
     let key = key(state, keyring).ok_or(Refused)?;
-    Ok(Issued { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone() })
+    Ok(Issued { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone(), id: claims.jti.clone() })
 }
 
 /// What a session keeps of a user store's answer: enough to compare it, without revealing anything.
@@ -192,7 +206,7 @@ fn issue(
     lifetime: Lifetime,
 ) -> Result<Issued, Refused> {
     let claims = claims(admin, basis, now, lifetime);
-    Ok(Issued { token: jwt::sign(&claims, key)?, csrf: claims.csrf })
+    Ok(Issued { token: jwt::sign(&claims, key)?, csrf: claims.csrf, id: claims.jti })
 }
 
 fn claims(admin: &Administrator, basis: Basis, now: UnixMillis, lifetime: Lifetime) -> Claims {
@@ -224,6 +238,8 @@ pub(crate) struct Presented<'a> {
     pub(crate) headers: &'a HeaderMap,
     /// The form field with the CSRF value, if forms may carry it.
     pub(crate) form_csrf: Option<&'a str>,
+    /// What clients of `/admin/getsession` send instead: the session's id, because they miss renewals of the CSRF value.
+    pub(crate) legacy: Option<&'a str>,
 }
 
 impl Presented<'_> {
@@ -258,7 +274,10 @@ impl Presented<'_> {
         now: UnixMillis,
     ) -> Result<Claims, Refused> {
         let claims = jwt::verify(token, key, now.seconds())?;
-        if !matches!(*self.method, Method::GET | Method::HEAD) && !self.csrf_matches(&claims.csrf, names) {
+        let is_meant = matches!(*self.method, Method::GET | Method::HEAD)
+            || self.csrf_matches(&claims.csrf, names)
+            || self.legacy.is_some_and(|id| equal(id.as_bytes(), claims.jti.as_bytes()));
+        if !is_meant {
             return Err(Refused);
         }
         if is_revoked(state, &claims.jti) {
@@ -400,7 +419,7 @@ mod tests {
 
     #[track_caller]
     fn accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &Revoked) -> bool {
-        match (Presented { method, headers, form_csrf }).check(state, KEY, NOW) {
+        match (Presented { method, headers, form_csrf, legacy: None }).check(state, KEY, NOW) {
             Ok(session) => session.claims.administrator() == admin(),
             Err(Refused) => false,
         }

@@ -58,8 +58,14 @@ pub(crate) fn event(call: &Call, row: TrailRow) -> Event {
 }
 
 /// Calls under `validate/` that are no logins.
-const NO_LOGINS: [&str; 5] =
-    ["validate/check_status", "validate/initialize", "validate/smspin", "validate/ok", "validate/fail"];
+const NO_LOGINS: [&str; 6] = [
+    "validate/offlinerefill",
+    "validate/check_status",
+    "validate/initialize",
+    "validate/smspin",
+    "validate/ok",
+    "validate/fail",
+];
 
 fn what(row: HistoryRow) -> What {
     let is_login = !matches!(&row, HistoryRow::Audit(row) if NO_LOGINS.contains(&&*row.action));

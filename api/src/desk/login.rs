@@ -45,7 +45,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     }
     let shared = &call.shared;
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    let Ok(proof) = session::begin_first_step(&*state, &shared.node.keyring(), &admitted, now) else {
+    let Ok(proof) = session::Proof::FIRST_STEP.issue(&*state, &shared.node.keyring(), &admitted, now) else {
         return Ok(Reply::unavailable());
     };
     let step = SecondPage { prompt: "", proof: &proof, transaction: "", next: &next, problem: None };
@@ -62,7 +62,7 @@ async fn second_step(call: &mut Call, proof: &str, next: &str) -> Result<Reply, 
     let shared = call.shared.clone();
     let (keyring, now) = (shared.node.keyring(), shared.node.store().now());
     let state = shared.node.store().view();
-    let Ok(claims) = session::first_step(&*state, &keyring, proof, now) else {
+    let Ok(claims) = session::Proof::FIRST_STEP.check(&*state, &keyring, proof, now) else {
         return Ok(page(call, &Login { login: "", next, problem: Some(Problem::Ended) }));
     };
     let transaction = call.params.owned("transaction");

@@ -8,7 +8,9 @@ use prometheus::core::Metric as _;
 use super::{BUCKETS, Metrics};
 
 /// The calls that let somebody in.
-const LOGINS: [&str; 7] = [
+const LOGINS: [&str; 9] = [
+    "/privacyidea/validate/check",
+    "/privacyidea/validate/radiuscheck",
     "radius",
     "/validate/check",
     "/validate/check_s",

@@ -7,10 +7,12 @@
 mod convert;
 mod decode;
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use percent_encoding::percent_decode_str;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
@@ -38,7 +40,7 @@ pub struct Control {
     pub client: Option<String>,
     /// The CSRF value of a form that cannot set headers.
     pub csrf_token: Option<String>,
-    /// What users of `/userservice` repeat of their cookie; other clients send anything.
+    /// What clients of `/userservice` and `/admin/getsession` repeat of their cookie; other clients send anything.
     pub session: Option<String>,
 }
 
@@ -98,6 +100,17 @@ impl Params {
             seen.insert(name.clone())
         });
         self
+    }
+
+    /// Undoes a second percent-encoding. A value that would not be text then had none.
+    pub(crate) fn decode_again(&mut self) {
+        for (_, value) in &mut self.entries {
+            if let Value::Text(text) = value
+                && let Ok(Cow::Owned(decoded)) = percent_decode_str(text).decode_utf8()
+            {
+                drop(SecretText::new(std::mem::replace(text, decoded)));
+            }
+        }
     }
 
     /// From now on, only parameters that the endpoint describes may be read; a debug build panics at any other, so that the

@@ -33,7 +33,11 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
             )
         }
         None => (
-            Credentials::Passkey(CheckPasskey { transaction_id: params.owned("transaction"), answer: otp }),
+            Credentials::Passkey(CheckPasskey {
+                transaction_id: params.owned("transaction"),
+                answer: otp,
+                ..CheckPasskey::default()
+            }),
             Snag::Passkey,
         ),
     };

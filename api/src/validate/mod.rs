@@ -16,6 +16,6 @@ pub(crate) mod samlcheck;
 pub(crate) mod simplecheck;
 pub(crate) mod smspin;
 mod verdict;
-mod wait;
+pub(crate) mod wait;
 
 pub(crate) use verdict::challenge_members;

@@ -1,10 +1,12 @@
 //! Passkeys without user names: `ANY /validate/initialize`, and `/validate/check` with what the browser has returned. Both have
-//! the shape of privacyIDEA's calls, so that its clients can be used.
+//! the shape of privacyIDEA's calls.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
-use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyVerdict, RelatedOrigins};
+use tessera_core::decide::login::passkey::{
+    BeginPasskey, CheckPasskey, PasskeyChallenge, PasskeyVerdict, RelatedOrigins,
+};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
@@ -30,7 +32,7 @@ struct Wished<'a> {
 }
 
 #[derive(Serialize, JsonSchema)]
-struct Detail<'a> {
+pub(crate) struct Detail<'a> {
     passkey: Wished<'a>,
     transaction_id: &'a str,
 }
@@ -44,22 +46,30 @@ pub(crate) const INITIALIZE: Doc =
         ]]);
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::success(false, 1, Some(Detail::of(&begin(&call).await?))))
+}
+
+pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
     if let Some(wanted) = call.params.filled("type").filter(|wanted| *wanted != "passkey") {
         let problem = format!("'{wanted}' is not known, it can be passkey");
         return Err(Refusal::InvalidParameter { name: "type".to_owned(), problem }.into());
     }
-    let asked = call.run(BeginPasskey { realm: call.params.owned("realm") }).await?;
-    let detail = Detail {
-        passkey: Wished {
+    call.run(BeginPasskey { realm: call.params.owned("realm") }).await
+}
+
+impl<'a> Detail<'a> {
+    pub(crate) fn of(asked: &'a PasskeyChallenge) -> Self {
+        Self {
+            passkey: Wished {
+                transaction_id: &asked.challenge,
+                challenge: &asked.challenge,
+                rp_id: &asked.rp_id,
+                user_verification: asked.user_verification,
+                message: MESSAGE,
+            },
             transaction_id: &asked.challenge,
-            challenge: &asked.challenge,
-            rp_id: &asked.rp_id,
-            user_verification: asked.user_verification,
-            message: MESSAGE,
-        },
-        transaction_id: &asked.challenge,
-    };
-    Ok(reply::success(false, 1, Some(detail)))
+        }
+    }
 }
 
 /// The file that browsers look for.
@@ -101,6 +111,9 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
     let request = CheckPasskey {
         transaction_id: call.params.transaction().map(str::to_owned),
         answer: SecretText::new(answer.to_string()),
+        user: call.user(),
+        serial: call.params.owned("serial"),
+        signs_text: false,
     };
     match call.run(request).await {
         Ok(PasskeyVerdict { verdict, user: Some(user) }) => {

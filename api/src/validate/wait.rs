@@ -9,7 +9,7 @@ use crate::call::Call;
 use crate::error::Failure;
 
 /// What has become of a login that a phone may have to confirm.
-pub(super) enum Phone {
+pub(crate) enum Phone {
     /// No policy makes it wait.
     Unasked,
     /// It goes on with this.
@@ -19,7 +19,7 @@ pub(super) enum Phone {
 }
 
 /// Waits for the phone if a policy says so.
-pub(super) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, Failure> {
+pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, Failure> {
     let Some(seconds) = verdict.wait else { return Ok(Phone::Unasked) };
     let mut asked = verdict.challenges().iter().filter(|token| token.token_type == "push");
     let Some(token) = asked.next() else { return Ok(Phone::Unasked) };

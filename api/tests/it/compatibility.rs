@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use tessera_api::ApiSettings;
-
 use crate::server::Server;
 
 const TABLE: &str = include_str!("../../../docs/compatibility.md");
@@ -27,7 +25,7 @@ const LINOTP: [&str; 14] = [
 ];
 
 /// What we have added under LinOTP's paths.
-const OURS: [&str; 8] = [
+const OURS: [&str; 12] = [
     "/admin/invite",
     "/admin/verify",
     "/admin/why",
@@ -35,13 +33,16 @@ const OURS: [&str; 8] = [
     "/audit/trail",
     "/system/explainPolicy",
     "/system/getPolicy/{file}",
+    "/system/delRadiusClient",
+    "/system/getRadiusClients",
+    "/system/setRadiusClient",
+    "/system/testRadiusClient",
     "/validate/initialize",
 ];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_table_of_endpoints_is_true() {
-    let everything = ApiSettings { disabled_controllers: Vec::new(), ..ApiSettings::default() };
-    let server = Server::with(everything).await;
+    let server = Server::with_everything().await;
     let document = server.get("/openapi.json").await.json();
     let is_linotps = |path: &str| LINOTP.iter().any(|first| path.split('/').nth(1) == Some(first));
     let served: BTreeSet<&str> = document["paths"]

@@ -141,6 +141,17 @@ impl Server {
         Self::with(ApiSettings::default()).await
     }
 
+    /// With the calls that are off by default.
+    pub(crate) async fn with_everything() -> Self {
+        Self::with(ApiSettings {
+            disabled_controllers: Vec::new(),
+            serves_getsession: true,
+            serves_privacyidea: true,
+            ..ApiSettings::default()
+        })
+        .await
+    }
+
     pub(crate) async fn with(settings: ApiSettings) -> Self {
         let folder = Place::new().folder(1);
         let config = NodeConfig::parse(&Place::config(1, 0, 1), folder.path(), []);

@@ -5,7 +5,7 @@ use serde_json::json;
 use tessera_client::{Client, RadiusClientChange, RadiusClients, Secret};
 
 use super::connection::Connection;
-use super::prompt;
+use super::prompt::{self, Consent};
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -42,6 +42,8 @@ pub(crate) enum Gateway {
     Remove {
         /// Name of the gateway
         name: String,
+        #[command(flatten)]
+        consent: Consent,
     },
 }
 
@@ -76,7 +78,8 @@ impl Radius {
             Gateway::Set(definition) => definition.store(client, format, false).await?,
             Gateway::List => list(client, format).await?,
             Gateway::Test { name, login, state } => test(client, format, (&name, &login), state).await?,
-            Gateway::Remove { name } => {
+            Gateway::Remove { name, consent } => {
+                consent.to(&format!("Shall RADIUS client {name} be removed, with its secret?"))?;
                 client.remove_radius_client(&name).await?;
                 output::result(format, &format!("RADIUS client {name} removed"), &json!({ "name": name }))?;
             }

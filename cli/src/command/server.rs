@@ -297,6 +297,8 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
         session_lifetime: Duration::from_secs(session.lifetime_seconds),
         session_refresh: Duration::from_secs(session.refresh_seconds),
         disabled_controllers: config.http.disabled_controllers.clone(),
+        serves_getsession: config.http.compatibility.iter().any(|name| name == "getsession"),
+        serves_privacyidea: config.http.compatibility.iter().any(|name| name == "privacyidea"),
         selfservice_dir: config.http.selfservice_dir.clone(),
         request_timeout: config.cluster.commit_timeout.saturating_mul(REQUEST_COMMITS),
         ..ApiSettings::default()

@@ -15,6 +15,7 @@ pub mod offline;
 pub mod once;
 pub mod passkey;
 pub mod phone;
+pub mod plugin;
 pub mod radius;
 pub(crate) mod rollout;
 pub mod second_factor;

@@ -74,6 +74,18 @@ service:
   # -- Networks that may use a load balancer.
   loadBalancerSourceRanges: []
 
+radius:
+  # -- Serves RADIUS on UDP port 1812, by a service of its own.
+  enabled: false
+  # -- `LoadBalancer`, `NodePort` or `ClusterIP`.
+  type: LoadBalancer
+  # -- Annotations of that service.
+  annotations: {}
+  # -- Networks of the gateways; everybody unless given.
+  sourceRanges: []
+  # -- One of `files`, with the authorities of the gateways: also serves RADIUS over TLS on port 2083.
+  clientCaFile: ""
+
 ingress:
   # -- Makes an Ingress. Set `http.trustedProxies` as well, or policies see the controller's address.
   enabled: false

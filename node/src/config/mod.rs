@@ -62,6 +62,7 @@ const KEYS: &[(&str, Kind)] = &[
     ("http.threads", Kind::Number),
     ("http.drain_seconds", Kind::Number),
     ("http.disabled_controllers", Kind::List),
+    ("http.compatibility", Kind::List),
     ("http.selfservice_dir", Kind::Text),
     ("http.metrics_clients", Kind::List),
     ("radius.listen", Kind::Text),
@@ -423,9 +424,18 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         threads,
         drain,
         disabled_controllers,
+        compatibility: read_compatibility(reader),
         selfservice_dir: reader.take_path("http.selfservice_dir"),
         metrics_clients: read_metrics_clients(reader),
     }
+}
+
+fn read_compatibility(reader: &mut Reader<'_>) -> Vec<String> {
+    let wanted: Vec<String> = reader.take("http.compatibility").unwrap_or_default();
+    if !wanted.iter().all(|name| matches!(name.as_str(), "getsession" | "privacyidea")) {
+        reader.reject("http.compatibility", "expected a list of some of getsession, privacyidea");
+    }
+    wanted
 }
 
 fn read_metrics_clients(reader: &mut Reader<'_>) -> Vec<String> {

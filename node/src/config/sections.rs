@@ -109,6 +109,8 @@ pub struct HttpSection {
     pub drain: Duration,
     /// Parts of the web interface that are not served, by the first segment of their paths.
     pub disabled_controllers: Vec<String>,
+    /// Further ways in, for clients made for other servers: `getsession`, `privacyidea`.
+    pub compatibility: Vec<String>,
     /// The folder with LinOTP's self-service application, to be served instead of the portal.
     pub selfservice_dir: Option<PathBuf>,
     /// Addresses and networks that may read `/metrics` without an API key.

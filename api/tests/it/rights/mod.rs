@@ -11,7 +11,6 @@ use futures::future::join_all;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE};
 use http::{Request, StatusCode};
 use serde_json::Value;
-use tessera_api::ApiSettings;
 use tessera_core::decide::admins::api_key::SCOPES;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
@@ -21,8 +20,11 @@ use crate::server::{ADMIN, Admin, Answer, SEED, Server};
 const TABLE: &str = include_str!("table.txt");
 
 /// The route table, which marks pages.
-const ROUTES: &str =
-    concat!(include_str!("../../../src/routes.rs"), include_str!("../../../src/routes/selfservice.rs"));
+const ROUTES: &str = concat!(
+    include_str!("../../../src/routes.rs"),
+    include_str!("../../../src/routes/selfservice.rs"),
+    include_str!("../../../src/routes/gateways.rs")
+);
 
 /// Whether people see the reply. Programs have no business there, so no key is good for it.
 fn is_page(path: &str) -> bool {
@@ -350,8 +352,7 @@ fn stored(server: &Server) -> Vec<Option<Record>> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn everybody_may_do_what_the_table_says_and_nothing_else() {
-    let served = ApiSettings { disabled_controllers: Vec::new(), ..ApiSettings::default() };
-    let server = Server::with(served).await;
+    let server = Server::with_everything().await;
     let admin = server.admin().await;
     realms(&server, &admin).await;
     let callers = callers(&server, &admin).await;
@@ -384,8 +385,7 @@ async fn everybody_may_do_what_the_table_says_and_nothing_else() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_table_has_every_call_of_the_interface_and_no_other() {
-    let served = ApiSettings { disabled_controllers: Vec::new(), ..ApiSettings::default() };
-    let server = Server::with(served).await;
+    let server = Server::with_everything().await;
     let document = server.get("/openapi.json").await.json();
     let described = document["paths"].as_object().unwrap();
     let mut listed: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();

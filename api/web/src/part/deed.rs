@@ -16,6 +16,8 @@ const CALLS: &[(&str, &str, &str)] = &[
     ("validate/reject_transaction", "Declined on the phone", "Am Handy abgelehnt"),
     ("validate/pair", "Phone paired", "Handy gekoppelt"),
     ("validate/initialize", "Passkey asked for", "Nach einem Passkey gefragt"),
+    ("validate/offlinerefill", "Offline codes renewed", "Offline-Codes erneuert"),
+    ("privacyidea/*", "Call of a plug-in", "Aufruf eines Plug-ins"),
     ("validate/smspin", "Code sent by SMS", "Code per SMS gesendet"),
     ("validate/*", "Login", "Anmeldung"),
     // Tokens.

@@ -6,20 +6,19 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 
 use super::attempt::detail;
-use super::factor::answering;
+use super::factor::{answering, works_for};
 use super::once::fingerprint;
 use super::validate::{Check, UsedToken, Verdict};
 use crate::context::{Context, GATEWAYS_LEVEL, format_level};
 use crate::decide::directory::user::{KnownUser, sent, tokens_of};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::policies::{Who, value};
-use crate::decide::usage::limits::{Occasion, find_obstacle};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::AUTH_CACHE;
 use crate::policy::value::{AuthCache, OtpPinMode};
 use crate::record::{CachedLoginV1, Key, Record, TokenV1};
 use crate::secret::SecretText;
-use crate::token::{Modes, forward};
+use crate::token::Modes;
 use crate::user::Serial;
 
 /// The place of one credential of one user at one client.
@@ -90,10 +89,7 @@ impl<'a> Cached<'a> {
 
     /// Everything but the OTP is checked again, so that blocking a token or changing a password counts at once.
     fn would_work(&self, cx: &mut Context<'_>, serial: &Serial, token: &Arc<TokenV1>) -> Result<bool, Stop> {
-        let occasion = Occasion { now: cx.facts.now, realm: Some(&self.user.realm), area: "validate" };
-        let is_usable = tokens_of(cx, self.user)?.contains(serial)
-            && matches!(find_obstacle(token, &cx.view.usage(serial), occasion), Ok(None))
-            && forward::find(cx, token).is_ok();
+        let is_usable = tokens_of(cx, self.user)?.contains(serial) && works_for(cx, self.user, serial);
         if !is_usable || !token.token_type.rules().checks_pin(token) {
             return Ok(is_usable);
         }

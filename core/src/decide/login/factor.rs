@@ -10,6 +10,7 @@ use crate::decide::login::validate::{Verdict, check_readable};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::first_code::is_awaited;
 use crate::decide::tokens::pending;
+use crate::decide::usage::limits::{Occasion, find_obstacle};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::record::TokenV1;
@@ -20,6 +21,15 @@ use crate::user::Serial;
 /// The token whose answers count for this one: itself, or the one it forwards to.
 pub(crate) fn answering(cx: &mut Context<'_>, token: &Arc<TokenV1>) -> Arc<TokenV1> {
     forward::find(cx, token).ok().flatten().map_or_else(|| token.clone(), |target| target.token)
+}
+
+/// Whether a token would take part in a login of the user now.
+pub(super) fn works_for(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> bool {
+    let occasion = Occasion { now: cx.facts.now, realm: Some(&user.realm), area: "validate" };
+    cx.view.token(serial).is_some_and(|token| {
+        matches!(find_obstacle(&token, &cx.view.usage(serial), occasion), Ok(None))
+            && forward::find(cx, &token).is_ok()
+    })
 }
 
 /// Checks an answer against tokens of the user. It counts and fails as at any login. The first right answer of a token that

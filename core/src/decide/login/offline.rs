@@ -8,6 +8,7 @@ use crate::decide::policies::{Who, known_owner, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::SUPPORT_OFFLINE;
 use crate::policy::value::Words;
+use crate::record::TokenV1;
 use crate::token::forward;
 use crate::user::Serial;
 
@@ -39,8 +40,7 @@ pub(crate) fn data(
     };
     let realm = token.realms.first();
     let who = owner.as_ref().map_or(Who { user: None, realm }, Who::user);
-    let Words(allowed) = value(cx, &SUPPORT_OFFLINE, who)?.unwrap_or_default();
-    if !allowed.iter().any(|name| **name == *token.token_type.name()) {
+    if !is_allowed(cx, who, &token)? {
         return Ok(None);
     }
     let token_type = token.token_type.stored_name();
@@ -63,4 +63,10 @@ pub(crate) fn data(
         Err(_) => None,
     };
     Ok(info.map(|info| Offline { serial: serial.clone(), token_type, info }))
+}
+
+/// Whether a policy lets a token be used without the cluster.
+pub(super) fn is_allowed(cx: &mut Context<'_>, who: Who<'_>, token: &TokenV1) -> Result<bool, Stop> {
+    let Words(allowed) = value(cx, &SUPPORT_OFFLINE, who)?.unwrap_or_default();
+    Ok(allowed.iter().any(|name| **name == *token.token_type.name()))
 }

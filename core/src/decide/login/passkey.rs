@@ -107,6 +107,12 @@ pub struct CheckPasskey {
     pub transaction_id: Option<String>,
     /// What the browser has returned, as JSON.
     pub answer: SecretText,
+    /// Whose it has to be, if the request names somebody: such a client takes a yes to be about them.
+    pub user: UserParams,
+    /// Which token it has to be, likewise.
+    pub serial: Option<String>,
+    /// Whether the letters of the challenge were signed instead of its bytes, as privacyIDEA's plug-ins have it.
+    pub signs_text: bool,
 }
 
 /// The answer to [`CheckPasskey`].
@@ -140,15 +146,16 @@ impl Request for CheckPasskey {
         let wanted = self.transaction_id.as_deref().unwrap_or_default();
         let Some(ticket) = self.open(cx, wanted)? else { return Ok(PasskeyVerdict::default()) };
         let Some((user, serial)) = self.whose(cx)? else { return Ok(PasskeyVerdict::default()) };
-        let visitor = Visitor::find(
-            cx,
-            &UserParams { user: user.login, realm: Some(user.realm.to_string()), res_conf: None },
-        )?;
+        // Without a realm the client reads it from the reply. With one it takes the login to be of that realm.
+        let realm = Some(self.user.realm().unwrap_or(user.realm.as_str()).to_owned());
+        let owner = UserParams { user: user.login, realm, ..self.user.clone() };
+        let visitor = Visitor::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
+        let is_named = self.serial.as_ref().is_none_or(|named| named == serial.as_str());
         visitor.note_login(cx);
         let mut verdict = Verdict::default();
         // A policy may have moved the login to another realm, where somebody else may have the name.
         let user = match &visitor.identified {
-            Identified::Known(found) if tokens_of(cx, found)?.contains(&serial) => found.clone(),
+            Identified::Known(found) if is_named && tokens_of(cx, found)?.contains(&serial) => found.clone(),
             Identified::Known(_) | Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => {
                 detail(cx, "the owner of the passkey cannot be found");
                 return Ok(PasskeyVerdict::default());
@@ -184,8 +191,9 @@ impl CheckPasskey {
         serial: &Serial,
     ) -> Result<Verdict, Stop> {
         let origins = united(cx, &FIDO2_ORIGINS, Who::user(user))?;
+        let text = self.transaction_id.clone().unwrap_or_default();
         let question = Question {
-            challenge: self.transaction_id.clone().unwrap_or_default(),
+            challenge: if self.signs_text { base64url::encode(text.as_bytes()) } else { text },
             user_verification: FIRST_FACTOR.to_owned(),
             allowed_algorithms: Vec::new(),
             origins: origins.into_iter().map(String::from).collect(),

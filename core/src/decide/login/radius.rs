@@ -8,7 +8,7 @@ use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::challenge::{self, ChallengedToken};
+use crate::decide::challenge::ChallengedToken;
 use crate::decide::directory::user::{UserParams, lane};
 use crate::decide::policies::all_values;
 use crate::decision::{Refusal, Stop};
@@ -92,11 +92,8 @@ impl RadiusLogin {
             detail(cx, "the gateway has to send user name and password by PAP");
             return Ok(Verdict::default());
         }
-        let for_phone = self
-            .asks_phone(cx)
-            .then(|| Check { token_type: Some(TokenType::Push.name().to_owned()), ..check.clone() });
         let origin = [&self.gateway, self.station.as_deref().unwrap_or_default()];
-        let (mut verdict, visitor) = for_phone.as_ref().unwrap_or(check).log_in_from(cx, origin)?;
+        let (mut verdict, visitor) = check.narrowed_to_phone(cx).authorized(cx, origin)?;
         if !verdict.accepted {
             return Ok(verdict);
         }
@@ -110,18 +107,6 @@ impl RadiusLogin {
             }
         }
         Ok(verdict)
-    }
-
-    /// Whoever only presses Enter means the phone, and gives no wrong code for another token.
-    fn asks_phone(&self, cx: &mut Context<'_>) -> bool {
-        let (Some(state), Some("")) = (&self.state, self.password.as_ref().map(SecretText::expose)) else {
-            return false;
-        };
-        let asked = challenge::of_transaction(cx, state);
-        asked
-            .iter()
-            .filter_map(|asked| cx.view.token(&asked.record.serial))
-            .any(|token| token.token_type == TokenType::Push)
     }
 }
 

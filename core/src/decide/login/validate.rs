@@ -3,12 +3,15 @@
 //! This module decides which tokens take part, and the answer if there are none. [`super::attempt`] checks the tokens
 //! themselves.
 
-use crate::decide::challenge::{ChallengeReply, ChallengedToken};
+mod by_serial;
+
+use crate::decide::challenge::{ChallengeReply, ChallengedToken, of_transaction};
 use crate::decide::directory::user::{lane, sent};
 use crate::decide::messages::wording::NOT_SENT;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::ops::ControlFlow::{Break, Continue};
 
+use self::by_serial::by_serial;
 use super::attempt::{Login, check_tokens, detail, trigger};
 use super::authorize::{LoginDetail, Visitor, may_log_in, restrict_token, tell};
 use super::autoassign;
@@ -24,13 +27,12 @@ use crate::decide::policies::{Who, known_owner, value};
 use crate::decide::rights::selection::note_realms;
 use crate::decide::tokens::first_code::is_awaited;
 use crate::decision::{Refusal, Stop};
-use crate::pattern::matches_pattern;
 use crate::policy::catalogue::authentication::PUSH_WAIT;
 use crate::policy::value::OtpPinMode;
-use crate::record::{IndexKey, Key, OwnerHead, TokenType, TokenV1};
+use crate::record::{IndexKey, Key, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::typed::is_garbled;
-use crate::user::{Owner, RealmName, Serial, TransactionId};
+use crate::user::{RealmName, Serial, TransactionId};
 
 /// `validate/check` and its relatives: is this a valid login of this user?
 #[derive(Clone, Debug, Default)]
@@ -157,10 +159,6 @@ impl Request for Constant {
     }
 }
 
-/// How many tokens a wild card may make a check scan. Beyond that the request is refused: it needs no authentication and could
-/// otherwise keep the node busy.
-const WILD_CARD_SCAN_MAX: usize = 50_000;
-
 impl Request for Check {
     type Reply = Verdict;
 
@@ -181,11 +179,12 @@ impl Request for Check {
 impl Check {
     /// The verdict, and the user it is about.
     fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
-        self.log_in_from(cx, ["", ""])
+        let (verdict, visitor) = self.authorized(cx, ["", ""])?;
+        Ok((tell(cx, &visitor, verdict)?, visitor))
     }
 
-    /// The same for one of several senders behind the client's address: a gateway, and the station that calls it.
-    pub(super) fn log_in_from(
+    /// The same before the client is told. `origin` tells apart those behind its address: a gateway, and who calls that.
+    pub(super) fn authorized(
         &self,
         cx: &mut Context<'_>,
         origin: [&str; 2],
@@ -200,7 +199,19 @@ impl Check {
             };
             verdict = restrict_token(cx, &visitor, verdict)?;
         }
-        Ok((tell(cx, &visitor, verdict)?, visitor))
+        Ok((verdict, visitor))
+    }
+
+    /// An empty answer to a transaction with a phone in it means the phone, and is no wrong code for another token.
+    pub(super) fn narrowed_to_phone(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
+        let is_empty =
+            self.pass.as_ref().is_some_and(|pass| pass.expose().is_empty()) && self.token_type.is_none();
+        let asked = self.transaction_id.as_ref().filter(|_| is_empty).map(|id| of_transaction(cx, id));
+        let mut tokens = asked.iter().flatten().filter_map(|asked| cx.view.token(&asked.record.serial));
+        match tokens.any(|token| token.token_type == TokenType::Push) {
+            true => Cow::Owned(Self { token_type: Some(TokenType::Push.name().to_owned()), ..self.clone() }),
+            false => Cow::Borrowed(self),
+        }
     }
 
     /// The verdict with the time for which the request waits for a phone. One that names a transaction, or that only asks for a
@@ -262,7 +273,7 @@ impl Check {
 
     /// The tokens to check: the user's, or the named one of these. Somebody else's token does not log a user in, although
     /// LinOTP allows it.
-    fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Vec<Serial>, Stop> {
+    pub(super) fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Vec<Serial>, Stop> {
         let named = sent(self.serial.as_deref());
         let mut serials = match (user, named) {
             (Some(user), _) => tokens_of(cx, user)?,
@@ -464,72 +475,6 @@ pub(crate) fn passed(cx: &mut Context<'_>, rule: &str) -> Verdict {
     detail(cx, rule);
     cx.audit.success = true;
     Verdict { accepted: true, ..Verdict::default() }
-}
-
-/// The existing tokens with this serial. A wild card finds none unless all of them have the same owner; otherwise one request
-/// could be tried against every token.
-fn by_serial(cx: &mut Context<'_>, wanted: &str) -> Vec<Serial> {
-    if !wanted.contains('*') {
-        let serial = Serial::from(wanted);
-        return if cx.view.token(&serial).is_some() { vec![serial] } else { Vec::new() };
-    }
-    let mut serials = scan(cx, wanted);
-    let mut owners: Vec<Option<Owner>> = Vec::new();
-    // The candidates came from an unrecorded listing, so those that are used are read again.
-    serials.retain(|serial| match cx.view.token(serial) {
-        Some(token) => {
-            if !owners.contains(&token.owner) {
-                owners.push(token.owner.clone());
-            }
-            true
-        }
-        None => false,
-    });
-    match owners.as_slice() {
-        [Some(owner)] => {
-            // A token that is added meanwhile may match as well.
-            cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
-            serials
-        }
-        [None] if serials.len() == 1 => serials,
-        [] => Vec::new(),
-        _ => {
-            cx.note("the tokens matched by the wild card do not have the same owner");
-            Vec::new()
-        }
-    }
-}
-
-/// Serials that match a pattern; stops once a second owner makes them useless.
-fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
-    let prefix = pattern.split('*').next().unwrap_or_default();
-    let mut serials = Vec::new();
-    let mut owner: Option<Option<OwnerHead<'_>>> = None;
-    let mut visited = 0_usize;
-    cx.view.unrecorded().tokens(prefix, &mut |serial, _, token, _| {
-        if !serial.starts_with(prefix) {
-            return Break(());
-        }
-        visited += 1;
-        if visited > WILD_CARD_SCAN_MAX {
-            serials.clear();
-            return Break(());
-        }
-        if !matches_pattern(pattern, serial) {
-            return Continue(());
-        }
-        serials.push(serial.into());
-        match owner {
-            Some(first) if first != token.owner || first.is_none() => return Break(()),
-            Some(_) => {}
-            None => owner = Some(token.owner),
-        }
-        Continue(())
-    });
-    if visited > WILD_CARD_SCAN_MAX {
-        cx.note("the wild card spans too many tokens");
-    }
-    serials
 }
 
 /// Keeps the tokens of one type.

@@ -32,6 +32,8 @@ actions! { DEFINITIONS in Admin;
     TOKEN_OWNER: bool = "tokenowner";
     /// Administrators may ask for the challenges of tokens.
     CHECK_STATUS: bool = "checkstatus";
+    /// Administrators may challenge the tokens of a user, who then needs no PIN; for the service accounts of plug-ins.
+    TRIGGER_CHALLENGE: bool = "triggerchallenge";
     /// Administrators may change the properties of tokens: description, phone number, windows, OTP length, validity,
     /// counters and their limits.
     SET: bool = "set";

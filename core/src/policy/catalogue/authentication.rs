@@ -33,7 +33,7 @@ actions! { DEFINITIONS in Authentication;
     /// The URL an OCRA2 app sends the confirmation of its roll-out to; further URLs as `qrtanurl_init.<id>`.
     QRTANURL_INIT: Text = "qrtanurl_init";
     /// Token types, separated by blanks, for which data for offline use is handed out.
-    SUPPORT_OFFLINE: Words = "support_offline", Parts(&["qr", "u2f", "forward", "fido2"]);
+    SUPPORT_OFFLINE: Words = "support_offline", Parts(&["qr", "u2f", "forward", "fido2", "hmac"]);
     /// For how long, and how many more times, the very same PIN and OTP from the same client stand for the login they had:
     /// 10s/2. A day at most.
     AUTH_CACHE: AuthCache = "auth_cache";

@@ -13,6 +13,7 @@ mod failover;
 mod fallback;
 mod first_login;
 mod forward;
+mod gateways;
 mod gettoken;
 mod losttoken;
 mod manual;

@@ -16,7 +16,7 @@ use super::site::{O, Site, answer, init_request, p, request, with_option};
 
 impl Site {
     /// Replaces hans's H1 with a token that has the same seed and whose OTPs are sent.
-    fn sent(&mut self, token_type: &str) -> &mut Self {
+    pub(super) fn sent(&mut self, token_type: &str) -> &mut Self {
         self.provider(if token_type == "sms" { "sms" } else { token_type }, "A");
         self.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
         let mut init = init_request("S1", "1234", "hans", "");
@@ -30,7 +30,7 @@ impl Site {
     }
 
     /// The texts of all SMS so far.
-    fn texts(&self) -> Vec<String> {
+    pub(super) fn texts(&self) -> Vec<String> {
         let all = self.state.messages.iter().map(|message| match &message.content.wording {
             Wording::Sms(text) => text.fill(message.content.carried()).expose().to_owned(),
             other @ (Wording::Mail(_) | Wording::Call(_) | Wording::Push | Wording::Notice(_)) => {

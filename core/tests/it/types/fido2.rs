@@ -236,7 +236,7 @@ fn with_passkey_alone(state: &mut TestState, device: &mut Authenticator) -> (Str
     let asked = state.run(&BeginPasskey::default()).unwrap();
     let wished = serde_json::json!({ "rpId": asked.rp_id, "challenge": asked.challenge });
     let answer = SecretText::new(device.get(&wished));
-    let request = CheckPasskey { transaction_id: Some(asked.challenge), answer };
+    let request = CheckPasskey { transaction_id: Some(asked.challenge), answer, ..CheckPasskey::default() };
     let first = state.run(&request).unwrap();
     let again = state.run(&request).unwrap();
     assert!(!again.verdict.accepted, "a challenge is answered once");
@@ -267,12 +267,16 @@ fn only_young_challenges_of_the_cluster_are_answered() {
     let mut foreign = asked.challenge.clone();
     foreign.replace_range(0..1, if foreign.starts_with('A') { "B" } else { "A" });
     for (transaction, reason) in [(foreign.as_str(), "found"), ("", "found"), ("ü", "found")] {
-        let request = CheckPasskey { transaction_id: Some(transaction.to_owned()), answer: answer.clone() };
+        let request = CheckPasskey {
+            transaction_id: Some(transaction.to_owned()),
+            answer: answer.clone(),
+            ..CheckPasskey::default()
+        };
         assert!(!state.run(&request).unwrap().verdict.accepted);
         assert!(state.last_audit().action_detail.contains(reason), "{:?}", state.last_audit());
     }
     state.now = state.now.plus_seconds(121);
-    let request = CheckPasskey { transaction_id: Some(asked.challenge), answer };
+    let request = CheckPasskey { transaction_id: Some(asked.challenge), answer, ..CheckPasskey::default() };
     assert!(!state.run(&request).unwrap().verdict.accepted);
     assert_eq!(&*state.last_audit().action_detail, "the challenge has expired");
 }

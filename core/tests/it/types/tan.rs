@@ -33,7 +33,10 @@ fn each_code_is_good_once_in_any_order() {
     assert!(!check(&mut state, "alice", &codes[3]), "without the PIN");
     for number in [3, 0, 9, 1, 2, 4, 5, 6, 7, 8] {
         let login = format!("pin{}", codes[number]);
-        let verdict = run(&mut state, &check_request("alice", &login));
+        let mut request = check_request("alice", &login);
+        request.repeat_key = Some(number.to_string());
+        let verdict = run(&mut state, &request);
+        assert_eq!(run(&mut state, &request), verdict, "asked again under its key");
         assert!(verdict.accepted, "{number}");
         let expected = match number {
             6 => Some("2 recovery codes are left: get new ones"),

@@ -103,6 +103,13 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $_ := set $own.http "listen" "[::]:7480" -}}
 {{- $_ := set $own.cluster "listen" "[::]:7580" -}}
 {{- end -}}
+{{- if ($values.radius).enabled -}}
+{{- $_ := set $own "radius" (dict "listen" ":1812") -}}
+{{- with $values.radius.clientCaFile -}}
+{{- $_ := required "radius.clientCaFile has to name one of files" (get $values.files .) -}}
+{{- $_ := merge $own.radius (dict "tls_listen" ":2083" "client_ca_file" (printf "/srv/tessera/%s" .)) -}}
+{{- end -}}
+{{- end -}}
 {{- range $section, $keys := mergeOverwrite $own (deepCopy $values.config) }}
 [{{ $section }}]
 {{- range $key, $value := $keys }}

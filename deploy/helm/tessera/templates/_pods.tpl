@@ -158,6 +158,10 @@ spec:
       ports:
         - { name: clients, containerPort: 7480 }
         - { name: cluster, containerPort: 7580 }
+        {{- if (.Values.radius).enabled }}
+        - { name: radius, containerPort: 1812, protocol: UDP }
+        - { name: radsec, containerPort: 2083 }
+        {{- end }}
       # Reading a long log comes before the first answer.
       startupProbe:
         httpGet: { path: /healthz, port: clients, scheme: {{ upper $scheme }} }

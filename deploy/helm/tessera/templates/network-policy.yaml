@@ -27,4 +27,13 @@ spec:
               {{- include "tessera.selector" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if (.Values.radius).enabled }}
+    - ports: [{ port: 1812, protocol: UDP }, { port: 2083 }]
+      {{- with .Values.radius.sourceRanges }}
+      from:
+        {{- range . }}
+        - ipBlock: { cidr: {{ quote . }} }
+        {{- end }}
+      {{- end }}
+    {{- end }}
 {{- end }}

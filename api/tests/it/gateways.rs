@@ -1,0 +1,90 @@
+//! Switches and limits of the ways in for gateways. `deploy/tests/gateways.py` has the real clients.
+
+use std::net::UdpSocket;
+use std::time::Duration;
+
+use http::StatusCode;
+use tessera_api::{Api, ApiSettings, Limits, Serving, services};
+use tessera_core::algo::radius::dictionary::USER_NAME;
+use tessera_core::algo::radius::{ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, Draft};
+use tokio::sync::watch;
+
+use crate::server::{OTPS, Server};
+
+const SECRET: &str = "sixteen-letters!";
+
+fn limited() -> ApiSettings {
+    let limits = Limits { client_refusals: 3, user_refusals: 3, trusted: Vec::new() };
+    ApiSettings { limits, serves_privacyidea: true, serves_getsession: true, ..ApiSettings::default() }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guessing_through_a_gateway_holds_up_the_user_and_not_the_gateway() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    server.realm(&admin).await;
+    admin.enroll("H1", "user=alice").await;
+    admin.enroll("H2", "user=bob").await;
+    admin
+        .post("/system/setRadiusClient", &format!("name=vpn&address=127.0.0.1&secret={SECRET}"))
+        .await
+        .value();
+    let (_, mut radius) = services(Api { node: server.node.clone(), settings: limited() }).unwrap();
+    let gateway = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
+    gateway.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
+    let (phase, serving) = watch::channel(Serving::Normal);
+    let served = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
+
+    let guesses = [("alice", "000000", ACCESS_REJECT); 5];
+    let right = [("alice", OTPS[0], ACCESS_REJECT), ("bob", OTPS[0], ACCESS_ACCEPT)];
+    for (number, (user, otp, code)) in (0..).zip(guesses.into_iter().chain(right)) {
+        let mut request = Draft::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
+        request.add(USER_NAME, user.as_bytes()).unwrap();
+        request.add_password(otp.as_bytes()).unwrap();
+        gateway.send(&request.finish()).await.unwrap();
+        let mut reply = [0; 2];
+        tokio::time::timeout(Duration::from_secs(30), gateway.recv(&mut reply)).await.unwrap().unwrap();
+        assert_eq!(reply, [code, number]);
+    }
+    assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 3);
+    phase.send_replace(Serving::Stopped);
+    served.await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn all_ways_in_share_the_limit_and_calls_without_a_secret_give_nothing_back() {
+    let server = Server::with(limited()).await;
+    let admin = server.admin().await;
+    server.realm(&admin).await;
+    admin
+        .post("/system/setPolicy", "name=p&scope=enrollment&realm=*&user=*&action=fido2_rp_id=example.org")
+        .await
+        .value();
+    let ways = ["/privacyidea/validate/check", "/privacyidea/auth", "/admin/getsession"];
+    for is_held_up in [false, true] {
+        for path in ways {
+            let status = server.post(path, "user=alice&username=admin").await.status;
+            assert_eq!(status == StatusCode::TOO_MANY_REQUESTS, is_held_up, "{path}");
+            for free in ["/validate/initialize", "/privacyidea/validate/polltransaction"] {
+                assert_eq!(server.get(free).await.value(), false);
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_calls_of_others_are_off_by_default_and_with_their_controller() {
+    let without_admin = ApiSettings { disabled_controllers: vec!["admin".to_owned()], ..limited() };
+    for (settings, checks) in [(ApiSettings::default(), false), (without_admin, true)] {
+        let server = Server::with(settings).await;
+        for path in [
+            "/admin/getsession",
+            "/privacyidea/auth",
+            "/privacyidea/token/init",
+            "/privacyidea/validate/triggerchallenge",
+        ] {
+            assert_eq!(server.post(path, "").await.status, StatusCode::NOT_FOUND, "{path}");
+        }
+        assert_eq!(server.post("/privacyidea/validate/check", "").await.status == StatusCode::OK, checks);
+    }
+}

@@ -1,0 +1,167 @@
+//! What privacyIDEA's plug-ins ask: checks that may hand out offline data, challenges without a PIN, and whether a phone has
+//! answered.
+
+pub mod refill;
+
+use std::collections::BTreeMap;
+
+use self::refill::Supply;
+use super::attempt::detail;
+use super::authorize::{Visitor, may_log_in, tell};
+use super::factor::{answering, works_for};
+use super::passkey::CheckPasskey;
+use super::validate::{Check, Verdict};
+use crate::context::{Context, Request};
+use crate::decide::challenge::{self, ToChallenge};
+use crate::decide::directory::user::{KnownUser, sent};
+use crate::decide::policies::known_owner;
+use crate::decide::rights::require_user;
+use crate::decide::rights::selection::note_serials;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
+use crate::secret::SecretText;
+use crate::token::Modes;
+use crate::user::{RealmName, Serial, TransactionId};
+
+/// What a plug-in presents.
+#[derive(Clone, Debug)]
+pub enum Credential {
+    /// A user or a token, and what was typed or signed.
+    Named(Check),
+    /// A passkey by itself.
+    Passkey(CheckPasskey),
+}
+
+/// A login at a plug-in.
+#[derive(Clone, Debug)]
+pub struct PluginCheck {
+    /// What it presents.
+    pub credential: Credential,
+    /// Whether the plug-in can check logins without the cluster.
+    pub works_offline: bool,
+}
+
+/// The answer to [`PluginCheck`].
+#[derive(Clone, Debug, Default)]
+pub struct PluginVerdict {
+    /// As for any check.
+    pub verdict: Verdict,
+    /// Who has logged in with a token, in which realm, and with which one.
+    pub accepted: Option<(String, RealmName, Serial)>,
+    /// For logins without the cluster.
+    pub supply: Option<Supply>,
+}
+
+impl Request for PluginCheck {
+    type Reply = PluginVerdict;
+
+    fn undelivered(reply: PluginVerdict, challenge: &TransactionId) -> PluginVerdict {
+        PluginVerdict { verdict: reply.verdict.without(challenge), ..reply }
+    }
+
+    fn lane(&self) -> Option<String> {
+        match &self.credential {
+            Credential::Named(check) => check.lane(),
+            Credential::Passkey(check) => check.lane(),
+        }
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<PluginVerdict, Stop> {
+        let (verdict, serial, user, typed) = match &self.credential {
+            Credential::Named(check) => {
+                // A setting can let requests without any name pass.
+                if check.user.user.is_empty() && sent(check.serial.as_deref()).is_none() {
+                    return Err(Refusal::NoSelection.into());
+                }
+                let (verdict, visitor) = check.narrowed_to_phone(cx).authorized(cx, ["", ""])?;
+                let serial = verdict.token.as_ref().map(|used| used.serial.clone());
+                let verdict = tell(cx, &visitor, verdict)?;
+                (check.waiting(cx, verdict)?, serial, visitor.known().cloned(), check.pass.as_ref())
+            }
+            Credential::Passkey(check) => {
+                // Plug-ins read only the login from the reply, so a namesake in another realm must not get a yes.
+                let mut check = check.clone();
+                if check.user.user.is_empty() && check.user.realm().is_none() {
+                    check.user.realm =
+                        cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
+                }
+                let found = check.decide(cx)?;
+                (found.verdict, found.user.map(|user| user.serial), None, None)
+            }
+        };
+        let mut told = PluginVerdict { verdict, ..PluginVerdict::default() };
+        let Some(serial) = serial.filter(|_| told.verdict.accepted) else { return Ok(told) };
+        let Some(token) = cx.view.token(&serial) else { return Ok(told) };
+        let Some(user) = user.map_or_else(|| known_owner(cx, &token), |user| Ok(Some(user)))? else {
+            return Ok(told);
+        };
+        if self.works_offline {
+            told.supply = refill::first(cx, &user, (&serial, &token), typed.map_or("", SecretText::expose))?;
+        }
+        Ok(PluginVerdict { accepted: Some((user.login, user.realm, serial)), ..told })
+    }
+}
+
+/// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has checked itself. The answer needs no
+/// PIN, which is why this takes a right.
+#[derive(Clone, Debug)]
+pub struct TriggerChallenge(pub Check);
+
+impl Request for TriggerChallenge {
+    type Reply = Verdict;
+
+    fn undelivered(reply: Verdict, challenge: &TransactionId) -> Verdict {
+        reply.without(challenge)
+    }
+
+    fn lane(&self) -> Option<String> {
+        self.0.lane()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        let named = &self.0.user;
+        let visitor = Visitor::find(cx, named)?;
+        require_user(cx, &TRIGGER_CHALLENGE, named, &visitor.identified)?;
+        let user = visitor.known().ok_or_else(|| match named.user.as_str() {
+            "" => Refusal::MissingParameter("user"),
+            login => Refusal::UnknownUser(login.to_owned()),
+        })?;
+        if !may_log_in(cx, &visitor)? {
+            return Ok(Verdict::default());
+        }
+        let serials = self.0.tokens(cx, Some(user))?;
+        let tokens: Vec<ToChallenge> =
+            serials.into_iter().filter_map(|serial| to_challenge(cx, user, serial)).collect();
+        if tokens.is_empty() {
+            detail(cx, "no token found!");
+            return Ok(Verdict::default());
+        }
+        let posed = challenge::create(cx, &tokens, Some(user), &BTreeMap::new())?;
+        note_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());
+        detail(cx, "challenge created");
+        Ok(Verdict { challenge: Some(posed), ..Verdict::default() })
+    }
+}
+
+fn to_challenge(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> Option<ToChallenge> {
+    let token = cx.view.token(&serial)?;
+    let profile = answering(cx, &token).token_type.rules().profile();
+    let can_be_asked = profile.is_challenged_by_pin && !matches!(profile.modes, Modes::Authenticate);
+    (can_be_asked && works_for(cx, user, &serial)).then_some(ToChallenge { serial, token, posed: None })
+}
+
+/// `validate/polltransaction`: has a phone answered? It lets nobody in; a check with the transaction does.
+#[derive(Clone, Debug)]
+pub struct PollTransaction(pub String);
+
+impl Request for PollTransaction {
+    /// Whether it was accepted; `None` until then, and for transactions that do not exist.
+    type Reply = Option<bool>;
+    /// Plug-ins ask twice a second.
+    const AUDITED: bool = false;
+    const LISTS: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<bool>, Stop> {
+        Ok(challenge::of_transaction(cx, &self.0).iter().filter_map(|asked| asked.record.confirmed).max())
+    }
+}

@@ -1,0 +1,201 @@
+//! What laptops check logins by while they have no network, and how they get more.
+//!
+//! Codes that are handed out are spent here, so that none counts both there and online.
+
+use data_encoding::HEXLOWER;
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{KnownUser, UserParams, lane};
+use crate::decide::login::attempt::detail;
+use crate::decide::login::factor::works_for;
+use crate::decide::login::offline::is_allowed;
+use crate::decide::login::validate::UsedToken;
+use crate::decide::pin::Split;
+use crate::decide::policies::{Who, known_owner};
+use crate::decision::{Refusal, Stop};
+use crate::policy::value::OtpPinMode;
+use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1};
+use crate::secret::{SecretText, equal};
+use crate::token::{Attempt, Foretold};
+use crate::token_info;
+use crate::typed::without_blanks;
+use crate::user::Serial;
+
+/// Codes that a laptop has in stock.
+const STOCK: u32 = 100;
+/// Our key in a token's usage: see [`mark`].
+const MARK: &str = "offline_refill";
+
+/// What a laptop gets.
+#[derive(Clone, Debug, Default)]
+pub struct Supply {
+    /// What it asks for more with.
+    pub refill_token: SecretText,
+    /// Counters, and what the user will type for each. The caller hashes them, which takes too long for a decision.
+    pub codes: Vec<(u64, SecretText)>,
+    /// The public part of a passkey, as in [`crate::decide::login::offline::Offline`].
+    pub key: Option<Value>,
+}
+
+/// The supply that comes with a login, if a policy allows one.
+pub(super) fn first(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    (serial, token): (&Serial, &TokenV1),
+    typed: &str,
+) -> Result<Option<Supply>, Stop> {
+    if !is_allowed(cx, Who::user(user), token)? {
+        return Ok(None);
+    }
+    let usage = cx.view.usage(serial);
+    if token.token_type == TokenType::Fido2 {
+        return Ok(Some(Supply {
+            key: token.token_type.rules().offline(token, &usage),
+            ..of_passkey(token)
+        }));
+    }
+    // A login that `auth_cache` repeats has had its supply.
+    if token.token_type != TokenType::Hmac || position(cx, (serial, token), typed, 1)?.is_none() {
+        return Ok(None);
+    }
+    hand_out(cx, (serial, token), typed, STOCK).map(Some)
+}
+
+/// `validate/offlinerefill`: replaces the codes that were used, or confirms that a passkey still counts.
+#[derive(Clone, Debug)]
+pub struct Refill {
+    /// The token.
+    pub serial: Serial,
+    /// From the last supply.
+    pub refill_token: SecretText,
+    /// The last PIN and code that the laptop has accepted.
+    pub pass: SecretText,
+}
+
+impl Request for Refill {
+    /// `None` if the token is no longer for this laptop, which then forgets a passkey. Passing troubles are refusals.
+    type Reply = Option<Supply>;
+
+    fn lane(&self) -> Option<String> {
+        Some(lane(&UserParams::default(), Some(self.serial.as_str())))
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<Supply>, Stop> {
+        let serial = &self.serial;
+        let Some(token) = cx.view.token(serial).filter(|token| self.fits(token, &cx.view.usage(serial)))
+        else {
+            detail(cx, "no token has this refill token");
+            return Ok(None);
+        };
+        UsedToken::noted(cx, serial, token.token_type);
+        let unknown = || Refusal::Other("the owner of the token cannot be found".to_owned());
+        let owner = match known_owner(cx, &token)? {
+            Some(owner) => owner,
+            None if cx.store_is_silent => return Err(unknown().into()),
+            None => return Ok(None),
+        };
+        (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
+        if !works_for(cx, &owner, serial) || !is_allowed(cx, Who::user(&owner), &token)? {
+            detail(cx, "the token may not be used offline any more");
+            return Ok(None);
+        }
+        cx.audit.success = true;
+        if token.token_type == TokenType::Fido2 {
+            return Ok(Some(of_passkey(&token)));
+        }
+        let used = position(cx, (serial, &token), self.pass.expose(), STOCK)?;
+        let used = used.ok_or_else(|| Refusal::Other("wrong otp value".to_owned()))?;
+        hand_out(cx, (serial, &token), self.pass.expose(), used).map(Some)
+    }
+}
+
+impl Refill {
+    fn fits(&self, token: &TokenV1, usage: &UsageV1) -> bool {
+        if token.token_type == TokenType::Fido2 {
+            return of_passkey(token).refill_token == self.refill_token;
+        }
+        let expected = mark(token, usage.next_counter, self.refill_token.expose());
+        token_info::text(&usage.info, MARK)
+            .is_some_and(|stored| equal(stored.as_bytes(), expected.as_bytes()))
+    }
+}
+
+/// Its refill token earns nothing but a yes, so all laptops can have the same.
+fn of_passkey(token: &TokenV1) -> Supply {
+    let mark = mark(token, 0, token.credential_id().unwrap_or_default());
+    Supply { refill_token: SecretText::new(mark), ..Supply::default() }
+}
+
+/// The hash of a refill token, which ends with a new owner, a new PIN or a login online.
+fn mark(token: &TokenV1, counter: u64, refill_token: &str) -> String {
+    let pin: &[u8] = match &token.pin {
+        Pin::Unset => &[],
+        Pin::Hashed(hash) => &hash.salt,
+        Pin::Reversible(sealed) => &sealed.nonce,
+    };
+    let bound = json!([token.owner, pin, counter]).to_string();
+    HEXLOWER.encode(&Sha256::new().chain_update(bound).chain_update(refill_token).finalize())
+}
+
+fn split<'t>(cx: &mut Context<'_>, token: &TokenV1, typed: &'t str) -> Split<'t> {
+    token.token_type.rules().split(
+        token,
+        OtpPinMode::IgnorePin,
+        cx.view.configuration().settings.prepends_pin(),
+        typed,
+    )
+}
+
+/// Which of the last spent codes was typed, counted from 1.
+fn position(
+    cx: &mut Context<'_>,
+    (serial, token): (&Serial, &TokenV1),
+    typed: &str,
+    among: u32,
+) -> Result<Option<u32>, Stop> {
+    let otp = without_blanks(split(cx, token, typed).otp);
+    let from = cx.view.usage(serial).next_counter.saturating_sub(among.into());
+    Ok((1..)
+        .zip(codes(cx, (serial, token), from, among)?)
+        .find(|(_, (_, code))| *code == otp)
+        .map(|(at, _)| at))
+}
+
+fn hand_out(
+    cx: &mut Context<'_>,
+    (serial, token): (&Serial, &TokenV1),
+    typed: &str,
+    count: u32,
+) -> Result<Supply, Stop> {
+    let mut usage = UsageV1::clone(&cx.view.usage(serial));
+    let Split { pin, pin_first, .. } = split(cx, token, typed);
+    let mut codes = codes(cx, (serial, token), usage.next_counter, count)?;
+    for (_, code) in &mut codes {
+        *code = SecretText::new(if pin_first { [pin, code.expose()] } else { [code.expose(), pin] }.concat());
+    }
+    let refill_token = SecretText::new(HEXLOWER.encode(&cx.random.bytes::<32>()));
+    usage.next_counter = usage.next_counter.saturating_add(count.into());
+    usage
+        .info
+        .insert(MARK.into(), InfoValue::Text(mark(token, usage.next_counter, refill_token.expose()).into()));
+    cx.view.put_usage(serial, usage);
+    cx.note(&format!("{count} codes handed out for offline use"));
+    Ok(Supply { refill_token, codes, key: None })
+}
+
+fn codes(
+    cx: &mut Context<'_>,
+    (serial, token): (&Serial, &TokenV1),
+    from: u64,
+    count: u32,
+) -> Result<Vec<(u64, SecretText)>, Stop> {
+    let (configuration, usage) =
+        (cx.view.configuration(), UsageV1 { next_counter: from, ..UsageV1::default() });
+    let attempt = Attempt::alone((serial, token, &usage), "", &cx.facts, &configuration.settings);
+    let Ok(Foretold::Counters(codes)) = token.token_type.rules().foretell(&attempt, count) else {
+        return Err(Refusal::Other(format!("the codes of token {serial} cannot be told")).into());
+    };
+    Ok(codes)
+}

@@ -1,0 +1,174 @@
+"""For `gateways.py`: those who ask the nodes by RADIUS. radclient, FreeRADIUS as a proxy, and packets made by hand, because no
+program sends the same bytes to two servers."""
+
+import hashlib
+import hmac
+import re
+import secrets
+import socket
+import struct
+import subprocess
+
+from gateway_nodes import RADIUS
+from pods import wait_for
+
+ACCEPT, REJECT, CHALLENGE = 2, 3, 11
+REPLY_MESSAGE, STATE, CALLING_STATION_ID, PROXY_STATE = 18, 24, 31, 33
+
+
+def radclient(server, secret, attributes, kind="auth", seconds=10):
+    """Type and attributes of the reply; nothing for silence, and for replies that it does not believe."""
+    packet = "".join(f"{name} = {value}\n" for name, value in {**attributes, "Message-Authenticator": "0x00"}.items())
+    command = ["radclient", "-x", "-r", "1", "-t", str(seconds), "{}:{}".format(*server), kind, secret]
+    said = subprocess.run(command, input=packet, capture_output=True, encoding="utf-8", check=False).stdout
+    assert "Sent " in said, said
+    kind = re.search(r"^Received (Access-\w+)(.*)", said, re.MULTILINE | re.DOTALL)
+    return {"type": kind[1], **dict(re.findall(r"\t(\S+) = (.*)", kind[2]))} if kind else {}
+
+
+def log_in(server, secret, user, password, state=None, seconds=10):
+    attributes = {"User-Name": f"'{user}'", "User-Password": f"'{password}'", **({"State": state} if state else {})}
+    return radclient(server, secret, attributes, seconds=seconds)
+
+
+def signature(secret, packet, authenticator):
+    """Of a packet whose first attribute is the Message-Authenticator."""
+    return hmac.digest(secret, packet[:4] + authenticator + packet[20:22] + bytes(16) + packet[38:], "md5")
+
+
+def response_authenticator(secret, reply, request):
+    return hashlib.md5(reply[:4] + request[4:20] + reply[20:] + secret).digest()
+
+
+class Request:
+    """An Access-Request (RFC 2865)."""
+
+    def __init__(self, secret, user, password, more=(), signed=True, encoding="utf-8"):
+        self.secret, clear, hidden = secret.encode(), password.encode(encoding), secrets.token_bytes(16)
+        for at in range(0, len(clear) or 1, 16):
+            pad = hashlib.md5(self.secret + hidden[-16:]).digest()
+            hidden += bytes(a ^ b for a, b in zip(clear[at : at + 16].ljust(16, b"\0"), pad, strict=True))
+        attributes = [(80, bytes(16))] * signed + [(1, user.encode()), (2, hidden[16:]), *more]
+        body = b"".join(bytes([kind, len(value) + 2]) + value for kind, value in attributes)
+        self.bytes = struct.pack("!BBH", 1, 7, 20 + len(body)) + hidden[:16] + body
+        if signed:
+            self.bytes = self.bytes[:22] + signature(self.secret, self.bytes, hidden[:16]) + self.bytes[38:]
+
+    def send(self, node, source="127.0.0.1", seconds=10, times=1):
+        with socket.socket(type=socket.SOCK_DGRAM) as line:
+            line.bind((source, 0))
+            line.connect(RADIUS[node])
+            line.settimeout(seconds)
+            for _ in range(times):
+                line.send(self.bytes)
+            try:
+                return self.read(line.recv(4096))
+            except (TimeoutError, ConnectionRefusedError):
+                return None, []
+
+    def read(self, reply):
+        """Code and attributes; both authenticators have to be right."""
+        assert reply[4:20] == response_authenticator(self.secret, reply, self.bytes)
+        assert reply[20:38] == bytes([80, 18]) + signature(self.secret, reply, self.bytes[4:20])
+        attributes, rest = [], reply[38:]
+        while rest:
+            attributes.append((rest[0], rest[2 : rest[1]]))
+            rest = rest[rest[1] :]
+        return reply[0], attributes
+
+
+# Port 1912 passes on by UDP, 1913 by TLS; 1914 ends EAP-TTLS and passes on the password inside.
+PROXY = """
+libdir = /usr/lib/freeradius
+run_dir = FOLDER
+logdir = FOLDER
+thread pool {
+}
+security {
+  reject_delay = 0
+}
+client all {
+  ipaddr = 127.0.0.1
+  secret = testing123
+}
+modules {
+  eap {
+    default_eap_type = ttls
+    tls-config own {
+      CERTIFICATE
+    }
+    ttls {
+      tls = own
+      virtual_server = inner
+    }
+  }
+}
+home_server tls {
+  type = auth
+  ipaddr = 127.0.1.2
+  port = 2083
+  proto = tcp
+  secret = radsec
+  tls {
+    CERTIFICATE
+  }
+}
+home_server_pool tls {
+  home_server = tls
+}
+realm tls {
+  auth_pool = tls
+}
+home_server_pool udp {
+  type = fail-over
+  home_server = node0
+  home_server = node1
+  home_server = node2
+}
+realm udp {
+  auth_pool = udp
+}
+"""
+NODE = """
+home_server node{} {{
+  type = auth
+  ipaddr = {}
+  port = {}
+  secret = {}
+  require_message_authenticator = yes
+  response_window = 2
+  status_check = status-server
+}}
+"""
+
+
+def virtual_server(name, port, realm):
+    listen = f"listen {{\n type = auth\n ipaddr = 127.0.0.1\n port = {port}\n}}\n" if port else ""
+    passing = f"authorize {{\n update control {{\n &Proxy-To-Realm := {realm}\n }}\n}}\n"
+    ending = "".join(f"{section} {{\n eap\n}}\n" for section in ("authorize", "authenticate", "post-proxy"))
+    return f"server {name} {{\n{listen}{passing if realm else ending}}}\n"
+
+
+def start_freeradius(command, file):
+    with file.open("w") as log:
+        server = subprocess.Popen([*command, "-fxxl", "stdout"], stdout=log, stderr=log)
+    wait_for("FreeRADIUS", lambda: server.poll() is not None or "Ready to process" in file.read_text())
+    assert server.poll() is None, file.read_text()[-2000:]
+
+
+def start_proxy(nodes, secret):
+    files = f"private_key_file = {nodes.key}\ncertificate_file = {nodes.pem}\nca_file = {nodes.ca}"
+    text = "".join(NODE.format(number, *node, secret) for number, node in enumerate(RADIUS))
+    text += PROXY.replace("FOLDER", str(nodes.folder)).replace("CERTIFICATE", files)
+    for server in [("udp", 1912, "udp"), ("tls", 1913, "tls"), ("eap", 1914, None), ("inner", None, "udp")]:
+        text += virtual_server(*server)
+    (nodes.folder / "radiusd.conf").write_text(text)
+    start_freeradius(["freeradius", "-d", nodes.folder], nodes.folder / "proxy.log")
+
+
+def eapol_test(nodes, server, secret, user, password):
+    """What it says about a login by EAP-TTLS with PAP inside."""
+    lines = ["key_mgmt=WPA-EAP", "eap=TTLS", f'identity="{user}"', f"password={password.encode().hex()}", 'phase2="auth=PAP"']
+    (nodes.folder / "eap.conf").write_text("\n".join(["network={", *lines, f'ca_cert="{nodes.ca}"', "}\n"]))
+    command = ["eapol_test", "-c", nodes.folder / "eap.conf", "-a", server[0], "-p", str(server[1]), "-s", secret, "-t", "20"]
+    return subprocess.run(command, capture_output=True, text=True, errors="replace", check=False).stdout

@@ -1,0 +1,230 @@
+"""For `gateways.py`: the requests of privacyIDEA's plug-ins and of linotpadm.py, each to another node."""
+
+import base64
+import hashlib
+import itertools
+import json
+import secrets
+import urllib.error
+import urllib.parse
+import urllib.request
+
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec
+
+from gateway_nodes import PIN, URLS, Phone
+from package import run
+
+WINDOWS = "privacyidea-cp/3.7.0 Windows/LAPTOP"
+
+
+def text(data):
+    return base64.urlsafe_b64encode(data).decode().rstrip("=")
+
+
+class Plugin:
+    def __init__(self, nodes, agent):
+        self.nodes, self.headers, self.urls = nodes, {"User-Agent": agent}, itertools.cycle(URLS)
+
+    def call(self, path, get=False, **fields):
+        url, form = urllib.parse.urljoin(f"{next(self.urls)}/privacyidea/", path), urllib.parse.urlencode(fields)
+        request = urllib.request.Request(*((f"{url}?{form}", None) if get else (url, form.encode())), self.headers)
+        try:
+            reply = urllib.request.urlopen(request, timeout=60, context=self.nodes.tls)
+        except urllib.error.HTTPError as refused:
+            reply = refused
+        body = reply.read().decode()
+        assert ": null" not in body and ":null" not in body, body
+        return {"status": reply.status, **json.loads(body or "{}")}
+
+    def check(self, wanted, password="", **fields):
+        reply = self.call("validate/check", **{"pass": password}, **fields)
+        assert reply["result"] == {"status": True, "value": wanted == "ACCEPT", "authentication": wanted}, reply
+        assert reply["detail"]["message"] and ("transaction_id" in reply["detail"]) == (wanted == "CHALLENGE"), reply
+        return reply
+
+    def refill(self, item, password=""):
+        """The new item, or the number of the error."""
+        reply = self.call(
+            "validate/offlinerefill", serial=item["serial"], refilltoken=item["refilltoken"], **{"pass": password}
+        )
+        return reply["auth_items"]["offline"][0] if reply["status"] == 200 else reply["result"]["error"]["code"]
+
+
+class SecurityKey:
+    def __init__(self):
+        self.id, self.key = secrets.token_bytes(16), ec.generate_private_key(ec.SECP256R1())
+        point = self.key.public_key().public_numbers()
+        self.cose = bytes.fromhex(f"a5010203262001215820{point.x:064x}225820{point.y:064x}")
+
+    def parts(self, kind, challenge, flags):
+        client = json.dumps({"type": kind, "challenge": challenge, "origin": "https://example.com"}).encode()
+        return client, hashlib.sha256(b"example.com").digest() + bytes([flags, 0, 0, 0, 0])
+
+    def register(self, challenge):
+        client, data = self.parts("webauthn.create", challenge, 0x45)
+        data += bytes(17) + b"\x10" + self.id + self.cose
+        made = b"\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58" + bytes([len(data)]) + data
+        return {
+            "credential_id": text(self.id),
+            "clientDataJSON": base64.b64encode(client),
+            "attestationObject": base64.b64encode(made),
+        }
+
+    def sign(self, challenge):
+        client, data = self.parts("webauthn.get", challenge, 0x05)
+        signed = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256()))
+        return {
+            "credentialid": text(self.id),
+            "clientdata": text(client),
+            "authenticatordata": text(data),
+            "signaturedata": text(signed),
+        }
+
+
+def totp(link):
+    return run("oathtool", "--totp", "--base32", urllib.parse.parse_qs(urllib.parse.urlsplit(link).query)["secret"][0]).strip()
+
+
+def codes(nodes, plugin):
+    right = nodes.password_of("ida")
+    assert "auth_items" not in plugin.check("ACCEPT", right, user="ida", realm="", transaction_id="")
+    assert plugin.check("REJECT", right, user="ida")["detail"] == plugin.check("REJECT", right, user="nobody")["detail"]
+    (asked,) = plugin.check("CHALLENGE", PIN, user="ida")["detail"]["multi_challenge"]
+    assert (asked["type"], asked["serial"], asked["client_mode"]) == ("hotp", "ida", "interactive"), asked
+    plugin.check("ACCEPT", nodes.otp("ida"), user="ida", state=asked["transaction_id"])
+    Plugin(nodes, "FreeRADIUS").check("ACCEPT", urllib.parse.quote(nodes.password_of("ida")), user="ida%40office")
+    form = {"user": "ida", "pass": nodes.password_of("ida")}
+    assert [plugin.call("validate/radiuscheck", **form)["status"] for _ in range(2)] == [204, 400]
+
+
+def service_account(nodes, plugin):
+    assert plugin.call("validate/triggerchallenge", user="ida")["status"] == 401
+    assert plugin.call("auth", username="admin", password="wrong")["result"]["error"]["code"] == 4031
+    reply = plugin.call("auth", username="admin", password=nodes.password)
+    token = plugin.headers["Authorization"] = reply["result"]["value"]["token"]
+    assert 3590 < json.loads(base64.b64decode(token.split(".")[1] + "=="))["exp"] - reply["time"] <= 3600
+    plugin.headers["Cookie"] = f"access_token_cookie={token}"
+    assert plugin.call("/admin/show", get=True)["status"] == 401
+
+    assert plugin.call("token/", get=True, user="jan")["result"]["value"]["count"] == 0
+    assert plugin.call("validate/triggerchallenge", user="jan")["result"]["value"] == 0
+    made = plugin.call("token/init", user="jan", type="totp", genkey=1)["detail"]
+    assert made["googleurl"]["img"].startswith("data:image/png") and made["otpkey"]["value_b32"] in made["googleurl"]["value"]
+    plugin.check("ACCEPT", totp(made["googleurl"]["value"]), user="jan")
+    (listed,) = plugin.call("token/", get=True, user="jan", realm="office")["result"]["value"]["tokens"]
+    assert (listed["serial"], listed["tokentype"]) == (made["serial"], "totp")
+
+
+def phones(nodes, plugin):
+    def trigger():
+        reply = plugin.call("validate/triggerchallenge", user="ida")
+        modes = {entry["client_mode"]: entry for entry in reply["detail"]["multi_challenge"]}
+        assert reply["result"]["value"] == 2 and modes["poll"]["type"] == "push" and "interactive" in modes, reply
+        return {"user": "ida", "transaction_id": reply["detail"]["transaction_id"]}, modes["poll"]["message"][-1]
+
+    def poll():
+        reply = plugin.call("validate/polltransaction", get=True, transaction_id=login["transaction_id"])
+        return reply["result"]["value"], reply["detail"]["challenge_status"]
+
+    phone = Phone(nodes, "ida")
+    login, button = trigger()
+    assert poll() == (False, "pending")
+    plugin.check("CHALLENGE", **login)
+    phone.answer(button=button)
+    assert poll() == (True, "accept")
+    plugin.check("REJECT", **{**login, "user": "jan"})
+    plugin.check("ACCEPT", **login)
+    plugin.check("REJECT", **login)
+    login, _ = trigger()
+    phone.answer(declines=True)
+    assert poll() == (False, "declined")
+    plugin.check("REJECT", **login)
+    plugin.check("ACCEPT", nodes.otp("ida"), **trigger()[0])
+
+
+def first_logins(nodes, plugin):
+    nodes.policy("first", "enrollment", "autoenrollment=totp", "kim")
+    asked = plugin.check("CHALLENGE", PIN, user="kim")["detail"]
+    assert asked["enroll_via_multichallenge"] and asked["image"].startswith("data:image/png")
+    plugin.check("ACCEPT", totp(asked["link"]), user="kim", transaction_id=asked["transaction_id"])
+
+    nodes.policy("first", "enrollment", "autoenrollment=fido2", "lea")
+    key, (asked,) = SecurityKey(), plugin.check("CHALLENGE", PIN, user="lea")["detail"]["multi_challenge"]
+    named = {name: asked[name] for name in ("transaction_id", "serial", "type")}
+    plugin.check("ACCEPT", user="lea", **named, **key.register(asked["passkey_registration"]["challenge"]))
+    return key
+
+
+def passkeys(nodes, plugin, key):
+    windows = Plugin(nodes, WINDOWS)
+    (asked,) = plugin.call("validate/triggerchallenge", user="lea")["detail"]["multi_challenge"]
+    wish = asked["attributes"]["webAuthnSignRequest"]
+    assert (asked["type"], wish["rpId"], wish["allowCredentials"][0]["id"]) == ("webauthn", "example.com", text(key.id))
+    reply = windows.check("ACCEPT", user="lea", transaction_id=asked["transaction_id"], **key.sign(wish["challenge"]))
+    (item,) = reply["auth_items"]["offline"]
+    assert item["response"] == {"pubKey": key.cose.hex(), "credentialId": text(key.id), "rpId": "example.com"}
+
+    asked = plugin.call("validate/initialize", get=True, type="passkey")["detail"]["passkey"]
+    answer = {"transaction_id": asked["transaction_id"], **key.sign(text(asked["challenge"].encode()))}
+    for somebody_else in ({"user": "ida"}, {"serial": "ida"}, {"realm": "elsewhere"}):
+        plugin.check("REJECT", **somebody_else, **answer)
+    assert plugin.check("ACCEPT", **answer)["detail"]["username"] == "lea"
+    plugin.check("REJECT", **answer)
+
+    assert windows.refill(item)["response"] == {}
+    nodes.tessera("token", "disable", item["serial"])
+    assert windows.refill(item) == 905
+
+
+def fits(stored, password):
+    _, kind, rounds, *parts = stored.split("$")
+    salt, wanted = (base64.b64decode(part.replace(".", "+") + "==") for part in parts)
+    return kind == "pbkdf2-sha512" and hashlib.pbkdf2_hmac("sha512", password.encode(), salt, int(rounds)) == wanted
+
+
+def laptop(nodes):
+    windows, typed = Plugin(nodes, WINDOWS), [nodes.password_of("max") for _ in range(110)]
+    assert "auth_items" not in windows.check("ACCEPT", typed[0], user="max")
+    nodes.policy("laptop", "authentication", "support_offline=hmac", "max")
+    (item,) = windows.check("ACCEPT", typed[1], user="max")["auth_items"]["offline"]
+    assert item["username"] == "max" and sorted(map(int, item["response"])) == list(range(2, 102))
+    assert fits(item["response"]["2"], typed[2]) and fits(item["response"]["101"], typed[101])
+    windows.check("REJECT", typed[2], user="max")
+    assert windows.refill(item, typed[1]) == 401 and windows.refill({**item, "refilltoken": ""}, typed[4]) == 905
+    more = windows.refill(item, typed[4])
+    assert list(more["response"]) == ["102", "103", "104"] and fits(more["response"]["104"], typed[104])
+    assert windows.refill(item, typed[5]) == 905
+    nodes.tessera("token", "set-pin", "max", "another")
+    assert windows.refill(more, typed[5]) == 905
+
+
+def privacyidea(nodes):
+    nodes.policy("domain", "enrollment", "fido2_rp_id=example.com")
+    nodes.policy("offline", "authentication", "support_offline=hmac fido2", "ida, lea")
+    plugin = Plugin(nodes, "PrivacyIDEA-ADFS/1.3")
+    codes(nodes, plugin)
+    service_account(nodes, plugin)
+    phones(nodes, plugin)
+    passkeys(nodes, plugin, first_logins(nodes, plugin))
+    laptop(nodes)
+
+
+def linotpadm(nodes):
+    """It is made of the same handlers of urllib."""
+    passwords, cookies = urllib.request.HTTPPasswordMgr(), urllib.request.HTTPCookieProcessor()
+    handlers = [urllib.request.HTTPSHandler(context=nodes.tls), urllib.request.HTTPBasicAuthHandler(passwords), cookies]
+
+    def call(path, form=None):
+        try:
+            return json.load(urllib.request.build_opener(*handlers).open(URLS[0] + path, form and form.encode()))["result"][
+                "value"
+            ]
+        except urllib.error.HTTPError as refused:
+            return refused.status
+
+    for password, wanted in [("wrong", 401), (nodes.password, True)]:
+        passwords.add_password("LinOTP2 admin area", URLS[0], "admin", password)
+        assert call("/admin/getsession") == wanted
+    session = next(cookie.value for cookie in cookies.cookiejar if cookie.name == "admin_session")
+    assert [call("/admin/reset", f"serial=dora&session={sent}") for sent in (session, "", "other")] == [1, 401, 401]
