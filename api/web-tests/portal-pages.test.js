@@ -87,6 +87,8 @@ describe("pages of the portal without faults", { concurrency: DEVICES.length }, 
 
 test("the first visit takes at most 4 requests and 40 KB, and nothing moves", async () => {
   const { page } = await openPage(await visitor(browser));
+  // Only a slow device gets to paint before it has read the whole page.
+  await (await page.context().newCDPSession(page)).send("Emulation.setCPUThrottlingRate", { rate: 20 });
   await page.goto(`${cluster.nodes[0].http}/selfservice/login`, { waitUntil: "networkidle" });
   const { sizes, shifts } = await page.evaluate(() => {
     const observer = new PerformanceObserver(() => {});

@@ -174,22 +174,30 @@ pub struct Desk<'a> {
     pub notice: Option<Notice<'a>>,
 }
 
-pub(crate) fn head(title: &str, site: &str) -> Markup {
-    html! {
-        head {
-            meta charset="utf-8";
-            meta name="viewport" content="width=device-width, initial-scale=1";
-            meta name="color-scheme" content="light dark";
-            title { (title) " – " (site) }
-            link rel="icon" href="data:,";
-            link rel="stylesheet" href=(STYLES.address());
-            script type="module" src=(SCRIPTS.address()) {}
+/// A whole page, whose body has these classes and this content.
+pub(crate) fn document(language: Language, title: &str, site: &str, class: &str, body: &Markup) -> String {
+    let page = html! {
+        (DOCTYPE)
+        html lang=(language.code()) {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (title) " – " (site) }
+                link rel="icon" href="data:,";
+                link rel="stylesheet" href=(STYLES.address());
+                // A slow device would paint what it has read so far, and then move it.
+                link rel="expect" href="#page-end" blocking="render";
+                script type="module" src=(SCRIPTS.address()) {}
+            }
+            body class=(class) { (skip(language)) (body) template #page-end {} }
         }
-    }
+    };
+    page.into_string()
 }
 
 /// The first thing that a keyboard reaches.
-pub(crate) fn skip(language: Language) -> Markup {
+fn skip(language: Language) -> Markup {
     html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
 }
 
@@ -215,14 +223,7 @@ impl Desk<'_> {
                 (content)
             }
         };
-        let page = html! {
-            (DOCTYPE)
-            html lang=(language.code()) {
-                (head(title, "Tessera"))
-                body.desk { (skip(language)) (self.side()) (main) (self.shortcuts()) }
-            }
-        };
-        page.into_string()
+        document(language, title, "Tessera", "desk", &html! { (self.side()) (main) (self.shortcuts()) })
     }
 
     /// All keys, which `?` shows.
@@ -335,18 +336,11 @@ impl Calm<'_> {
     /// The page.
     #[must_use]
     pub fn page(&self, title: &str, content: &Markup) -> String {
-        let page = html! {
-            (DOCTYPE)
-            html lang=(self.language.code()) {
-                (head(title, self.site))
-                body.calm {
-                    (skip(self.language))
-                    header { a.brand href=(self.home) { (mark()) (self.site) } }
-                    main #main tabindex="-1" { (content) }
-                    footer {}
-                }
-            }
+        let body = html! {
+            header { a.brand href=(self.home) { (mark()) (self.site) } }
+            main #main tabindex="-1" { (content) }
+            footer {}
         };
-        page.into_string()
+        document(self.language, title, self.site, "calm", &body)
     }
 }

@@ -1,8 +1,8 @@
 //! What surrounds the pages of the portal, and what all of them are made with.
 
-use maud::{DOCTYPE, Markup, html};
+use maud::{Markup, html};
 
-use crate::frame::{head, mark, skip};
+use crate::frame::{document, mark};
 use crate::language::Language;
 use crate::part::{Form, Icon, hidden};
 
@@ -100,33 +100,26 @@ impl Surround<'_> {
     /// The page.
     #[must_use]
     pub fn page(&self, reader: Reader<'_>, sheet: &Sheet) -> String {
-        let page = html! {
-            (DOCTYPE)
-            html lang=(reader.language.code()) {
-                (head(&sheet.title, self.site))
-                body.calm.in-portal {
-                    (skip(reader.language))
-                    header {
-                        a.brand href=[(!self.is_alone).then_some(HOME)] { (mark()) (self.site) }
-                        @if !self.is_alone { a.button.round href="/selfservice/help" aria-label=(reader.say("Help", "Hilfe")) { (Icon::Question) } }
-                        @if !reader.csrf.is_empty() { (reader.button("/selfservice/logout", "leave", "", reader.say("Sign out", "Abmelden"))) }
+        let body = html! {
+            header {
+                a.brand href=[(!self.is_alone).then_some(HOME)] { (mark()) (self.site) }
+                @if !self.is_alone { a.button.round href="/selfservice/help" aria-label=(reader.say("Help", "Hilfe")) { (Icon::Question) } }
+                @if !reader.csrf.is_empty() { (reader.button("/selfservice/logout", "leave", "", reader.say("Sign out", "Abmelden"))) }
+            }
+            main #main tabindex="-1" {
+                div.narrow[sheet.layout == Layout::Narrow] {
+                    @if let Some(text) = done(reader, self.did) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
+                    @if self.is_signed_in && sheet.layout != Layout::Home {
+                        p.back { a href=(HOME) { (Icon::Left) (reader.say("Your logins", "Ihre Anmeldewege")) } }
                     }
-                    main #main tabindex="-1" {
-                        div.narrow[sheet.layout == Layout::Narrow] {
-                            @if let Some(text) = done(reader, self.did) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
-                            @if self.is_signed_in && sheet.layout != Layout::Home {
-                                p.back { a href=(HOME) { (Icon::Left) (reader.say("Your logins", "Ihre Anmeldewege")) } }
-                            }
-                            h1 { (sheet.title) }
-                            @if !sheet.lead.is_empty() { p.lead { (sheet.lead) } }
-                            (sheet.body)
-                        }
-                    }
-                    @if !self.is_alone { (self.foot(reader)) }
+                    h1 { (sheet.title) }
+                    @if !sheet.lead.is_empty() { p.lead { (sheet.lead) } }
+                    (sheet.body)
                 }
             }
+            @if !self.is_alone { (self.foot(reader)) }
         };
-        page.into_string()
+        document(reader.language, &sheet.title, self.site, "calm in-portal", &body)
     }
 
     fn foot(&self, reader: Reader<'_>) -> Markup {
