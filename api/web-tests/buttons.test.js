@@ -10,7 +10,7 @@ import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, visitor } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { codeAt } from "./harness/code.js";
-import { Office, PIN } from "./harness/office.js";
+import { Office, PIN, REALM } from "./harness/office.js";
 
 const cluster = await Cluster.start();
 const office = new Office(cluster);
@@ -158,6 +158,7 @@ test("a gateway is added, changed, tried and removed", async () => {
   await admin.presses("Save");
   await admin.reads("'<b>vpn</b>' is neither");
   await admin.types("Addresses", "192.0.2.10");
+  await page.getByLabel("Realm").selectOption(REALM);
   await admin.presses("Save");
   assert.match(await page.locator(".secret").innerText(), /^\w{28}$/);
   await does("/manage/radius", "Change");
