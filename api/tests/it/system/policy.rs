@@ -112,7 +112,10 @@ pub(crate) async fn definitions_have_type_description_and_values(server: &Server
     let otppin = &all["authentication"]["otppin"];
     assert_eq!((&otppin["type"], &otppin["value"][0]), (&json!("set"), &json!(0)));
     assert!(otppin["desc"].as_str().unwrap().starts_with("What stands in front of the OTP"));
-    assert_eq!(all["authentication"]["support_offline"]["range"], json!(["qr", "u2f", "forward", "fido2"]));
+    assert_eq!(
+        all["authentication"]["support_offline"]["range"],
+        json!(["qr", "u2f", "forward", "fido2", "hmac"])
+    );
     let one = admin.get("/system/getPolicyDef?SCOPE=system").await.value();
     assert_eq!(one.as_object().unwrap().keys().collect::<Vec<_>>(), ["read", "write"]);
 }

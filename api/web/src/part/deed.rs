@@ -8,6 +8,7 @@ use crate::language::Language;
 const CALLS: &[(&str, &str, &str)] = &[
     // Signing in.
     ("admin/login", "Sign-in of an administrator", "Anmeldung eines Administrators"),
+    ("admin/getsession", "Sign-in of an administrator", "Anmeldung eines Administrators"),
     ("admin/logout", "Sign-out", "Abmeldung"),
     ("tools/setpassword", "Own password changed", "Eigenes Passwort geändert"),
     ("validate/check_status", "Asked whether a login was confirmed", "Nach einer Bestätigung gefragt"),

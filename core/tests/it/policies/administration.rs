@@ -292,7 +292,7 @@ cases! {
     }
 
     invalid_actions_are_stored_only_without_validation(site) {
-        for action in ["challenge_response=HMAC,TOTP", "support_offline=hmac", "smstext=Hello, your otp is <otp>"] {
+        for action in ["challenge_response=HMAC,TOTP", "support_offline=totp", "smstext=Hello, your otp is <otp>"] {
             site.state.set("policy_action_validation", "True");
             assert!(site.set(p(action)).is_err(), "{action}");
             site.state.set("policy_action_validation", "False");

@@ -152,6 +152,7 @@ cases! {
             site.policy(policy);
             assert_eq!(gets_data(&mut site), expected, "{policy:?}");
         }
-        site.set(p("support_offline=hmac")).unwrap_err();
+        // LinOTP refuses `hmac` too; here it is for the laptops of privacyIDEA's plug-ins.
+        site.set(p("support_offline=totp")).unwrap_err();
     }
 }
