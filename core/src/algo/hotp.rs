@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
-use hmac::{Hmac, KeyInit, Mac};
+use hmac::{KeyInit, Mac};
 use sha1::Sha1;
 use sha2::{Sha256, Sha512};
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
 
+use super::counter_mac::CounterMac;
 use crate::algo::HashAlgorithm;
 
 /// How many digits a value can have: RFC 4226 section 5.3 asks for at least 6; the truncated value has at most 10.
@@ -67,12 +68,12 @@ impl std::fmt::Debug for Code {
 #[error("otp length {0} is not between 4 and 10")]
 pub struct UnsupportedDigits(pub u32);
 
-/// HMAC with the key already absorbed: starting a value costs a copy instead of two compressions.
+/// HMAC with the key already absorbed.
 #[derive(Clone)]
 enum KeyedMac {
-    Sha1(Hmac<Sha1>),
-    Sha256(Hmac<Sha256>),
-    Sha512(Hmac<Sha512>),
+    Sha1(CounterMac<Sha1, 64>),
+    Sha256(CounterMac<Sha256, 64>),
+    Sha512(CounterMac<Sha512, 128>),
 }
 
 /// A seed ready to produce values.
@@ -98,9 +99,9 @@ impl Hotp {
         let len = usize::try_from(digits).ok().filter(|_| DIGITS.contains(&digits));
         let len = len.ok_or(UnsupportedDigits(digits))?;
         let mac = match hash {
-            HashAlgorithm::Sha1 => KeyedMac::Sha1(keyed(seed)),
-            HashAlgorithm::Sha256 => KeyedMac::Sha256(keyed(seed)),
-            HashAlgorithm::Sha512 => KeyedMac::Sha512(keyed(seed)),
+            HashAlgorithm::Sha1 => KeyedMac::Sha1(CounterMac::new(seed)),
+            HashAlgorithm::Sha256 => KeyedMac::Sha256(CounterMac::new(seed)),
+            HashAlgorithm::Sha512 => KeyedMac::Sha512(CounterMac::new(seed)),
         };
         Ok(Self { mac, len, modulus: 10_u64.saturating_pow(digits) })
     }
@@ -108,13 +109,19 @@ impl Hotp {
     /// The value at a counter (RFC 4226 section 5.3).
     #[must_use]
     pub fn code(&self, counter: u64) -> Code {
-        let counter = counter.to_be_bytes();
-        let truncated = match &self.mac {
-            KeyedMac::Sha1(mac) => truncate(&mac.clone().chain_update(counter).finalize().into_bytes()),
-            KeyedMac::Sha256(mac) => truncate(&mac.clone().chain_update(counter).finalize().into_bytes()),
-            KeyedMac::Sha512(mac) => truncate(&mac.clone().chain_update(counter).finalize().into_bytes()),
-        };
-        Code::new(u64::from(truncated) % self.modulus, self.len)
+        let mut found = 0;
+        self.each(counter, 1, |_, value| found = value);
+        Code::new(found, self.len)
+    }
+
+    /// Shows each of so many counters from `first` on with its value.
+    fn each(&self, first: u64, count: u64, mut show: impl FnMut(u64, u64)) {
+        let show = |counter, mac: &[u8]| show(counter, u64::from(truncate(mac)) % self.modulus);
+        match &self.mac {
+            KeyedMac::Sha1(mac) => mac.each(first, count, show),
+            KeyedMac::Sha256(mac) => mac.each(first, count, show),
+            KeyedMac::Sha512(mac) => mac.each(first, count, show),
+        }
     }
 
     /// Whether this is the value at a counter, in constant time.
@@ -127,25 +134,48 @@ impl Hotp {
     /// longer than [`WINDOW_MAX`] only the beginning is searched.
     #[must_use]
     pub fn find(&self, otp: &str, range: Range<u64>) -> Option<u64> {
-        if otp.len() != self.len {
+        if otp.len() != self.len || !otp.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
         }
-        first_of(range, |counter| self.code(counter).bytes().ct_eq(otp.as_bytes()))
+        let wanted = otp.bytes().fold(0, |number, digit| number * 10 + u64::from(digit - b'0'));
+        let mut first = First::new();
+        self.each(range.start, searched(&range), |counter, value| first.offer(counter, value.ct_eq(&wanted)));
+        first.found()
+    }
+}
+
+/// How many places of a range are searched.
+fn searched(range: &Range<u64>) -> u64 {
+    range.end.saturating_sub(range.start).min(WINDOW_MAX)
+}
+
+/// The first of some places that is the right one. The time does not tell which.
+struct First {
+    is_found: Choice,
+    place: u64,
+}
+
+impl First {
+    fn new() -> Self {
+        Self { is_found: Choice::from(0), place: 0 }
+    }
+
+    fn offer(&mut self, place: u64, is_it: Choice) {
+        self.place = u64::conditional_select(&place, &self.place, self.is_found);
+        self.is_found |= is_it;
+    }
+
+    fn found(self) -> Option<u64> {
+        bool::from(self.is_found).then_some(self.place)
     }
 }
 
 /// The first place in a range where `is_it` holds. The time depends only on the range; of one longer than
 /// [`WINDOW_MAX`] only the beginning is searched.
 pub(super) fn first_of(range: Range<u64>, is_it: impl Fn(u64) -> Choice) -> Option<u64> {
-    let end = range.end.min(range.start.saturating_add(WINDOW_MAX));
-    let mut found = Choice::from(0);
-    let mut at = 0;
-    for place in range.start..end {
-        let first = is_it(place) & !found;
-        at.conditional_assign(&place, first);
-        found |= first;
-    }
-    bool::from(found).then_some(at)
+    let mut first = First::new();
+    (range.start..range.start + searched(&range)).for_each(|place| first.offer(place, is_it(place)));
+    first.found()
 }
 
 pub(crate) fn keyed<M: Mac + KeyInit>(seed: &[u8]) -> M {
@@ -239,6 +269,7 @@ mod tests {
         assert_eq!(find("96942", 0..10), None, "too short");
         assert_eq!(find("0969429", 0..10), None, "too long");
         assert_eq!(find("", 0..10), None, "empty");
+        assert_eq!(find("96941C", 0..10), None, "the same number if C counted as the digit 19");
         assert_eq!(find("９69429", 0..10), None, "full-width digit");
         assert_eq!(find("755224", 0..0), None, "empty range");
     }

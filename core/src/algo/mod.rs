@@ -1,6 +1,7 @@
 //! OTP arithmetic, with the published test vectors beside it. No state, no policy.
 
 pub mod cbc;
+mod counter_mac;
 mod der;
 pub mod dpw;
 mod hash;

@@ -1,0 +1,160 @@
+//! HMAC (RFC 2104) of many counters under one key, which is all that a window of HOTP or TOTP values needs.
+//!
+//! A counter and a digest each fit into one block with their padding. So with the key absorbed, a value is two calls of the
+//! hash's compression function on blocks that are prepared once. Several counters go through each step together: the processor
+//! overlaps compressions that do not depend on each other, which it cannot do with the two of one value.
+
+use std::ops::Range;
+
+use sha1::Sha1;
+use sha2::{Digest, Sha256, Sha512};
+use zeroize::{Zeroize, Zeroizing};
+
+/// Counters that go through each step together.
+const LANES: usize = 8;
+
+/// A hash with blocks of so many bytes (FIPS 180-4).
+pub(super) trait Blocks<const BLOCK: usize>: Digest {
+    /// What is carried from block to block.
+    type State: Copy + Zeroize;
+    /// The state before the first block.
+    const START: Self::State;
+
+    /// Absorbs a block.
+    fn compress(state: &mut Self::State, block: &[u8; BLOCK]);
+
+    /// Writes the digest over the beginning of a block.
+    fn write(state: &Self::State, block: &mut [u8; BLOCK]);
+}
+
+macro_rules! blocks {
+    ($($hash:ty, $block:literal, $state:ty, $compress:path, $start:expr;)*) => {$(
+        impl Blocks<$block> for $hash {
+            type State = $state;
+            const START: $state = $start;
+
+            #[inline]
+            fn compress(state: &mut $state, block: &[u8; $block]) {
+                $compress(state, std::slice::from_ref(block));
+            }
+
+            #[inline]
+            fn write(state: &$state, block: &mut [u8; $block]) {
+                for (bytes, word) in block.as_chunks_mut().0.iter_mut().zip(state) {
+                    *bytes = word.to_be_bytes();
+                }
+            }
+        }
+    )*};
+}
+
+blocks! {
+    Sha1, 64, [u32; 5], sha1::block_api::compress, [0x6745_2301, 0xefcd_ab89, 0x98ba_dcfe, 0x1032_5476, 0xc3d2_e1f0];
+    Sha256, 64, [u32; 8], sha2::block_api::compress256, [
+        0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19,
+    ];
+    Sha512, 128, [u64; 8], sha2::block_api::compress512, [
+        0x6a09_e667_f3bc_c908, 0xbb67_ae85_84ca_a73b, 0x3c6e_f372_fe94_f82b, 0xa54f_f53a_5f1d_36f1,
+        0x510e_527f_ade6_82d1, 0x9b05_688c_2b3e_6c1f, 0x1f83_d9ab_fb41_bd6b, 0x5be0_cd19_137e_2179,
+    ];
+}
+
+/// The two states with the key absorbed. They are as good as the key, and are wiped like it.
+#[derive(Clone)]
+pub(super) struct CounterMac<H: Blocks<BLOCK>, const BLOCK: usize> {
+    inner: Zeroizing<H::State>,
+    outer: Zeroizing<H::State>,
+}
+
+impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
+    pub(super) fn new(key: &[u8]) -> Self {
+        let hashed = (key.len() > BLOCK).then(|| Zeroizing::new(H::digest(key).to_vec()));
+        let key = hashed.as_ref().map_or(key, |hashed| hashed);
+        let absorbed = |pad: u8| {
+            let mut block = Zeroizing::new([pad; BLOCK]);
+            block.iter_mut().zip(key).for_each(|(byte, of_key)| *byte ^= of_key);
+            let mut state = Zeroizing::new(H::START);
+            H::compress(&mut state, &block);
+            state
+        };
+        Self { inner: absorbed(0x36), outer: absorbed(0x5c) }
+    }
+
+    /// Shows each of so many counters from `first` on with its MAC, in order.
+    pub(super) fn each(&self, first: u64, count: u64, mut show: impl FnMut(u64, &[u8])) {
+        let length = <H as Digest>::output_size();
+        let mut counters = [last_block::<BLOCK>(size_of::<u64>()); LANES];
+        let mut digests = [last_block::<BLOCK>(length); LANES];
+        let mut left: Range<u64> = 0..count;
+        while !left.is_empty() {
+            let offsets = left.clone();
+            let mut lanes = 0;
+            for (block, offset) in counters.iter_mut().zip(&mut left) {
+                block
+                    .iter_mut()
+                    .zip(first.wrapping_add(offset).to_be_bytes())
+                    .for_each(|(to, byte)| *to = byte);
+                lanes += 1;
+            }
+            let inner = Self::compress(&self.inner, &counters, lanes);
+            inner.iter().zip(&mut digests).take(lanes).for_each(|(state, block)| H::write(state, block));
+            let outer = Self::compress(&self.outer, &digests, lanes);
+            for ((state, block), offset) in outer.iter().zip(&mut digests).zip(offsets) {
+                H::write(state, block);
+                show(first.wrapping_add(offset), block.get(..length).unwrap_or_default());
+            }
+        }
+    }
+
+    fn compress(from: &H::State, blocks: &[[u8; BLOCK]; LANES], lanes: usize) -> [H::State; LANES] {
+        let mut states = [*from; LANES];
+        states.iter_mut().zip(blocks).take(lanes).for_each(|(state, block)| H::compress(state, block));
+        states
+    }
+}
+
+/// The block that ends a message of one block of key and so many bytes, which are left zero (FIPS 180-4 section 5.1).
+fn last_block<const BLOCK: usize>(length: usize) -> [u8; BLOCK] {
+    let mut block = [0; BLOCK];
+    if let Some(behind) = block.get_mut(length) {
+        *behind = 0x80;
+    }
+    let bits = (BLOCK + length) * 8;
+    block.iter_mut().rev().zip(bits.to_le_bytes()).for_each(|(to, byte)| *to = byte);
+    block
+}
+
+#[cfg(test)]
+mod tests {
+    use hmac::{Hmac, KeyInit, Mac};
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn agrees<H: Blocks<BLOCK>, const BLOCK: usize, M: Mac + KeyInit>(key: &[u8], first: u64, count: u64) {
+        let mut found = Vec::new();
+        CounterMac::<H, BLOCK>::new(key)
+            .each(first, count, |counter, mac| found.push((counter, mac.to_vec())));
+        let of =
+            |counter: u64| M::new_from_slice(key).unwrap().chain_update(counter.to_be_bytes()).finalize();
+        let counters = (0..count).map(|offset| first.wrapping_add(offset));
+        let wanted: Vec<_> = counters.map(|counter| (counter, of(counter).into_bytes().to_vec())).collect();
+        assert_eq!(found, wanted);
+    }
+
+    proptest! {
+        /// Keys around the lengths of both blocks, and windows that end in every lane.
+        #[test]
+        fn macs_are_those_of_the_general_implementation(
+            length in prop_oneof![0..140_usize, 63..66_usize, 127..130_usize],
+            bytes in proptest::collection::vec(any::<u8>(), 140),
+            first in prop_oneof![any::<u64>(), 240..260_u64, Just(u64::MAX)],
+            count in 0..20_u64,
+        ) {
+            let key = &bytes[..length];
+            agrees::<Sha1, 64, Hmac<Sha1>>(key, first, count);
+            agrees::<Sha256, 64, Hmac<Sha256>>(key, first, count);
+            agrees::<Sha512, 128, Hmac<Sha512>>(key, first, count);
+        }
+    }
+}
