@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use data_encoding::HEXLOWER;
+use futures::future::BoxFuture;
 use sha2::{Digest as _, Sha256};
 use tessera_core::facts::{Answer, Question, ResolverRef};
 use tessera_core::message::Outgoing;
@@ -93,7 +94,21 @@ impl Connectors {
     ///
     /// Must be called within a tokio runtime.
     pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        self.try_answer(question, keyring).await.unwrap_or_else(|error| Answer::Unavailable(explain(&error)))
+        // Every login asks for its user. Answering other questions takes tens of kilobytes, which it should not carry along.
+        let answered = if let Question::UserByLogin { resolver, login } = question {
+            self.user_by_login(resolver, login, keyring).await
+        } else {
+            self.answer_on_heap(question, keyring).await
+        };
+        answered.unwrap_or_else(|error| Answer::Unavailable(explain(&error)))
+    }
+
+    fn answer_on_heap<'a>(
+        &'a self,
+        question: &'a Question,
+        keyring: &'a Keyring,
+    ) -> BoxFuture<'a, Result<Answer, ConnectorError>> {
+        Box::pin(self.try_answer(question, keyring))
     }
 
     /// What is known about external servers and files, without contacting them.
@@ -113,16 +128,17 @@ impl Connectors {
     ///
     /// # Errors
     /// [`DeliveryError`]; as far as can be known, the message was not sent.
-    pub async fn deliver(&self, message: &Outgoing, keyring: &Keyring) -> Result<(), DeliveryError> {
-        self.messenger.deliver(message, keyring).await
+    pub fn deliver<'a>(
+        &'a self,
+        message: &'a Outgoing,
+        keyring: &'a Keyring,
+    ) -> BoxFuture<'a, Result<(), DeliveryError>> {
+        Box::pin(self.messenger.deliver(message, keyring))
     }
 
     async fn try_answer(&self, question: &Question, keyring: &Keyring) -> Result<Answer, ConnectorError> {
         Ok(match question {
-            Question::UserByLogin { resolver, login } => {
-                let mut users = self.users_by_login(resolver, login, keyring).await?;
-                if users.len() > 1 { Answer::Users(users) } else { Answer::User(users.pop()) }
-            }
+            Question::UserByLogin { resolver, login } => self.user_by_login(resolver, login, keyring).await?,
             Question::UserById { resolver, user_id } => {
                 Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
             }
@@ -180,20 +196,20 @@ impl Connectors {
         })
     }
 
-    async fn users_by_login(
+    async fn user_by_login(
         &self,
         resolver: &ResolverRef,
         login: &str,
         keyring: &Keyring,
-    ) -> Result<Vec<Arc<UserEntry>>, ConnectorError> {
+    ) -> Result<Answer, ConnectorError> {
         let asked = AskedFor::Login(login.into());
         if let Some(user) = self.users.get(resolver, &asked, Instant::now()) {
-            return Ok(vec![user]);
+            return Ok(Answer::User(Some(user)));
         }
-        let users = self.resolver(resolver, keyring).await?.find_by_login(login).await?;
+        let mut users = self.resolver(resolver, keyring).await?.find_by_login(login).await?;
         let only = users.first().filter(|_| users.len() == 1);
         self.users.put(resolver, asked, only, Instant::now());
-        Ok(users)
+        Ok(if users.len() > 1 { Answer::Users(users) } else { Answer::User(users.pop()) })
     }
 
     async fn user_by_id(
@@ -236,7 +252,7 @@ impl Connectors {
         if let Some(known) = self.open.get(wanted, Instant::now()) {
             return Ok(known);
         }
-        let resolver = self.open(wanted, keyring, false).await?;
+        let resolver = Box::pin(self.open(wanted, keyring, false)).await?;
         self.open.put(wanted, Arc::clone(&resolver), Instant::now());
         Ok(resolver)
     }

@@ -89,6 +89,9 @@ pub enum Defect {
     /// The node answered a question with an answer of another kind.
     #[error("answer of the wrong kind to a question of {0}")]
     Answer(&'static str),
+    /// The rules have agreed and left no reply.
+    #[error("decision without a reply")]
+    NoReply,
 }
 
 /// The domain refuses an administrative request. One table in the `api` crate assigns the error numbers that clients

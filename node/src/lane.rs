@@ -4,7 +4,7 @@
 //! commit and is decided again. Queueing avoids that work. Correctness never depends on it: requests on other nodes do
 //! not queue here, and the commit notices every conflict.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -14,7 +14,7 @@ use tokio::sync::OwnedMutexGuard;
 const SHARDS: usize = 64;
 
 type Lane = Arc<tokio::sync::Mutex<()>>;
-type Shard = Mutex<HashMap<String, Lane>>;
+type Shard = Mutex<BTreeMap<u64, Lane>>;
 
 /// All lanes in use. A lane exists as long as somebody is in it or waits for it.
 #[derive(Debug)]
@@ -32,9 +32,11 @@ impl Default for Lanes {
 impl Lanes {
     /// Waits until it is the caller's turn. Callers of one lane get their turns in the order they came. Dropping the
     /// future gives up the place.
-    pub(crate) async fn enter(&self, name: String) -> Turn<'_> {
-        let shard = self.shard(&name);
-        let lane = shard.map(|shard| locked(shard).entry(name.clone()).or_default().clone());
+    pub(crate) async fn enter(&self, name: &str) -> Turn<'_> {
+        // Two names with the same hash would only wait for each other.
+        let name = self.hasher.hash_one(name);
+        let shard = self.shard(name);
+        let lane = shard.map(|shard| locked(shard).entry(name).or_default().clone());
         let mut turn = Turn { shard, name, guard: None };
         if let Some(lane) = lane {
             turn.guard = Some(lane.lock_owned().await);
@@ -42,9 +44,9 @@ impl Lanes {
         turn
     }
 
-    fn shard(&self, name: &str) -> Option<&Shard> {
+    fn shard(&self, name: u64) -> Option<&Shard> {
         let buckets = u64::try_from(SHARDS).unwrap_or(1);
-        let position = self.hasher.hash_one(name) % buckets;
+        let position = name % buckets;
         self.shards.get(usize::try_from(position).unwrap_or(0))
     }
 
@@ -54,7 +56,7 @@ impl Lanes {
     }
 }
 
-fn locked(shard: &Shard) -> std::sync::MutexGuard<'_, HashMap<String, Lane>> {
+fn locked(shard: &Shard) -> std::sync::MutexGuard<'_, BTreeMap<u64, Lane>> {
     shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -62,7 +64,7 @@ fn locked(shard: &Shard) -> std::sync::MutexGuard<'_, HashMap<String, Lane>> {
 #[derive(Debug)]
 pub(crate) struct Turn<'a> {
     shard: Option<&'a Shard>,
-    name: String,
+    name: u64,
     guard: Option<OwnedMutexGuard<()>>,
 }
 
@@ -93,7 +95,7 @@ mod tests {
             .map(|_| {
                 let (lanes, inside, most) = (lanes.clone(), inside.clone(), most.clone());
                 tokio::spawn(async move {
-                    let turn = lanes.enter("alice".to_owned()).await;
+                    let turn = lanes.enter("alice").await;
                     most.fetch_max(inside.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
                     tokio::task::yield_now().await;
                     inside.fetch_sub(1, Ordering::SeqCst);
@@ -111,8 +113,8 @@ mod tests {
     #[tokio::test]
     async fn different_lanes_do_not_wait_for_each_other() {
         let lanes = Lanes::default();
-        let alice = lanes.enter("alice".to_owned()).await;
-        let bob = lanes.enter("bob".to_owned()).await;
+        let alice = lanes.enter("alice").await;
+        let bob = lanes.enter("bob").await;
         assert_eq!(lanes.in_use(), 2);
         drop((alice, bob));
         assert_eq!(lanes.in_use(), 0);
@@ -121,15 +123,15 @@ mod tests {
     #[tokio::test]
     async fn who_gives_up_waiting_leaves_nothing_behind() {
         let lanes = Lanes::default();
-        let first = lanes.enter("alice".to_owned()).await;
-        let second = tokio::time::timeout(Duration::from_millis(20), lanes.enter("alice".to_owned())).await;
+        let first = lanes.enter("alice").await;
+        let second = tokio::time::timeout(Duration::from_millis(20), lanes.enter("alice")).await;
         assert!(second.is_err());
         assert_eq!(lanes.in_use(), 1);
         drop(first);
         assert_eq!(lanes.in_use(), 0);
         // The first may also leave before the second gives up.
-        let first = lanes.enter("alice".to_owned()).await;
-        let mut second = Box::pin(lanes.enter("alice".to_owned()));
+        let first = lanes.enter("alice").await;
+        let mut second = Box::pin(lanes.enter("alice"));
         assert!(tokio::time::timeout(Duration::from_millis(20), &mut second).await.is_err());
         drop(first);
         drop(second);

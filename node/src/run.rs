@@ -4,6 +4,8 @@
 //! The loop is generic over the store and the outside world, so it can be tested without either. It never answers
 //! before the commit: a verdict that is not committed does not exist.
 
+mod job;
+
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::Arc;
@@ -11,12 +13,13 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use tessera_core::audit::Login;
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
-use tessera_core::decide::decide;
 use tessera_core::decide::messages::outbox::Settle;
+use tessera_core::decide::{decide_by, kept_reply, rules_of};
 use tessera_core::decision::{Decision, Defect, Effect, LoginSubject, Refusal, Step};
 use tessera_core::facts::{Answer, Caller, Facts, Question};
 use tessera_core::message::Outgoing;
@@ -30,6 +33,7 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::block_in_place;
 use tokio::time::{Instant, sleep, timeout_at};
 
+use self::job::Job;
 use crate::entropy::{self, NoEntropy};
 use crate::keyring::NodeKeys;
 use crate::lane::Lanes;
@@ -88,6 +92,12 @@ pub enum RunDefect {
     /// The transaction is larger than the log accepts.
     #[error("the transaction is too large")]
     TooLarge,
+}
+
+impl From<Defect> for RunError {
+    fn from(defect: Defect) -> Self {
+        Self::Defect(defect.into())
+    }
 }
 
 impl RunError {
@@ -151,8 +161,8 @@ impl Outside for tessera_connectors::Connectors {
 }
 
 /// A decision that is committed; its effects are still to be carried out.
-struct Committed<R, S> {
-    reply: Result<R, Refusal>,
+struct Committed<S> {
+    reply: Result<(), Refusal>,
     effects: Vec<Effect>,
     about: BTreeSet<LoginSubject>,
     state: Arc<S>,
@@ -223,13 +233,37 @@ impl<S: Replica, O: Outside> Runner<S, O> {
     pub(crate) async fn run_whole<R: Request>(
         &self,
         request: &R,
-        mut caller: Caller,
+        caller: Caller,
     ) -> Result<Answered<R::Reply, S::State>, RunError> {
+        let mut kept = None;
+        let (answered, undelivered) = {
+            let mut rules = rules_of(request, &mut kept);
+            let mut job = Job::of(request, &mut rules);
+            (self.on_heap(&mut job, caller).await?, job.undelivered)
+        };
+        let Answered { reply, about, state, turns } = answered;
+        let reply = kept_reply(reply, kept)?.map(|reply| undelivered.iter().fold(reply, R::undelivered));
+        Ok(Answered { reply, about, state, turns })
+    }
+
+    fn on_heap<'a>(
+        &'a self,
+        job: &'a mut Job<'_>,
+        caller: Caller,
+    ) -> BoxFuture<'a, Result<Answered<(), S::State>, RunError>> {
+        Box::pin(self.run_job(job, caller))
+    }
+
+    async fn run_job(
+        &self,
+        job: &mut Job<'_>,
+        mut caller: Caller,
+    ) -> Result<Answered<(), S::State>, RunError> {
         if caller.server.is_empty() {
             caller.server.clone_from(&self.name);
         }
         let timer = self.metrics.seconds.start_timer();
-        let result = self.committed(request, &caller).await;
+        let result = self.committed(job, &caller).await;
         timer.observe_duration();
         let label = match &result {
             Ok(Committed { reply: Ok(_), .. }) => "committed",
@@ -240,17 +274,17 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         if let Err(RunError::Defect(defect)) = &result {
             tracing::error!(request.action = %caller.action, error = %defect, "request could not be decided");
         }
-        let Committed { mut reply, effects, about, state, turns } = result?;
+        let Committed { reply, effects, about, state, turns } = result?;
         for effect in effects {
             let (id, stands) = match effect {
-                Effect::Deliver(message) => (message.id.clone(), self.deliver(&message).await),
+                Effect::Deliver(message) => (message.id.clone(), Box::pin(self.deliver(&message)).await),
                 Effect::Await(id) => {
                     let stands = self.was_delivered(&id).await;
                     (id, stands)
                 }
             };
             if !stands {
-                reply = reply.map(|reply| R::undelivered(reply, &id));
+                job.undelivered.push(id);
             }
         }
         Ok(Answered { reply, about, state, turns })
@@ -278,34 +312,33 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         let keyring = self.keys.of(&*self.store.view());
         let sent = self.outside.deliver(message, &keyring).await;
         let caller = Caller { action: "outbox".to_owned(), server: self.name.clone(), ..Caller::default() };
-        if let Err(error) = self.committed(&Settle { id: message.id.clone(), sent }, &caller).await {
+        let (request, mut kept) = (Settle { id: message.id.clone(), sent }, None);
+        if let Err(error) =
+            self.committed(&mut Job::of(&request, &mut rules_of(&request, &mut kept)), &caller).await
+        {
             tracing::warn!(%error, "a message that is dealt with stays in the outbox for now");
         }
         sent
     }
 
     /// Commits a request; only its effects remain to be carried out.
-    async fn committed<R: Request>(
-        &self,
-        request: &R,
-        caller: &Caller,
-    ) -> Result<Committed<R::Reply, S::State>, RunError> {
-        let patience = if R::SLOW { self.patience.max(SLOW_PATIENCE) } else { self.patience };
+    async fn committed(&self, job: &mut Job<'_>, caller: &Caller) -> Result<Committed<S::State>, RunError> {
+        let patience = if job.slow { self.patience.max(SLOW_PATIENCE) } else { self.patience };
         let mut progress = Progress::new(patience);
         let deadline = progress.deadline;
         timeout_at(deadline, self.store.knows_time()).await.map_err(|_| RunError::Unavailable)?;
-        let _turn = match request.lane() {
+        let _turn = match job.lane.take() {
             Some(lane) => {
-                Some(timeout_at(deadline, self.lanes.enter(lane)).await.map_err(|_| RunError::Busy)?)
+                Some(timeout_at(deadline, self.lanes.enter(&lane)).await.map_err(|_| RunError::Busy)?)
             }
             None => None,
         };
-        let mut state = if R::LISTS { self.newest(deadline).await? } else { self.store.view() };
+        let mut state = if job.lists { self.newest(deadline).await? } else { self.store.view() };
         for _ in 0..ATTEMPTS_MAX {
             let Decision { reply, txn, effects, about } =
-                self.decide(request, caller, &*state, &mut progress).await?;
+                self.decide(job, caller, &*state, &mut progress).await?;
             let deadline = progress.deadline;
-            if R::LISTS && txn.writes.is_empty() && txn.history.is_empty() {
+            if job.lists && txn.writes.is_empty() && txn.history.is_empty() {
                 // The barrier has brought the listing up to date; there is nothing to commit.
                 return Ok(Committed { reply, effects, about, state, turns: progress.turns });
             }
@@ -348,32 +381,46 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         request: &R,
         caller: &Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        Ok(self.decide(request, caller, state, &mut Progress::new(self.patience)).await?.reply)
+        let mut kept = None;
+        let reply =
+            self.reply_to(&mut Job::of(request, &mut rules_of(request, &mut kept)), state, caller).await?;
+        Ok(kept_reply(reply, kept)?)
+    }
+
+    fn reply_to<'a>(
+        &'a self,
+        job: &'a mut Job<'_>,
+        state: &'a S::State,
+        caller: &'a Caller,
+    ) -> BoxFuture<'a, Result<Result<(), Refusal>, RunError>> {
+        Box::pin(async move {
+            Ok(self.decide(job, caller, state, &mut Progress::new(self.patience)).await?.reply)
+        })
     }
 
     /// Decides on a state, asking questions until the decision has all it needs. What is unanswered at the last moment
     /// counts as unavailable.
-    async fn decide<R: Request>(
+    async fn decide(
         &self,
-        request: &R,
+        job: &mut Job<'_>,
         caller: &Caller,
         state: &S::State,
         progress: &mut Progress,
-    ) -> Result<Decision<R::Reply>, RunError> {
+    ) -> Result<Decision<()>, RunError> {
         let configuration = self.configuration_of(state);
         let keyring = self.keys.of(state);
         let entropy = entropy::bytes().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
-        let patience = if R::SLOW { self.answer_patience.max(SLOW_PATIENCE) } else { self.answer_patience };
-        let (mut under_way, mut open) = (FuturesUnordered::new(), Vec::new());
+        let patience = if job.slow { self.answer_patience.max(SLOW_PATIENCE) } else { self.answer_patience };
+        let (mut under_way, mut open) = (None, Vec::new());
         loop {
             let answers = &progress.answers;
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
-            let decide = || decide(state, configuration.clone(), facts, request);
+            let mut decide = || decide_by(state, configuration.clone(), facts, job.terms, job.rules);
             let step = if progress.turns.is_long() { apart(decide) } else { decide() };
             let questions = match step {
                 Step::Done(decision) => return Ok(decision),
-                Step::Defect(defect) => return Err(RunError::Defect(defect.into())),
+                Step::Defect(defect) => return Err(defect.into()),
                 Step::Ask(questions) => questions,
             };
             if let [Question::Turn { list, .. }] = questions.as_slice() {
@@ -385,11 +432,21 @@ impl<S: Replica, O: Outside> Runner<S, O> {
                 continue;
             }
             let until = progress.last_answer();
+            // The usual login has one question, which needs no company.
+            if let [question] = questions.as_slice()
+                && open.is_empty()
+                && progress.answers.len() < job.questions_max
+            {
+                let answer = self.ask(question, &keyring, patience, until).await;
+                progress.answers.extend(questions.into_iter().zip([answer]));
+                continue;
+            }
+            let under_way = under_way.get_or_insert_with(FuturesUnordered::new);
             for question in questions {
                 if open.contains(&question) {
                     continue;
                 }
-                if progress.answers.len() + open.len() >= R::QUESTIONS_MAX {
+                if progress.answers.len() + open.len() >= job.questions_max {
                     return Err(RunError::Defect(RunDefect::Questions));
                 }
                 open.push(question.clone());

@@ -32,11 +32,54 @@ use std::sync::Arc;
 use crate::audit::AuditRowV1;
 use crate::audit::HistoryRow;
 use crate::configuration::Configuration;
-use crate::decision::{Decision, Step, Stop};
+use crate::decision::{Decision, Defect, Refusal, Step, Stop};
 use crate::facts::{Facts, Random};
+use crate::policy::catalogue::access::SystemRight;
 use crate::state::StateRead;
 use crate::txn::Txn;
 use crate::view::View;
+
+/// What a type of request says about itself.
+#[derive(Clone, Copy, Debug)]
+pub struct Terms {
+    right: Option<SystemRight>,
+    is_audited: bool,
+}
+
+impl Terms {
+    /// Those of a type.
+    #[must_use]
+    pub const fn of<R: Request>() -> Self {
+        Self { right: R::RIGHT, is_audited: R::AUDITED }
+    }
+}
+
+/// Decides a request and keeps the reply, so that its type need not be known.
+pub type Rules<'a> = dyn FnMut(&mut Context<'_>) -> Result<(), Stop> + Send + 'a;
+
+/// The rules of a request, which leave the reply of their last run in `kept`.
+pub fn rules_of<R: Request>(
+    request: &R,
+    kept: &mut Option<R::Reply>,
+) -> impl FnMut(&mut Context<'_>) -> Result<(), Stop> + Send {
+    |cx| {
+        // A former reply may be a long list.
+        *kept = None;
+        *kept = Some(request.decide(cx)?);
+        Ok(())
+    }
+}
+
+/// The reply that [`rules_of`] has kept, unless the decision is a refusal.
+///
+/// # Errors
+/// If the decision was not made by these rules.
+pub fn kept_reply<R>(decided: Result<(), Refusal>, kept: Option<R>) -> Result<Result<R, Refusal>, Defect> {
+    match decided {
+        Ok(()) => kept.map(Ok).ok_or(Defect::NoReply),
+        Err(refusal) => Ok(Err(refusal)),
+    }
+}
 
 /// Decides a request on a pinned state. `configuration` must have been loaded from that state.
 pub fn decide<R: Request>(
@@ -45,6 +88,24 @@ pub fn decide<R: Request>(
     facts: Facts<'_>,
     request: &R,
 ) -> Step<R::Reply> {
+    let mut kept = None;
+    let step = decide_by(state, configuration, facts, Terms::of::<R>(), &mut rules_of(request, &mut kept));
+    match step {
+        Step::Ask(questions) => Step::Ask(questions),
+        Step::Defect(defect) => Step::Defect(defect),
+        Step::Done(Decision { reply, txn, effects, about }) => kept_reply(reply, kept)
+            .map_or_else(Step::Defect, |reply| Step::Done(Decision { reply, txn, effects, about })),
+    }
+}
+
+/// The same for a request of any type.
+pub fn decide_by(
+    state: &dyn StateRead,
+    configuration: Arc<Configuration>,
+    facts: Facts<'_>,
+    terms: Terms,
+    rules: &mut Rules<'_>,
+) -> Step<()> {
     let mut cx = Context {
         view: View::new(state, configuration),
         facts,
@@ -59,10 +120,10 @@ pub fn decide<R: Request>(
         knows_owner: false,
         beside: Vec::new(),
     };
-    let allowed = R::RIGHT.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
-    let decided = allowed.and_then(|()| request.decide(&mut cx));
-    let reply = match decided.and_then(|reply| reports::reporting::note_changes(&mut cx).map(|()| reply)) {
-        Ok(reply) => Ok(reply),
+    let allowed = terms.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
+    let decided = allowed.and_then(|()| rules(&mut cx));
+    let reply = match decided.and_then(|()| reports::reporting::note_changes(&mut cx)) {
+        Ok(()) => Ok(()),
         Err(Stop::Ask(question)) => {
             cx.beside.push(question);
             return Step::Ask(cx.beside);
@@ -82,10 +143,10 @@ pub fn decide<R: Request>(
     if facts.caller.latin1 && facts.caller.administrator.is_none() {
         cx.note("the request was not UTF-8 and was read as Latin-1");
     }
-    Step::Done(finish(cx, reply, R::AUDITED))
+    Step::Done(finish(cx, reply, terms.is_audited))
 }
 
-fn finish<R>(cx: Context<'_>, reply: Result<R, crate::decision::Refusal>, audited: bool) -> Decision<R> {
+fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decision<()> {
     let Context { mut view, facts, audit, rows, history, effects, about, .. } = cx;
     if view.writes_sealed() {
         // If the current key changes meanwhile, this is decided again: no secret is ever sealed under a former key.
