@@ -322,12 +322,13 @@ async fn answer(
         Ok(read) => read,
         Err(page) => return page,
     };
-    let caller = caller(shared, &shared.node.configuration(), &parts, &params);
+    let configuration = shared.node.configuration();
+    let caller = caller(shared, &configuration, &parts, &params);
     let httperror = params.control().httperror.clone();
     let Ok(repeat_key) = repeat_key(&parts) else {
         return plain_page(StatusCode::BAD_REQUEST, UNUSABLE_REPEAT_KEY);
     };
-    let mut concerned = guard::concerned(shared, endpoint, &parts, &caller, &params);
+    let mut concerned = guard::concerned(shared, &configuration, endpoint, &parts, &caller, &params);
     if let Some(page) = guard::turned_away(shared, &concerned) {
         return page;
     }
@@ -347,8 +348,8 @@ async fn answer(
         patience: Arc::clone(patience),
     };
     let admitted = admission::admit(&mut call, endpoint, &parts).await;
-    // After the barrier, so that a change made on another node counts.
-    let configuration = shared.node.configuration();
+    // Again after the barrier, so that a change made on another node counts.
+    let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
     let errors =
         HttpErrors { wanted: httperror.as_deref(), limited_to: configuration.settings.text("errors") };
     if let Err(denied) = admitted {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use http::Method;
 use http::request::Parts;
+use tessera_core::configuration::Configuration;
 use tessera_core::context::{Context, Request};
 use tessera_core::decision::{LoginSubject, Refusal, Stop};
 use tessera_core::facts::Caller;
@@ -22,6 +23,7 @@ use crate::reply::{Ending, Reply};
 /// Whose refusals a request may add to; nobody's unless it allows guessing.
 pub(crate) fn concerned(
     shared: &Shared,
+    configuration: &Configuration,
     endpoint: &Endpoint,
     parts: &Parts,
     caller: &Caller,
@@ -35,12 +37,12 @@ pub(crate) fn concerned(
     if limits::is_guessed_by_users(endpoint.metrics.path) && !has_guess() {
         return Vec::new();
     }
-    let (path, user, configuration) = (endpoint.metrics.path, user_of(params), shared.node.configuration());
+    let (path, user) = (endpoint.metrics.path, user_of(params));
     let of = |client: &str| shared.refusals.concerned(client, path, params, &user, &configuration.settings);
     let named = of(&caller.client);
-    if named.is_empty() {
+    if named.is_empty() && params.control().client.is_some() {
         // An address named in a parameter exempts nobody from the limits.
-        return of(&client(shared, &configuration, parts, None).to_string());
+        return of(&client(shared, configuration, parts, None).to_string());
     }
     named
 }

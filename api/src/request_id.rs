@@ -1,5 +1,10 @@
 //! The id of a request: in all its log lines, in the reply's header, in the audit trail.
 
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use data_encoding::HEXLOWER;
 use http::HeaderMap;
 use http::header::{HeaderName, HeaderValue};
 
@@ -20,11 +25,12 @@ impl RequestId {
         given.filter(|text| is_sane(text)).map_or_else(Self::fresh, |text| Self(text.to_owned()))
     }
 
-    /// 64 random bits: ids only have to differ from those of the same days.
+    /// 64 bits that look random, so that they do not tell how many requests there were. Ids only have to differ from those of
+    /// the same days.
     pub(crate) fn fresh() -> Self {
-        let (high, low) = uuid::Uuid::new_v4().as_u64_pair();
-        // The UUID's version and variant are at different places in the two halves.
-        Self(format!("{:016x}", high ^ low.rotate_left(32)))
+        static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+        static COUNT: AtomicU64 = AtomicU64::new(0);
+        Self(HEXLOWER.encode(&KEY.hash_one(COUNT.fetch_add(1, Ordering::Relaxed)).to_be_bytes()))
     }
 
     pub(crate) fn header(&self) -> HeaderValue {

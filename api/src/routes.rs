@@ -3,6 +3,7 @@
 mod gateways;
 mod selfservice;
 
+use std::convert::Infallible;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,11 +11,13 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::any;
+use axum::routing::{any, any_service};
+use futures::FutureExt as _;
 use http::header::{HeaderValue, LOCATION};
 use http::{Request, StatusCode, Uri};
 use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::{Action, access, cluster};
+use tower::service_fn;
 
 use crate::admin::{
     self, copy, find, init, lifecycle, loadtokens, login, logout, losttoken, owner, resync, set,
@@ -539,9 +542,10 @@ impl Table {
         let guarded = limits::guards(path);
         let endpoint = Arc::new(Endpoint { methods, access, takes, doc, guarded, is_page, metrics });
         let shared = self.shared.clone();
-        let service =
-            move |request: Request<Body>| serve(shared.clone(), endpoint.clone(), handler.clone(), request);
-        self.router = self.router.route(path, any(service));
+        let service = service_fn(move |request: Request<Body>| {
+            serve(shared.clone(), endpoint.clone(), handler.clone(), request).map(Ok::<_, Infallible>)
+        });
+        self.router = self.router.route(path, any_service(service));
         if let Some(bare) = path.strip_suffix('/').filter(|bare| !bare.is_empty()) {
             self.router = self.router.route(bare, any(async |uri: Uri| to_collection(&uri)));
         }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use hmac::{Hmac, Mac};
 use sha2::Sha256;
+use zeroize::Zeroizing;
 
 use crate::message::ProviderRef;
 use crate::message::text::Content;
@@ -350,7 +351,9 @@ pub struct Facts<'a> {
 
 /// A deterministic stream of random bytes, expanded from the entropy of an attempt with HMAC-SHA-256 in counter mode.
 pub struct Random {
-    mac: Hmac<Sha256>,
+    entropy: Zeroizing<[u8; 32]>,
+    /// Made for the first byte: most decisions need none.
+    mac: Option<Hmac<Sha256>>,
     block: [u8; 32],
     used: usize,
     counter: u64,
@@ -366,7 +369,7 @@ impl Random {
     /// A stream from this entropy.
     #[must_use]
     pub fn new(entropy: &[u8; 32]) -> Self {
-        Self { mac: crate::secret::mac_with(entropy), block: [0; 32], used: 32, counter: 0 }
+        Self { entropy: Zeroizing::new(*entropy), mac: None, block: [0; 32], used: 32, counter: 0 }
     }
 
     /// The next bytes of the stream.
@@ -380,7 +383,7 @@ impl Random {
     pub fn fill(&mut self, out: &mut [u8]) {
         for byte in out {
             if self.used == self.block.len() {
-                let mut mac = self.mac.clone();
+                let mut mac = self.mac.get_or_insert_with(|| crate::secret::mac_with(&*self.entropy)).clone();
                 mac.update(&self.counter.to_be_bytes());
                 self.block = mac.finalize().into_bytes().into();
                 self.counter = self.counter.wrapping_add(1);

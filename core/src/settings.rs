@@ -90,7 +90,7 @@ impl Settings {
     /// An entry, however its key is spelled.
     #[must_use]
     pub fn entry(&self, key: &str) -> Option<&Arc<SettingV1>> {
-        self.entries.get(&SettingKey::from(stored_key(key)))
+        self.entries.get(stored_key(key))
     }
 
     /// An entry's plain text; `None` if absent or sealed.

@@ -1,5 +1,6 @@
 //! Who a request is about: names of realms and resolvers, users as resolvers know them, owners of tokens.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -66,6 +67,12 @@ names! {
     ProviderName;
     /// Name of a RADIUS client: letters, digits, `_`, `-` and `.`.
     GatewayName;
+}
+
+impl Borrow<str> for SettingKey {
+    fn borrow(&self) -> &str {
+        &self.0
+    }
 }
 
 impl RealmName {

@@ -71,7 +71,7 @@ pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -
     match endpoint.access {
         Access::Open => Ok(()),
         Access::User => call.presented().map(drop).ok_or(Denied::NotAuthenticated),
-        Access::Admin(_) | Access::AdminLocal(_) => authenticate(call, endpoint, parts).await,
+        Access::Admin(_) | Access::AdminLocal(_) => Box::pin(authenticate(call, endpoint, parts)).await,
         Access::Watcher => admit_watcher(call, endpoint, parts),
     }
 }

@@ -98,11 +98,16 @@ impl Collector {
         for pair in text.split(|byte| *byte == b'&').filter(|pair| !pair.is_empty()) {
             let at = pair.iter().position(|byte| *byte == b'=').unwrap_or(pair.len());
             let (name, value) = pair.split_at_checked(at).unwrap_or((pair, b""));
-            let (name, value) = (form_decoded(name), form_decoded(value.get(1..).unwrap_or_default()));
-            let (name, value) = (self.text(&name), self.text(&value));
+            let (name, value) = (self.form_text(name), self.form_text(value.get(1..).unwrap_or_default()));
             self.add(&name, value)?;
         }
         Ok(())
+    }
+
+    /// A name or value of a form. Most have nothing to decode.
+    fn form_text(&mut self, bytes: &[u8]) -> String {
+        let is_encoded = bytes.iter().any(|byte| matches!(byte, b'+' | b'%'));
+        if is_encoded { self.text(&form_decoded(bytes)) } else { self.text(bytes) }
     }
 
     /// Text of the request. If it is not UTF-8, that is noted, and it is read as old programs mean it.

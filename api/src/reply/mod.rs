@@ -101,7 +101,7 @@ impl IntoResponse for Reply {
 
 impl Reply {
     pub(crate) fn new(content_type: HeaderValue, body: impl Into<Bytes>) -> Self {
-        let mut headers = HeaderMap::with_capacity(4);
+        let mut headers = HeaderMap::with_capacity(6);
         headers.insert(CONTENT_TYPE, content_type);
         Self { status: StatusCode::OK, headers, body: body.into(), ending: Ending::Ok, stream: None }
     }

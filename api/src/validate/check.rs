@@ -54,7 +54,7 @@ pub(crate) const CHECK: Doc = Doc::new("Checks the OTP of a user.", CHECKED)
 
 pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
     if call.params.filled("credential_id").is_some() {
-        return passkey::check(&call).await;
+        return Box::pin(passkey::check(&call)).await;
     }
     let request = Check { repeat_key: call.repeat_key.clone(), ..read(&mut call) };
     let qr = QrWish::read(&call.params);
