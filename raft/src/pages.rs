@@ -1,42 +1,58 @@
 //! An ordered map of byte strings that holds millions of small entries in little more memory than their bytes.
 //!
-//! The entries lie packed in pages, in order, and the pages in a persistent map by their first key. A changed page takes the
-//! place of the former one, so a clone of the map is a pinned version and costs nothing. A list that walks through all
-//! entries reads memory from front to back.
+//! The entries lie packed in pages, in order, and the pages are the leaves of a tree. A change copies its page and the branches
+//! above it unless no other version shares them, so a clone of the map is a pinned version and costs nothing. A list that walks
+//! through all entries reads memory from front to back.
+//!
+//! The tree is our own because every login searches and changes it: general persistent maps allocate to find the page of a key,
+//! and count a reference to every key of a branch that they copy.
 
-use std::cmp::Ordering;
+mod page;
+
 use std::hint::black_box;
-use std::iter;
-use std::ops::{Bound, Range};
 use std::sync::Arc;
+use std::{iter, slice};
 
-use imbl::OrdMap;
+pub(crate) use self::page::Entry;
+use self::page::{Border, Entries, PAGE_BYTES, Page};
 
-/// A page with more bytes is divided, unless it is a single entry. Smaller pages are changed and searched faster, larger
-/// ones take less memory beside their entries.
-const PAGE_BYTES: usize = 2048;
 /// A page with fewer bytes joins one beside it, if both fit.
 const PAGE_BYTES_MIN: usize = PAGE_BYTES / 4;
+/// A branch with more children is divided. Few in tests, so that small maps are deep.
+const CHILDREN_MAX: usize = if cfg!(test) { 8 } else { 24 };
+/// A branch with no more children joins one beside it, if both fit.
+const CHILDREN_MIN: usize = CHILDREN_MAX / 4;
 /// Pages that a walk through the map fetches at once.
-const PAGES_AHEAD: usize = 8;
+const PAGES_AHEAD: usize = 16;
 /// A line of the processor's cache.
 const LINE_BYTES: usize = 64;
-/// In place of a length that one byte cannot hold; four bytes follow.
-const LONG: u8 = u8::MAX;
-
-/// Key and value.
-pub(crate) type Entry<'a> = (&'a [u8], &'a [u8]);
-
-/// Entries one behind the other, in order.
-type Page = Arc<[u8]>;
 
 /// The map. Keys are ordered as bytes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PagedMap {
-    /// Each page under a key that is not greater than its first one, and greater than all of the page before. The first
-    /// page stands under the empty key, so that there is a page for every key.
-    pages: OrdMap<Arc<[u8]>, Page>,
+    root: Node,
     len: usize,
+}
+
+#[derive(Clone, Debug)]
+enum Node {
+    Page(Page),
+    Branch(Arc<Branch>),
+}
+
+impl Default for Node {
+    fn default() -> Self {
+        Self::Page(Page::default())
+    }
+}
+
+/// Children that are all pages, or all branches of the same depth.
+#[derive(Clone, Debug)]
+struct Branch {
+    /// One between each two children. They change far less often than these.
+    #[expect(clippy::rc_buffer, reason = "grows in place while one version alone has it")]
+    borders: Arc<Vec<Border>>,
+    children: Vec<Node>,
 }
 
 impl PagedMap {
@@ -47,19 +63,20 @@ impl PagedMap {
 
     /// The value under a key.
     pub(crate) fn get(&self, key: &[u8]) -> Option<&[u8]> {
-        let (_, page) = self.pages.get_prev(key)?;
-        let (found, value) = Entries(page).find(|(found, _)| *found >= key)?;
-        (found == key).then_some(value)
+        let mut node = &self.root;
+        loop {
+            match node {
+                Node::Branch(branch) => node = branch.children.get(branch.place(key))?,
+                Node::Page(page) => return page.get(page::value(page, key)?),
+            }
+        }
     }
 
     /// The entries from a key on, in order.
     pub(crate) fn from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Entry<'a>> + use<'a> {
-        let start = self.pages.get_prev(key);
-        let here = start.map(|(_, page)| Entries(page.get(place(page, key).start..).unwrap_or_default()));
-        let behind = start.map(|(first, _)| (Bound::Excluded(&**first), Bound::Unbounded));
-        let behind = behind.into_iter().flat_map(|behind| self.pages.range::<_, [u8]>(behind));
-        let behind = fetched(behind.map(|(_, page)| &**page));
-        here.into_iter().flatten().chain(behind.flat_map(Entries))
+        let (page, behind) = Pages::from(&self.root, key);
+        let here = page.get(page::place(page, key).start..).unwrap_or_default();
+        Entries(here).chain(fetched(behind).flat_map(Entries))
     }
 
     /// All entries, in order.
@@ -69,56 +86,153 @@ impl PagedMap {
 
     /// Puts a value under a key, in place of a former one.
     pub(crate) fn insert(&mut self, key: &[u8], value: &[u8]) {
-        let entry = Some((key, value));
-        let Some((_, page)) = self.pages.get_prev_mut(key) else {
-            self.pages.insert(Arc::default(), with(&[], 0..0, entry).into());
-            self.len = 1;
-            return;
-        };
-        let place = place(page, key);
-        self.len += usize::from(place.is_empty());
-        // Entries that arrive in order leave full pages behind, also when others follow them in the map.
-        let least = place.start;
-        let mut changed = with(page, place, entry);
-        let next = divide(&mut changed, least);
-        *page = changed.into();
-        if let Some((first, next)) = next {
-            self.pages.insert(first, next);
+        let (is_new, next) = self.root.insert(key, value);
+        self.len += usize::from(is_new);
+        if let Some((border, next)) = next {
+            self.root = Node::branch(vec![border], vec![std::mem::take(&mut self.root), next]);
         }
     }
 
     /// Removes a key and its value, if there are any.
     pub(crate) fn remove(&mut self, key: &[u8]) {
-        let Some((first, page)) = self.pages.get_prev_mut(key) else { return };
-        let place = place(page, key);
-        if place.is_empty() {
-            return;
+        self.len -= usize::from(self.root.remove(key));
+        while let Node::Branch(branch) = &self.root
+            && let [only] = branch.children.as_slice()
+        {
+            self.root = only.clone();
         }
-        self.len -= 1;
-        *page = with(page, place, None).into();
-        if page.len() >= PAGE_BYTES_MIN {
-            return;
-        }
-        let first = first.clone();
-        let mut pages = self.pages.range::<_, [u8]>((Bound::Unbounded, Bound::Excluded(&*first)));
-        let former = pages.next_back().map(|(former, _)| former.clone());
-        if !former.is_some_and(|former| self.join(&former)) {
-            self.join(&first);
+    }
+}
+
+impl Node {
+    fn branch(borders: Vec<Border>, children: Vec<Self>) -> Self {
+        Self::Branch(Arc::new(Branch { borders: Arc::new(borders), children }))
+    }
+
+    /// Says whether the key is new, and returns what follows this node if it had to be divided.
+    fn insert(&mut self, key: &[u8], value: &[u8]) -> (bool, Option<(Border, Self)>) {
+        match self {
+            Self::Page(page) => {
+                let (is_new, next) = page::insert(page, key, value);
+                (is_new, next.map(|(border, next)| (border, Self::Page(next))))
+            }
+            Self::Branch(branch) => {
+                let (at, branch) = (branch.place(key), Arc::make_mut(branch));
+                let Some(child) = branch.children.get_mut(at) else { return (false, None) };
+                let (is_new, next) = child.insert(key, value);
+                (is_new, next.and_then(|(border, next)| branch.add_behind(at, border, next)))
+            }
         }
     }
 
-    /// Joins a page with the next one, if both fit into one. Says whether it did.
-    fn join(&mut self, first: &Arc<[u8]>) -> bool {
-        let mut pages = self.pages.range::<_, [u8]>((Bound::Included(&**first), Bound::Unbounded));
-        let (Some((_, page)), Some((next_first, next))) = (pages.next(), pages.next()) else { return false };
-        let one_is_empty = page.is_empty() || next.is_empty();
-        if !one_is_empty && page.len() + next.len() > PAGE_BYTES - PAGE_BYTES_MIN {
-            return false;
+    /// Says whether the key was there.
+    fn remove(&mut self, key: &[u8]) -> bool {
+        match self {
+            Self::Page(page) => page::remove(page, key),
+            Self::Branch(branch) => {
+                let (at, branch) = (branch.place(key), Arc::make_mut(branch));
+                let Some(child) = branch.children.get_mut(at) else { return false };
+                let was_there = child.remove(key);
+                if child.is_small() && !at.checked_sub(1).is_some_and(|before| branch.join(before)) {
+                    branch.join(at);
+                }
+                was_there
+            }
         }
-        let (joined, next_first) = ([&**page, &**next].concat(), next_first.clone());
-        self.pages.remove(&next_first);
-        self.pages.insert(first.clone(), joined.into());
+    }
+
+    fn is_small(&self) -> bool {
+        match self {
+            Self::Page(page) => page.len() < PAGE_BYTES_MIN,
+            Self::Branch(branch) => branch.children.len() <= CHILDREN_MIN,
+        }
+    }
+
+    /// This node and the next one as one, if they fit.
+    fn joined(&self, border: &Border, next: &Self) -> Option<Self> {
+        match (self, next) {
+            (Self::Page(page), Self::Page(next)) => {
+                let one_is_empty = page.is_empty() || next.is_empty();
+                let fit = one_is_empty || page.len() + next.len() <= PAGE_BYTES - PAGE_BYTES_MIN;
+                fit.then(|| Self::Page([&**page, &**next].concat().into()))
+            }
+            (Self::Branch(branch), Self::Branch(next)) => {
+                (branch.children.len() + next.children.len() <= CHILDREN_MAX).then(|| {
+                    let borders = [&branch.borders, slice::from_ref(border), &next.borders].concat();
+                    Self::branch(borders, [&*branch.children, &*next.children].concat())
+                })
+            }
+            (Self::Page(_), Self::Branch(_)) | (Self::Branch(_), Self::Page(_)) => None,
+        }
+    }
+}
+
+impl Branch {
+    /// The position of the child that a key belongs to.
+    fn place(&self, key: &[u8]) -> usize {
+        self.borders.partition_point(|border| **border <= *key)
+    }
+
+    /// Adds a child behind another one. Returns the second half of this branch if that has made it too large.
+    fn add_behind(&mut self, at: usize, border: Border, child: Node) -> Option<(Border, Node)> {
+        let borders = Arc::make_mut(&mut self.borders);
+        borders.insert(at, border);
+        self.children.insert(at + 1, child);
+        if self.children.len() <= CHILDREN_MAX {
+            return None;
+        }
+        let half = self.children.len() / 2;
+        let next = Node::branch(borders.split_off(half), self.children.split_off(half));
+        Some((borders.pop()?, next))
+    }
+
+    /// Joins a child with the next one, if both fit into one. Says whether it did.
+    fn join(&mut self, at: usize) -> bool {
+        let (Some([child, next]), Some(border)) = (self.children.get(at..at + 2), self.borders.get(at))
+        else {
+            return false;
+        };
+        let Some(joined) = child.joined(border, next) else { return false };
+        self.children.splice(at..at + 2, [joined]);
+        Arc::make_mut(&mut self.borders).remove(at);
         true
+    }
+}
+
+/// A walk through pages: what is left of each branch on the way down.
+struct Pages<'a>(Vec<slice::Iter<'a, Node>>);
+
+impl<'a> Pages<'a> {
+    /// The page that a key belongs to, and those behind it.
+    fn from(root: &'a Node, key: &[u8]) -> (&'a [u8], Self) {
+        let mut behind = Self(Vec::new());
+        (behind.descend(root, |branch| branch.place(key)).unwrap_or_default(), behind)
+    }
+
+    fn descend(&mut self, mut node: &'a Node, place: impl Fn(&Branch) -> usize) -> Option<&'a [u8]> {
+        loop {
+            match node {
+                Node::Page(page) => return Some(page),
+                Node::Branch(branch) => {
+                    let mut children = branch.children.iter();
+                    node = children.nth(place(branch))?;
+                    self.0.push(children);
+                }
+            }
+        }
+    }
+}
+
+impl<'a> Iterator for Pages<'a> {
+    type Item = &'a [u8];
+
+    fn next(&mut self) -> Option<&'a [u8]> {
+        loop {
+            if let Some(node) = self.0.last_mut()?.next() {
+                return self.descend(node, |_| 0);
+            }
+            self.0.pop();
+        }
     }
 }
 
@@ -137,101 +251,6 @@ fn fetched<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item 
         }
         near.next()
     })
-}
-
-/// The bytes of the entry under a key; none, where it would be, if there is no such entry.
-fn place(page: &[u8], key: &[u8]) -> Range<usize> {
-    let mut entries = Entries(page);
-    loop {
-        let start = page.len() - entries.0.len();
-        match entries.next().map(|(found, _)| found.cmp(key)) {
-            Some(Ordering::Less) => {}
-            Some(Ordering::Equal) => return start..page.len() - entries.0.len(),
-            Some(Ordering::Greater) | None => return start..start,
-        }
-    }
-}
-
-/// The page with an entry, or nothing, in the place of these bytes.
-fn with(page: &[u8], place: Range<usize>, entry: Option<Entry<'_>>) -> Vec<u8> {
-    let room = entry.map_or(0, |(key, value)| entry_length(key, value));
-    let mut changed = Vec::with_capacity(page.len() + room);
-    changed.extend_from_slice(page.get(..place.start).unwrap_or_default());
-    if let Some((key, value)) = entry {
-        write_entry(key, value, &mut changed);
-    }
-    changed.extend_from_slice(page.get(place.end..).unwrap_or_default());
-    changed
-}
-
-/// Divides a page that is too long in the middle, or at an entry behind it that begins at `least`: the next page, and its
-/// first key.
-fn divide(page: &mut Vec<u8>, least: usize) -> Option<(Arc<[u8]>, Page)> {
-    if page.len() <= PAGE_BYTES {
-        return None;
-    }
-    let least = least.max(page.len() / 2);
-    let mut entries = Entries(page);
-    entries.next()?;
-    let (at, first) = loop {
-        let at = page.len() - entries.0.len();
-        let (first, _) = entries.next()?;
-        if at >= least {
-            break (at, first.into());
-        }
-    };
-    let next = page.get(at..)?.into();
-    page.truncate(at);
-    Some((first, next))
-}
-
-/// The entries of a page.
-#[derive(Clone, Copy)]
-struct Entries<'a>(&'a [u8]);
-
-impl<'a> Iterator for Entries<'a> {
-    type Item = Entry<'a>;
-
-    #[inline]
-    fn next(&mut self) -> Option<Entry<'a>> {
-        let (key_length, rest) = read_length(self.0)?;
-        let (value_length, rest) = read_length(rest)?;
-        let (key, rest) = rest.split_at_checked(key_length)?;
-        let (value, rest) = rest.split_at_checked(value_length)?;
-        self.0 = rest;
-        Some((key, value))
-    }
-}
-
-/// Bytes that an entry takes at most.
-const fn entry_length(key: &[u8], value: &[u8]) -> usize {
-    let head = if key.len() < LONG as usize && value.len() < LONG as usize { 2 } else { 10 };
-    head + key.len() + value.len()
-}
-
-fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
-    for part in [key, value] {
-        match u8::try_from(part.len()) {
-            Ok(short) if short < LONG => to.push(short),
-            // What a command brings is far shorter than four gigabytes.
-            _ => {
-                to.push(LONG);
-                to.extend(u32::try_from(part.len()).unwrap_or(u32::MAX).to_le_bytes());
-            }
-        }
-    }
-    to.extend_from_slice(key);
-    to.extend_from_slice(value);
-}
-
-#[inline]
-fn read_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
-    let (short, rest) = bytes.split_first()?;
-    if *short < LONG {
-        return Some((usize::from(*short), rest));
-    }
-    let (long, rest) = rest.split_first_chunk()?;
-    Some((usize::try_from(u32::from_le_bytes(*long)).ok()?, rest))
 }
 
 #[cfg(test)]
@@ -254,11 +273,39 @@ mod tests {
         let expected: Vec<Entry<'_>> = model.iter().map(|(key, value)| (&**key, &**value)).collect();
         assert_eq!(map.iter().collect::<Vec<_>>(), expected);
         assert_eq!(map.len(), model.len());
-        for (first, page) in &map.pages {
-            // Half a page, and what is left of it when the longest entries stand in the middle.
-            assert!(page.len() < PAGE_BYTES + 2 * 3010, "a page of {} bytes", page.len());
-            assert!(Entries(page).all(|(key, _)| key >= &**first));
+        depth(&map.root, &[], None);
+    }
+
+    /// Also checks sizes, and that all keys lie between their borders.
+    fn depth(node: &Node, first: &[u8], end: Option<&[u8]>) -> usize {
+        match node {
+            Node::Page(page) => {
+                // Half a page, and what is left of it when the longest entries stand in the middle.
+                assert!(page.len() < PAGE_BYTES + 2 * 3010, "a page of {} bytes", page.len());
+                assert!(Entries(page).all(|(key, _)| key >= first && end.is_none_or(|end| key < end)));
+                0
+            }
+            Node::Branch(branch) => {
+                assert!(
+                    branch.children.len() == branch.borders.len() + 1
+                        && branch.children.len() <= CHILDREN_MAX
+                );
+                let borders = || branch.borders.iter().map(|border| &**border);
+                let bounds = iter::once(first).chain(borders()).zip(borders().map(Some).chain([end]));
+                let depths: Vec<_> = branch
+                    .children
+                    .iter()
+                    .zip(bounds)
+                    .map(|(child, (first, end))| depth(child, first, end))
+                    .collect();
+                assert!(depths.iter().all(|depth| *depth == depths[0]));
+                depths[0] + 1
+            }
         }
+    }
+
+    fn pages(map: &PagedMap) -> usize {
+        Pages::from(&map.root, &[]).1.count() + 1
     }
 
     proptest! {
@@ -302,17 +349,17 @@ mod tests {
         for number in 0..10_000 {
             map.insert(&key(number), &[7; 94]);
         }
-        // Twenty entries of a hundred bytes.
-        assert_eq!(map.pages.len(), 500);
+        // Ten entries of a hundred bytes.
+        assert_eq!(pages(&map), 1000);
         for number in (0..10_000).filter(|number| number % 50 != 0) {
             map.remove(&key(number));
         }
         assert_eq!(map.len(), 200);
-        assert!(map.pages.len() < 40, "{} pages for 200 entries", map.pages.len());
+        assert!(pages(&map) < 80, "{} pages for 200 entries", pages(&map));
         for number in 0..10_000 {
             map.remove(&key(number));
         }
         assert_eq!((map.len(), map.iter().count()), (0, 0));
-        assert_eq!(map.pages.len(), 1);
+        assert_eq!((pages(&map), depth(&map.root, &[], None)), (1, 0));
     }
 }

@@ -4,9 +4,10 @@
 //! Encoded they take a tenth of that, and snapshots, backups and digests need not encode them again. The price is that
 //! every read decodes the record.
 
+use std::cell::Cell;
 use std::fmt;
 use std::iter::Peekable;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Deref};
 
 use imbl::OrdSet;
 use serde::Deserialize;
@@ -79,23 +80,49 @@ fn key(ordered: &[u8]) -> Key {
     held(Key::from_ordered(ordered).ok_or("a key cannot be read"))
 }
 
-fn ordered(key: &Key) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(64);
-    key.write_ordered(&mut bytes);
-    bytes
+thread_local! {
+    static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-fn ordered_index(index: &IndexKey) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(128);
-    index.write_ordered(&mut bytes);
-    bytes
+/// The ordered bytes of a key, in a buffer that the thread uses again: a login makes some thirty look-ups on three nodes.
+struct Place(Vec<u8>);
+
+impl Place {
+    fn written(write: impl FnOnce(&mut Vec<u8>)) -> Self {
+        let mut bytes = SPARE.take();
+        bytes.clear();
+        write(&mut bytes);
+        Self(bytes)
+    }
+}
+
+impl Deref for Place {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        SPARE.set(std::mem::take(&mut self.0));
+    }
+}
+
+fn ordered(key: &Key) -> Place {
+    Place::written(|to| key.write_ordered(to))
+}
+
+fn ordered_index(index: &IndexKey) -> Place {
+    Place::written(|to| index.write_ordered(to))
 }
 
 /// A member of an index, by the ordered bytes of its key.
-fn member(index: &IndexKey, place: &[u8]) -> Vec<u8> {
-    let mut bytes = ordered_index(index);
-    bytes.extend_from_slice(place);
-    bytes
+fn member(index: &IndexKey, place: &[u8]) -> Place {
+    let mut member = ordered_index(index);
+    member.0.extend_from_slice(place);
+    member
 }
 
 impl Records {

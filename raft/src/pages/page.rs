@@ -1,0 +1,153 @@
+//! A page: entries packed one behind the other, in order.
+
+use std::cmp::Ordering;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// A page with more bytes is divided, unless it is a single entry. Smaller pages are changed and searched faster, larger
+/// ones take less memory beside their entries.
+pub(super) const PAGE_BYTES: usize = 1024;
+/// In place of a length that one byte cannot hold; four bytes follow.
+const LONG: u8 = u8::MAX;
+
+/// Key and value.
+pub(crate) type Entry<'a> = (&'a [u8], &'a [u8]);
+
+/// Shared between the versions of a map until one of them changes it.
+pub(super) type Page = Arc<[u8]>;
+
+/// Greater than all keys before it, and not greater than any behind it.
+pub(super) type Border = Box<[u8]>;
+
+/// Where the value under a key is.
+pub(super) fn value(page: &[u8], key: &[u8]) -> Option<Range<usize>> {
+    let mut entries = Entries(page);
+    // Neighbours begin alike, so the last byte tells most of them apart.
+    let (_, value) = entries.find(|(found, _)| found.last() == key.last() && *found == key)?;
+    let end = page.len() - entries.0.len();
+    Some(end - value.len()..end)
+}
+
+/// Puts a value under a key. Says whether the key is new, and returns the next page with its first key if this one had to be
+/// divided.
+pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(Border, Page)>) {
+    // What a login writes is nearly always as long as what it replaces.
+    if let Some(old) = value(page, key).filter(|old| old.len() == new.len())
+        && let Some(old) = Arc::make_mut(page).get_mut(old)
+    {
+        old.copy_from_slice(new);
+        return (false, None);
+    }
+    let place = place(page, key);
+    // Entries that arrive in order leave full pages behind, also when others follow them in the map.
+    let (is_new, least) = (place.is_empty(), place.start);
+    let mut changed = with(page, place, Some((key, new)));
+    let next = divide(&mut changed, least);
+    *page = changed.into();
+    (is_new, next)
+}
+
+/// Removes a key and its value; says whether there were any.
+pub(super) fn remove(page: &mut Page, key: &[u8]) -> bool {
+    let place = place(page, key);
+    let was_there = !place.is_empty();
+    if was_there {
+        *page = with(page, place, None).into();
+    }
+    was_there
+}
+
+/// The bytes of the entry under a key; none, where it would be, if there is no such entry.
+pub(super) fn place(page: &[u8], key: &[u8]) -> Range<usize> {
+    let mut entries = Entries(page);
+    loop {
+        let start = page.len() - entries.0.len();
+        match entries.next().map(|(found, _)| found.cmp(key)) {
+            Some(Ordering::Less) => {}
+            Some(Ordering::Equal) => return start..page.len() - entries.0.len(),
+            Some(Ordering::Greater) | None => return start..start,
+        }
+    }
+}
+
+/// The page with an entry, or nothing, in the place of these bytes.
+fn with(page: &[u8], place: Range<usize>, entry: Option<Entry<'_>>) -> Vec<u8> {
+    let room = entry.map_or(0, |(key, value)| entry_length(key, value));
+    let mut changed = Vec::with_capacity(page.len() + room);
+    changed.extend_from_slice(page.get(..place.start).unwrap_or_default());
+    if let Some((key, value)) = entry {
+        write_entry(key, value, &mut changed);
+    }
+    changed.extend_from_slice(page.get(place.end..).unwrap_or_default());
+    changed
+}
+
+/// Divides a page that is too long in the middle, or at an entry behind it that begins at `least`: the next page, and its
+/// first key.
+fn divide(page: &mut Vec<u8>, least: usize) -> Option<(Border, Page)> {
+    if page.len() <= PAGE_BYTES {
+        return None;
+    }
+    let least = least.max(page.len() / 2);
+    let mut entries = Entries(page);
+    entries.next()?;
+    let (at, first) = loop {
+        let at = page.len() - entries.0.len();
+        let (first, _) = entries.next()?;
+        if at >= least {
+            break (at, first.into());
+        }
+    };
+    let next = page.get(at..)?.into();
+    page.truncate(at);
+    Some((first, next))
+}
+
+/// The entries of a page.
+#[derive(Clone, Copy)]
+pub(super) struct Entries<'a>(pub(super) &'a [u8]);
+
+impl<'a> Iterator for Entries<'a> {
+    type Item = Entry<'a>;
+
+    #[inline]
+    fn next(&mut self) -> Option<Entry<'a>> {
+        let (key_length, rest) = read_length(self.0)?;
+        let (value_length, rest) = read_length(rest)?;
+        let (key, rest) = rest.split_at_checked(key_length)?;
+        let (value, rest) = rest.split_at_checked(value_length)?;
+        self.0 = rest;
+        Some((key, value))
+    }
+}
+
+/// Bytes that an entry takes at most.
+const fn entry_length(key: &[u8], value: &[u8]) -> usize {
+    let head = if key.len() < LONG as usize && value.len() < LONG as usize { 2 } else { 10 };
+    head + key.len() + value.len()
+}
+
+fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
+    for part in [key, value] {
+        match u8::try_from(part.len()) {
+            Ok(short) if short < LONG => to.push(short),
+            // What a command brings is far shorter than four gigabytes.
+            _ => {
+                to.push(LONG);
+                to.extend(u32::try_from(part.len()).unwrap_or(u32::MAX).to_le_bytes());
+            }
+        }
+    }
+    to.extend_from_slice(key);
+    to.extend_from_slice(value);
+}
+
+#[inline]
+fn read_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let (short, rest) = bytes.split_first()?;
+    if *short < LONG {
+        return Some((usize::from(*short), rest));
+    }
+    let (long, rest) = rest.split_first_chunk()?;
+    Some((usize::try_from(u32::from_le_bytes(*long)).ok()?, rest))
+}
