@@ -11,34 +11,37 @@ use crate::time::UnixMillis;
 
 /// A row of the audit trail. It gets its number and its place in the hash chain when it is applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditRowV1 {
+pub struct AuditRowOf<Text> {
     /// When the request was decided.
     pub at: UnixMillis,
     /// Request path without the leading slash.
-    pub action: Box<str>,
+    pub action: Text,
     /// Whether the request succeeded.
     pub success: bool,
     /// Affected tokens, joined by blanks.
-    pub serial: Box<str>,
+    pub serial: Text,
     /// Their types.
-    pub token_type: Box<str>,
+    pub token_type: Text,
     /// Login of the user concerned.
-    pub user: Box<str>,
+    pub user: Text,
     /// The user's realm.
-    pub realm: Box<str>,
+    pub realm: Text,
     /// The administrator, `login@realm (resolver)`, or empty.
-    pub administrator: Box<str>,
+    pub administrator: Text,
     /// Reason codes and changed fields.
-    pub action_detail: Box<str>,
+    pub action_detail: Text,
     /// Free text.
-    pub info: Box<str>,
+    pub info: Text,
     /// Host name of the node that decided.
-    pub server: Box<str>,
+    pub server: Text,
     /// Address of the client.
-    pub client: Box<str>,
+    pub client: Text,
     /// The request's id, as in the log and in the reply's header `X-Request-Id`.
-    pub request_id: Box<str>,
+    pub request_id: Text,
 }
+
+/// An audit row that owns its texts.
+pub type AuditRowV1 = AuditRowOf<Box<str>>;
 
 /// Characters of a path, a name or an address in the audit trail.
 const NAME_MAX: usize = 255;
@@ -139,11 +142,14 @@ impl Login {
     }
 }
 
-/// A row of the append-only history.
+/// A row of the history that owns its texts.
+pub type HistoryRow = HistoryRowOf<Box<str>>;
+
+/// A row of the append-only history. With `&str` for its texts, the row of a login is read in place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum HistoryRow {
+pub enum HistoryRowOf<Text> {
     /// A row of the audit trail.
-    Audit(AuditRowV1),
+    Audit(AuditRowOf<Text>),
     /// A number of tokens.
     Report(ReportRowV1),
     /// A signature over the rows before it.

@@ -5,11 +5,16 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use tessera_core::audit::HistoryRowOf;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Txn, TxnId};
 
+use crate::codec::reader::{Reader, Unreadable};
 use crate::codec::{self, CodecError, Kind};
 use crate::type_config::Payload;
+
+/// Room for the command of a login, so that its buffer need not grow.
+const USUAL_BYTES: usize = 384;
 
 /// A change of the replicated state. Variants are appended and never changed: the position is the format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,19 +76,57 @@ pub struct Batch {
 /// # Errors
 /// When a part of it has no positional encoding.
 pub fn encode_command(command: &Command) -> Result<Bytes, CodecError> {
-    codec::encode_plain(command).map(Bytes::from)
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    codec::write_plain(command, &mut bytes)?;
+    Ok(bytes.into())
 }
 
-/// Decodes a command. A leader does so before it proposes what another node sent: an entry that cannot be decoded stops
-/// every node that applies it.
+/// Decodes a command with all its parts.
 ///
 /// # Errors
 /// When the bytes are not a command this version knows.
 pub fn decode_command(bytes: &[u8]) -> Result<Command, CodecError> {
-    codec::decode_plain(bytes)
+    let Received { mut command, rows } = Received::read(bytes)?;
+    if let Command::Txn { txn, .. } = &mut command {
+        txn.history = rows.into_iter().map(codec::decode_plain).collect::<Result<_, _>>()?;
+    }
+    Ok(command)
+}
+
+/// A command as it is applied. The rows of a transaction are hashed and stored as bytes, so they stay as they came.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Received<'a> {
+    /// Without its rows.
+    pub(crate) command: Command,
+    pub(crate) rows: Vec<&'a [u8]>,
+}
+
+impl<'a> Received<'a> {
+    /// Reads an encoded command. A leader does so before it proposes what another node sent: an entry that cannot be read stops
+    /// every node that applies it.
+    pub(crate) fn read(bytes: &'a [u8]) -> Result<Self, Unreadable> {
+        // The position of `Command::Txn`.
+        let Some(fields) = bytes.strip_prefix(&[0]) else {
+            let command = Reader::new(bytes).whole()?;
+            // That position can be spelt in longer ways, which no node does.
+            let is_txn = matches!(command, Command::Txn { .. });
+            return if is_txn { Err(Unreadable) } else { Ok(Self { command, rows: Vec::new() }) };
+        };
+        let mut reader = Reader::new(fields);
+        let (id, acked_below, now, expects, writes, count): (_, _, _, _, _, u64) = reader.next()?;
+        let rows = (0..count).map(|_| reader.encoded::<HistoryRowOf<&str>>()).collect::<Result<_, _>>()?;
+        reader.whole::<()>()?;
+        let txn = Txn { now, expects, writes, history: Vec::new() };
+        Ok(Self { command: Command::Txn { id, acked_below, txn }, rows })
+    }
 }
 
 impl Batch {
+    /// Time and encoded commands of the payload of a log entry, in place.
+    pub(crate) fn read(payload: &Payload) -> Result<(UnixMillis, Vec<&[u8]>), CodecError> {
+        Ok(Reader::new(codec::body(Kind::Batch, &payload.0)?).whole()?)
+    }
+
     /// The batch as the payload of a log entry.
     ///
     /// # Errors
@@ -97,6 +140,7 @@ impl Batch {
     /// # Errors
     /// When it is damaged or of another version.
     pub fn decode(payload: &Payload) -> Result<Self, CodecError> {
-        codec::decode(Kind::Batch, &payload.0)
+        let (time, commands) = Self::read(payload)?;
+        Ok(Self { time, commands: commands.into_iter().map(Bytes::copy_from_slice).collect() })
     }
 }

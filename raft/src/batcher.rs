@@ -1,7 +1,10 @@
 //! The leader's queue: turns many commands into one log entry.
 //!
-//! There is no linger. While two batches are in flight the next one fills up, so batches are small on an idle system
-//! and large under load. The order matters: wait for a free slot first, then take what is queued.
+//! There is no linger. While a batch is in flight the next one fills up, so batches are small on an idle system and large under
+//! load. The order matters: wait for the turn first, then take what is queued.
+//!
+//! A second batch in flight would gain little, because openraft sends a member one request at a time, and it would halve the
+//! batches: each costs every node a sync and several messages.
 
 use std::{
     sync::{
@@ -14,7 +17,7 @@ use std::{
 use bytes::Bytes;
 use openraft::{Raft, ServerState};
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot},
+    sync::{Mutex, MutexGuard, mpsc, oneshot},
     time::timeout,
 };
 
@@ -24,14 +27,13 @@ use crate::{
     codec,
     election::{reached, server_metrics},
     histogram::{self, Histogram},
+    queue::{Bell, Reader, Refused, Writer, queue},
     transport::proto::{self, forward_reply::Reply},
     type_config::{BatchReply, NodeId, TypeConfig},
 };
 
 /// Commands that may wait. Beyond this they are refused: this is where an overloaded cluster pushes back.
 pub(crate) const QUEUE: usize = 4096;
-/// Batches in flight.
-const IN_FLIGHT: usize = 2;
 /// Commands in a batch.
 const BATCH_COMMANDS: usize = 1000;
 /// Bytes in a batch, unless a single command is longer.
@@ -140,8 +142,9 @@ impl BatchCounters {
 /// Puts commands into the leader's queue.
 #[derive(Clone, Debug)]
 pub(crate) struct Batcher {
-    queue: mpsc::Sender<Proposal>,
-    places: Arc<Semaphore>,
+    queue: Arc<Writer<Proposal>>,
+    /// Held while a batch is in flight.
+    turn: Arc<Mutex<()>>,
     counters: Arc<BatchCounters>,
 }
 
@@ -153,48 +156,54 @@ impl Batcher {
         clock: Arc<Clock>,
         quorum_limit: Duration,
     ) -> Self {
-        let (queue, proposals) = mpsc::channel(QUEUE);
-        let places = Arc::new(Semaphore::new(IN_FLIGHT));
+        let (queue, proposals) = queue(QUEUE);
+        let turn = Arc::new(Mutex::default());
         let counters = Arc::new(BatchCounters::default());
-        let (own_places, own_counters) = (places.clone(), counters.clone());
-        let worker =
-            Worker { node, raft, clock, quorum_limit, proposals, places: own_places, counters: own_counters };
+        let worker = Worker {
+            node,
+            raft,
+            clock,
+            quorum_limit,
+            proposals,
+            turn: turn.clone(),
+            counters: counters.clone(),
+        };
         tokio::spawn(worker.run());
-        Self { queue, places, counters }
+        Self { queue: Arc::new(queue), turn, counters }
     }
 
-    /// Queues a command, or answers `Busy` at once.
-    pub(crate) fn submit(&self, command: Bytes, answer: Answer) {
-        match self.queue.try_send(Proposal { command, answer }) {
-            Ok(()) => {}
-            Err(mpsc::error::TrySendError::Full(proposal)) => {
+    /// Queues a command, or answers `Busy` at once. It is looked at when the result is dropped, if not before.
+    pub(crate) fn submit(&self, command: Bytes, answer: Answer) -> Option<Bell<'_>> {
+        match self.queue.push(Proposal { command, answer }) {
+            Ok(bell) => return Some(bell),
+            Err(Refused::Full(proposal)) => {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
                 proposal.answer.send(Proposed::Busy);
             }
             // The node is stopping.
-            Err(mpsc::error::TrySendError::Closed(proposal)) => {
-                proposal.answer.send(Proposed::NotLeader(None));
-            }
+            Err(Refused::Closed(proposal)) => proposal.answer.send(Proposed::NotLeader(None)),
         }
+        None
     }
 
     /// Queues a command and waits for its result.
     pub(crate) async fn propose(&self, command: Bytes) -> Proposed {
         let (sender, result) = oneshot::channel();
-        self.submit(command, Answer::Local(sender));
+        if let Some(bell) = self.submit(command, Answer::Local(sender)) {
+            bell.ring_behind_others().await;
+        }
         result.await.unwrap_or(Proposed::Unknown)
     }
 
     /// Waits until no batch is in flight, and holds back new ones until the result is dropped. The queue fills
     /// meanwhile.
-    pub(crate) async fn pause(&self) -> Option<OwnedSemaphorePermit> {
-        let all = u32::try_from(IN_FLIGHT).ok()?;
-        self.places.clone().acquire_many_owned(all).await.ok()
+    pub(crate) async fn pause(&self) -> MutexGuard<'_, ()> {
+        self.turn.lock().await
     }
 
     /// Number of commands waiting.
     pub(crate) fn queued(&self) -> usize {
-        QUEUE - self.queue.capacity()
+        self.queue.len()
     }
 
     pub(crate) fn counters(&self) -> &BatchCounters {
@@ -219,18 +228,18 @@ struct Worker {
     raft: Raft<TypeConfig>,
     clock: Arc<Clock>,
     quorum_limit: Duration,
-    proposals: mpsc::Receiver<Proposal>,
-    places: Arc<Semaphore>,
+    proposals: Reader<Proposal>,
+    turn: Arc<Mutex<()>>,
     counters: Arc<BatchCounters>,
 }
 
 impl Worker {
-    async fn run(mut self) {
-        while let Some(first) = self.proposals.recv().await {
-            let Ok(place) = self.places.clone().acquire_owned().await else { return };
+    async fn run(self) {
+        while self.proposals.filled().await {
+            let _turn = self.turn.lock().await;
             // A restarted leader resumes leading at once, and may have a wrong clock.
             self.clock.agreed().await;
-            let taken = self.take(first);
+            let taken = self.take();
             if leads_with_quorum(&self.raft, self.quorum_limit) != Some(true) {
                 let leader = server_metrics(&self.raft).current_leader.filter(|leader| *leader != self.node);
                 for proposal in taken {
@@ -238,24 +247,18 @@ impl Worker {
                 }
                 continue;
             }
-            self.propose(taken, place).await;
+            self.propose(taken).await;
         }
     }
 
     /// Takes what is queued, up to the limits of a batch. Commands nobody waits for any more are dropped.
-    fn take(&mut self, first: Proposal) -> Vec<Proposal> {
-        let mut bytes = first.command.len();
-        let mut taken = vec![first];
-        while taken.len() < BATCH_COMMANDS && bytes < BATCH_BYTES {
-            let Ok(next) = self.proposals.try_recv() else { break };
-            bytes += next.command.len();
-            taken.push(next);
-        }
+    fn take(&self) -> Vec<Proposal> {
+        let mut taken = self.proposals.take(BATCH_COMMANDS, BATCH_BYTES, |proposal| proposal.command.len());
         taken.retain(|proposal| !proposal.answer.is_abandoned());
         taken
     }
 
-    async fn propose(&self, taken: Vec<Proposal>, place: OwnedSemaphorePermit) {
+    async fn propose(&self, taken: Vec<Proposal>) {
         if taken.is_empty() {
             return;
         }
@@ -279,13 +282,9 @@ impl Worker {
             settle(answers, None, &self.counters);
             return;
         };
-        let (raft, counters) = (self.raft.clone(), self.counters.clone());
-        tokio::spawn(async move {
-            let reply = timeout(BATCH_TIMEOUT, outcome(&raft, result)).await.ok().flatten();
-            drop(place);
-            counters.took(started);
-            settle(answers, reply, &counters);
-        });
+        let reply = timeout(BATCH_TIMEOUT, outcome(&self.raft, result)).await.ok().flatten();
+        self.counters.took(started);
+        settle(answers, reply, &self.counters);
     }
 }
 

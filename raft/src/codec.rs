@@ -132,6 +132,9 @@ pub enum CodecError {
         #[source]
         source: bincode::error::DecodeError,
     },
+    /// The same from the fast reader, which gives no reason.
+    #[error("the body is no encoding of the expected type")]
+    Unreadable,
     /// The type used only part of the body: another version of it wrote the rest.
     #[error("body of {expected} bytes has only {consumed} bytes of the expected type")]
     Surplus {
@@ -140,6 +143,12 @@ pub enum CodecError {
         /// Bytes the type consumed.
         consumed: usize,
     },
+}
+
+impl From<reader::Unreadable> for CodecError {
+    fn from(_: reader::Unreadable) -> Self {
+        Self::Unreadable
+    }
 }
 
 fn config() -> impl bincode::config::Config {
@@ -208,6 +217,11 @@ pub fn envelope_len(kind: Kind, bytes: &[u8]) -> Result<usize, CodecError> {
 /// # Errors
 /// When anything differs from what [`encode`] with the same kind and type would have produced.
 pub fn decode<T: DeserializeOwned>(kind: Kind, bytes: &[u8]) -> Result<T, CodecError> {
+    decode_plain(body(kind, bytes)?)
+}
+
+/// The body of exactly one envelope, whose checksum is right.
+pub(crate) fn body(kind: Kind, bytes: &[u8]) -> Result<&[u8], CodecError> {
     let needed = envelope_len(kind, bytes)?;
     if bytes.len() != needed {
         return Err(CodecError::Length {
@@ -223,7 +237,7 @@ pub fn decode<T: DeserializeOwned>(kind: Kind, bytes: &[u8]) -> Result<T, CodecE
     if expected != found {
         return Err(CodecError::Checksum { expected, found });
     }
-    decode_plain(body)
+    Ok(body)
 }
 
 /// Encodes a value without an envelope, for use inside a block that has a checksum of its own.

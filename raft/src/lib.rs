@@ -25,6 +25,7 @@ mod membership;
 mod pages;
 mod priority;
 mod proposer;
+mod queue;
 mod reason;
 mod repair;
 pub mod restore;

@@ -308,7 +308,7 @@ impl Membership {
         let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
         // Nothing may enter the log from here on: the target cannot win with a shorter one, and once it has stood for
         // election it accepts no entries from this leader.
-        let Ok(Some(_paused)) = timeout(CATCH_UP, self.batcher.pause()).await else {
+        let Ok(_paused) = timeout(CATCH_UP, self.batcher.pause()).await else {
             return Err(ClusterError::NotTakenOver(target));
         };
         self.hand_over(target, &address).await

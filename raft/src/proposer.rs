@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use openraft::{Raft, ServerState};
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
@@ -64,6 +65,11 @@ pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
     }
 }
 
+/// Waits until the leader that was last seen in the metrics is another one, or Raft has stopped.
+async fn replaced(metrics: &mut watch::Receiver<ServerMetrics>, leader: &Leader) {
+    while metrics.changed().await.is_ok() && leader_of(&metrics.borrow_and_update()) == *leader {}
+}
+
 /// Proposes commands at this node or at the leader.
 #[derive(Clone)]
 pub(crate) struct Proposer {
@@ -88,7 +94,7 @@ impl Proposer {
                     proposed.unwrap_or(if leader == Leader::Nobody { Proposed::NotLeader(None) } else { Proposed::Unknown })
                 }
                 // The command may be in the former leader's log; its successor knows or takes it anew.
-                _ = reached(&mut metrics, |metrics| leader_of(metrics) != leader) => Proposed::Unknown,
+                () = replaced(&mut metrics, &leader) => Proposed::Unknown,
             };
             match proposed {
                 Proposed::Reply(reply) => return Fate::Reply { reply, retried: unknown },

@@ -165,9 +165,18 @@ impl Sessions {
         unusable: Option<Arc<Session>>,
         deadline: Instant,
     ) -> Result<Arc<Session>, CommitError> {
-        if let Some(session) = self.usable(unusable.as_ref()) {
-            return Ok(session);
+        match self.usable(unusable.as_ref()) {
+            Some(session) => Ok(session),
+            // On the heap, so that not every commit carries room for it.
+            None => Box::pin(self.new_session(unusable, deadline)).await,
         }
+    }
+
+    async fn new_session(
+        &self,
+        unusable: Option<Arc<Session>>,
+        deadline: Instant,
+    ) -> Result<Arc<Session>, CommitError> {
         let _guard = tokio::time::timeout_at(deadline, self.opening.lock())
             .await
             .map_err(|_| CommitError::Unavailable)?;

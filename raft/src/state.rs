@@ -5,13 +5,12 @@
 //! maps are persistent: a clone is a pinned version and costs nothing.
 
 use imbl::OrdMap;
-use tessera_core::audit::HistoryRow;
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::{ScanStep, Slot, StateRead, TokenStep};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 
-use crate::batch::{Command, CommandReply};
+use crate::batch::{Command, CommandReply, Received};
 use crate::codec;
 use crate::codec::reader::Unreadable;
 use crate::fault;
@@ -66,11 +65,33 @@ pub struct Counters {
 
 impl State {
     /// Applies a command of a batch that the leader stamped with `time`. Appends new history rows to `rows`.
-    pub fn apply(&mut self, time: UnixMillis, command: Command, rows: &mut Vec<ChainedRow>) -> CommandReply {
+    pub fn apply(
+        &mut self,
+        time: UnixMillis,
+        mut command: Command,
+        rows: &mut Vec<ChainedRow>,
+    ) -> CommandReply {
+        let encoded = if let Command::Txn { txn, .. } = &mut command { take_rows(txn) } else { Vec::new() };
+        self.apply_received(
+            time,
+            Received { command, rows: encoded.iter().map(Vec::as_slice).collect() },
+            rows,
+        )
+    }
+
+    /// The same for a command from the log.
+    pub(crate) fn apply_received(
+        &mut self,
+        time: UnixMillis,
+        received: Received<'_>,
+        rows: &mut Vec<ChainedRow>,
+    ) -> CommandReply {
         self.counters.time = self.counters.time.max(time);
-        match command {
+        match received.command {
             Command::Txn { id, acked_below, txn } => {
-                CommandReply::Txn(self.apply_once(id, acked_below, txn, rows))
+                let outcome = self.apply_once(id, acked_below, txn);
+                self.append_history(&outcome, &received.rows, rows);
+                CommandReply::Txn(outcome)
             }
             Command::OpenSession { node, incarnation } => {
                 CommandReply::Session(self.open_session(node, incarnation))
@@ -118,7 +139,7 @@ impl State {
         self.counters.sessions
     }
 
-    fn apply_once(&mut self, id: TxnId, acked_below: u64, txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
+    fn apply_once(&mut self, id: TxnId, acked_below: u64, txn: Txn) -> Outcome {
         match self.sessions.get(&id.session) {
             None => return Outcome::UnknownSession,
             Some(session) => {
@@ -130,7 +151,7 @@ impl State {
                 }
             }
         }
-        let outcome = self.apply_txn(txn, rows);
+        let outcome = self.apply_txn(txn);
         let time = self.counters.time;
         if let Some(session) = self.sessions.get_mut(&id.session) {
             session.remember(id.sequence, outcome.clone(), acked_below, time);
@@ -138,7 +159,7 @@ impl State {
         outcome
     }
 
-    fn apply_txn(&mut self, txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
+    fn apply_txn(&mut self, txn: Txn) -> Outcome {
         for Expectation { dependency, revision } in txn.expects {
             let current = self.revision_of(&dependency);
             if current != revision && !fault::skips_revision_check() {
@@ -151,9 +172,6 @@ impl State {
         let revision = Revision(self.counters.revision);
         for (key, record) in txn.writes {
             self.write(&key, record, revision);
-        }
-        for row in &txn.history {
-            self.append_history(row, rows);
         }
         Outcome::Committed(revision)
     }
@@ -180,13 +198,22 @@ impl State {
         self.records.replace(key, old.as_ref(), new.as_ref(), revision);
     }
 
-    fn append_history(&mut self, row: &HistoryRow, rows: &mut Vec<ChainedRow>) {
-        // The row comes from a decoded command, so it can be encoded; even an empty row would keep the chain intact.
-        let bytes = codec::encode_plain(row).unwrap_or_default();
-        let number = self.history.number.saturating_add(1);
-        let hash = chain(&self.history.hash, number, &bytes);
-        self.history = HistoryHead { number, hash };
-        rows.push(ChainedRow { number, bytes, hash });
+    /// Chains the encoded rows of a transaction, if it was committed just now.
+    fn append_history(
+        &mut self,
+        outcome: &Outcome,
+        encoded: &[impl AsRef<[u8]>],
+        rows: &mut Vec<ChainedRow>,
+    ) {
+        if !matches!(outcome, Outcome::Committed(_)) {
+            return;
+        }
+        for bytes in encoded.iter().map(AsRef::as_ref) {
+            let number = self.history.number.saturating_add(1);
+            let hash = chain(&self.history.hash, number, bytes);
+            self.history = HistoryHead { number, hash };
+            rows.push(ChainedRow { number, bytes: bytes.to_vec(), hash });
+        }
     }
 
     /// Records that may be removed at `now`, oldest first.
@@ -277,15 +304,23 @@ impl State {
     }
 
     /// Changes a state that no node holds yet because it is being restored from a backup.
-    pub(crate) fn adapt(&mut self, txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
+    pub(crate) fn adapt(&mut self, mut txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
         // The backup may come from a cluster whose clock was ahead.
         self.counters.time = txn.now;
-        self.apply_txn(txn, rows)
+        let encoded = take_rows(&mut txn);
+        let outcome = self.apply_txn(txn);
+        self.append_history(&outcome, &encoded, rows);
+        outcome
     }
 
     pub(crate) fn restore_session(&mut self, id: u64, session: Session) {
         self.sessions.insert(id, session);
     }
+}
+
+/// Takes the rows out of a transaction, encoded. Every row can be encoded; even an empty one would keep the chain intact.
+fn take_rows(txn: &mut Txn) -> Vec<Vec<u8>> {
+    txn.history.drain(..).map(|row| codec::encode_plain(&row).unwrap_or_default()).collect()
 }
 
 impl Session {

@@ -18,7 +18,7 @@ use openraft::{
 use tessera_core::txn::Revision;
 use tokio::sync::{oneshot, watch};
 
-use crate::batch::{self, Batch, Command, CommandReply};
+use crate::batch::{Batch, Command, CommandReply, Received};
 use crate::checkpoint::Pin;
 use crate::fault;
 use crate::history::ChainedRow;
@@ -167,10 +167,9 @@ impl StateStore {
         payload: &Payload,
         rows: &mut Vec<ChainedRow>,
     ) -> io::Result<BatchReply> {
-        let batch = Batch::decode(payload).map_err(io::Error::other)?;
+        let (time, commands) = Batch::read(payload).map_err(io::Error::other)?;
         // All are decoded before the first is applied: a node that meets something unknown stops, it never skips.
-        let commands: Result<Vec<_>, _> =
-            batch.commands.iter().map(|bytes| batch::decode_command(bytes)).collect();
+        let commands: Result<Vec<_>, _> = commands.into_iter().map(Received::read).collect();
         let commands = commands.map_err(|source| {
             io::Error::other(format!(
                 "the log holds a command that this version cannot read ({source}); it was written by a newer version: \
@@ -179,9 +178,9 @@ impl StateStore {
         })?;
         let mut checkpoint = false;
         let mut replies = Vec::with_capacity(commands.len());
-        for command in commands {
-            let is_checkpoint = command == Command::Checkpoint;
-            let reply = self.state.apply(batch.time, command, rows);
+        for received in commands {
+            let is_checkpoint = matches!(received.command, Command::Checkpoint);
+            let reply = self.state.apply_received(time, received, rows);
             replies.push(if is_checkpoint { CommandReply::Checkpoint(index) } else { reply });
             checkpoint |= is_checkpoint;
         }

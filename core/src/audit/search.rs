@@ -5,9 +5,9 @@
 
 mod pattern;
 
-use std::ops::Range;
+use std::ops::{Deref, Range};
 
-use crate::audit::HistoryRow;
+use crate::audit::HistoryRowOf;
 use crate::calendar::DateTime;
 use crate::time::UnixMillis;
 
@@ -68,11 +68,11 @@ pub enum RowKind {
 impl RowKind {
     /// The kind of a row.
     #[must_use]
-    pub const fn of(row: &HistoryRow) -> Self {
+    pub const fn of<Text>(row: &HistoryRowOf<Text>) -> Self {
         match row {
-            HistoryRow::Audit(_) => Self::Audit,
-            HistoryRow::Report(_) => Self::Report,
-            HistoryRow::Seal(_) => Self::Seal,
+            HistoryRowOf::Audit(_) => Self::Audit,
+            HistoryRowOf::Report(_) => Self::Report,
+            HistoryRowOf::Seal(_) => Self::Seal,
         }
     }
 }
@@ -94,9 +94,12 @@ pub const TEXTS: [Column; 11] = [
 
 /// When a row was written, and its texts in the order of [`TEXTS`].
 #[must_use]
-pub fn texts<'a>(row: &'a HistoryRow, count: &'a mut String) -> (UnixMillis, [&'a str; 11]) {
+pub fn texts<'a>(
+    row: &'a HistoryRowOf<impl Deref<Target = str>>,
+    count: &'a mut String,
+) -> (UnixMillis, [&'a str; 11]) {
     match row {
-        HistoryRow::Audit(row) => {
+        HistoryRowOf::Audit(row) => {
             let success = if row.success { "1" } else { "0" };
             let texts = [
                 &*row.action,
@@ -113,11 +116,11 @@ pub fn texts<'a>(row: &'a HistoryRow, count: &'a mut String) -> (UnixMillis, [&'
             ];
             (row.at, texts)
         }
-        HistoryRow::Report(row) => {
+        HistoryRowOf::Report(row) => {
             *count = row.count.to_string();
             (row.at, [&*row.event, "", "", "", &*row.status, "", &*row.realm, "", count, "", ""])
         }
-        HistoryRow::Seal(row) => (row.at, [""; 11]),
+        HistoryRowOf::Seal(row) => (row.at, [""; 11]),
     }
 }
 

@@ -1,7 +1,7 @@
-//! Reads the encoding in place, for what the state holds in memory: a login reads its records from there, and a list all
-//! tokens. The general decoder takes several times as long, because it counts what it reads and describes errors.
+//! Reads the encoding in place: a login reads its records from the state, a list all tokens, and every node every command. The
+//! general decoder takes several times as long, because it counts what it reads and describes errors.
 //!
-//! Only what this process has encoded itself is read here, so there is one error, and none is expected.
+//! Only what nodes have encoded and a checksum or TLS has guarded is read here, so there is one error, and none is expected.
 
 use std::fmt;
 
@@ -40,6 +40,19 @@ impl<'de> Reader<'de> {
     /// The next value. Texts and bytes in it may point into the encoding.
     pub(crate) fn next<T: de::Deserialize<'de>>(&mut self) -> Result<T, Unreadable> {
         T::deserialize(self)
+    }
+
+    /// The value that all of the bytes are.
+    pub(crate) fn whole<T: de::Deserialize<'de>>(mut self) -> Result<T, Unreadable> {
+        let value = self.next()?;
+        if self.0.is_empty() { Ok(value) } else { Err(Unreadable) }
+    }
+
+    /// The bytes of the next value.
+    pub(crate) fn encoded<T: de::Deserialize<'de>>(&mut self) -> Result<&'de [u8], Unreadable> {
+        let before = self.0;
+        self.next::<T>()?;
+        before.get(..before.len() - self.0.len()).ok_or(Unreadable)
     }
 
     /// What was not read.

@@ -22,12 +22,13 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use tessera_core::{
+    audit::HistoryRowOf,
     audit::search::{Column, Condition, RowKind, TEXTS, texts},
     time::UnixMillis,
 };
 
 use super::{ChainHash, ChainedRow, HistoryError, HistoryReader, io_error};
-use crate::codec;
+use crate::codec::{self, reader::Reader};
 
 /// Rows of a segment; their places in it, and so the numbers of its texts, fit 16 bits.
 pub(super) const SEGMENT_ROWS: u64 = if cfg!(test) { 64 } else { 1 << 16 };
@@ -58,6 +59,12 @@ impl Texts {
             let end = usize::try_from(*end).unwrap_or(usize::MAX);
             self.text.get(std::mem::replace(&mut begin, end)..end).unwrap_or_default()
         })
+    }
+
+    /// One of them, by its place.
+    fn value(&self, place: u16) -> Option<&str> {
+        let end_of = |place: u16| usize::try_from(*self.ends.get(usize::from(place))?).ok();
+        self.text.get(place.checked_sub(1).map_or(Some(0), end_of)?..end_of(place)?)
     }
 
     /// Which of the different texts match a condition.
@@ -130,7 +137,7 @@ impl Growing {
 
     /// Adds the next row. One that cannot be read takes part without texts: it must not vanish from the trail.
     fn add(&mut self, row: &ChainedRow) {
-        let decoded = row.read().ok();
+        let decoded = Reader::new(&row.bytes).whole::<HistoryRowOf<&str>>().ok();
         let mut count = String::new();
         let (at, values) = match &decoded {
             Some(row) => texts(row, &mut count),
@@ -142,7 +149,9 @@ impl Growing {
         segment.kinds.push(kind_number(kind));
         segment.hash = row.hash;
         for ((texts, places), value) in segment.texts.iter_mut().zip(&mut self.places).zip(values) {
-            let place = match places.get(value) {
+            // Most columns say the same row after row.
+            let repeated = texts.rows.last().filter(|last| texts.value(**last) == Some(value));
+            let place = match repeated.or_else(|| places.get(value)) {
                 Some(place) => *place,
                 None => {
                     // There are not more texts than rows.

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use proptest::prelude::*;
-use tessera_core::audit::AuditRowV1;
+use tessera_core::audit::{AuditRowV1, HistoryRow};
 use tessera_core::record::{
     ChallengeV1, Pin, RealmV1, SettingV1, SettingValue, TokenHead, TokenType, TokenV1, UsageV1,
 };
@@ -184,8 +184,8 @@ proptest! {
         for (at, (command, reply)) in log.into_iter().enumerate() {
             // Through the encoding, as a follower gets it.
             let bytes = crate::batch::encode_command(&command).unwrap();
-            let command = crate::batch::decode_command(&bytes).unwrap();
-            let again = replica.apply(UnixMillis(u64::try_from(at).unwrap()), command, &mut replica_rows);
+            let received = Received::read(&bytes).unwrap();
+            let again = replica.apply_received(UnixMillis(u64::try_from(at).unwrap()), received, &mut replica_rows);
             prop_assert_eq!(again, reply);
         }
         prop_assert_eq!(replica.digest(), versions[versions.len() - 1].digest());

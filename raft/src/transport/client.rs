@@ -27,6 +27,7 @@ use tonic::{
 use super::{
     CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, SNAPSHOT_FRAME, convert, header, member_name, node_name,
     proto::{self, raft_client::RaftClient, store_client::StoreClient},
+    replicate::Line,
     required,
 };
 use crate::{
@@ -281,7 +282,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         if let Err(error) = &channels {
             tracing::error!(node = target, address = node.raft_addr, error = %error, "cannot use the address of a member");
         }
-        Connection { target, peers: self.0.clone(), channels: channels.ok() }
+        Connection { target, peers: self.0.clone(), channels: channels.ok(), line: Line::default() }
     }
 }
 
@@ -292,6 +293,7 @@ pub(crate) struct Connection {
     peers: Arc<Peers>,
     /// `None` when the address is invalid.
     channels: Option<PeerChannels>,
+    line: Line,
 }
 
 impl Connection {
@@ -301,9 +303,12 @@ impl Connection {
     }
 
     fn peer(&self) -> Result<PeerChannels, Unreachable> {
-        let unusable = || Unreachable::new(&io::Error::other("the address of the node cannot be used"));
         self.channels.clone().ok_or_else(unusable)
     }
+}
+
+fn unusable() -> Unreachable {
+    Unreachable::new(&io::Error::other("the address of the node cannot be used"))
 }
 
 fn malformed<E: std::error::Error>(status: &Status) -> RpcError<E> {
@@ -319,9 +324,11 @@ impl RaftNetwork<TypeConfig> for Connection {
         self.peers.silence_ended().await;
         let request = convert::append_to_proto(self.peers.header(self.target), rpc);
         let asked = counted();
-        let reply = self.peer()?.raft.append(request).await.map_err(|status| self.unreachable(&status))?;
-        self.peers.clock.note_wall(self.target, asked, counted(), reply.get_ref().wall_clock);
-        convert::append_reply_from_proto(reply.get_ref()).map_err(|status| malformed(&status))
+        let client = &mut self.channels.as_mut().ok_or_else(unusable)?.raft;
+        let reply = self.line.append(client, request).await.map_err(|status| self.unreachable(&status))?;
+        let Some(reply) = reply else { return Ok(AppendEntriesResponse::Success) };
+        self.peers.clock.note_wall(self.target, asked, counted(), reply.wall_clock);
+        convert::append_reply_from_proto(&reply).map_err(|status| malformed(&status))
     }
 
     async fn vote(

@@ -66,6 +66,7 @@ pub(crate) fn append_to_proto(
         previous: request.prev_log_id.map(Into::into),
         committed: request.leader_commit.map(Into::into),
         entries: request.entries.into_iter().map(entry_to_proto).collect(),
+        is_notice: false,
     }
 }
 
@@ -102,6 +103,7 @@ pub(crate) fn append_reply_to_proto(reply: &AppendEntriesResponse<NodeId>) -> pr
         matching: matching.map(Into::into),
         vote: vote.map(Into::into),
         wall_clock: 0,
+        takes_streams: true,
     }
 }
 

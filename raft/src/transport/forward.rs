@@ -14,26 +14,23 @@ use std::{
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
-use futures::{Stream, stream};
-use tokio::{
-    runtime::Handle,
-    sync::{mpsc, oneshot},
-    time::timeout,
-};
+use futures::stream;
+use tokio::{runtime::Handle, sync::oneshot, time::timeout};
 use tonic::{Status, Streaming};
 
 use super::{
     client::Peers,
     proto::{self, forward_reply::Reply, forward_request::Request},
 };
+use crate::queue::{Refused, Writer, queue};
 use crate::type_config::{NodeId, NodeInfo};
 
 /// Requests waiting to be put into a message.
 const QUEUE: usize = 4096;
 /// A message is sent when it has this many bytes of requests or answers.
-const MESSAGE_BYTES: usize = 256 * 1024;
+pub(super) const MESSAGE_BYTES: usize = 256 * 1024;
 /// Or this many requests or answers.
-const MESSAGE_PARTS: usize = 1024;
+pub(super) const MESSAGE_PARTS: usize = 1024;
 /// Time limit for opening a stream.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -54,25 +51,6 @@ pub(crate) enum Answer {
     Unknown,
 }
 
-/// Builds messages from what is queued: as much as there is, up to a limit.
-pub(crate) fn messages<T: Send + 'static, M>(
-    queue: mpsc::Receiver<T>,
-    size: impl Fn(&T) -> usize + Copy + Send,
-    message: impl Fn(Vec<T>) -> M + Copy + Send,
-) -> impl Stream<Item = M> + Send {
-    stream::unfold(queue, move |mut queue| async move {
-        let first = queue.recv().await?;
-        let mut bytes = size(&first);
-        let mut parts = vec![first];
-        while bytes < MESSAGE_BYTES && parts.len() < MESSAGE_PARTS {
-            let Ok(next) = queue.try_recv() else { break };
-            bytes += size(&next);
-            parts.push(next);
-        }
-        Some((message(parts), queue))
-    })
-}
-
 fn request_size(request: &proto::ForwardRequest) -> usize {
     match &request.request {
         Some(Request::Propose(command)) => command.len() + 16,
@@ -86,7 +64,7 @@ type Pending = BTreeMap<u64, oneshot::Sender<Answer>>;
 #[derive(Debug)]
 struct Link {
     leader: NodeId,
-    requests: mpsc::Sender<proto::ForwardRequest>,
+    requests: Writer<proto::ForwardRequest>,
     /// Removed when the stream is closed.
     pending: Mutex<Option<Pending>>,
     next: AtomicU64,
@@ -101,12 +79,12 @@ impl Link {
             let Some(pending) = pending.as_mut() else { return Answer::NotLeader };
             pending.insert(id, sender);
         }
-        if let Err(refused) = self.requests.try_send(proto::ForwardRequest { id, request: Some(request) }) {
-            self.take(id);
-            return match refused {
-                mpsc::error::TrySendError::Full(_) => Answer::Busy,
-                mpsc::error::TrySendError::Closed(_) => Answer::NotLeader,
-            };
+        match self.requests.push(proto::ForwardRequest { id, request: Some(request) }) {
+            Ok(bell) => bell.ring_behind_others().await,
+            Err(refused) => {
+                self.take(id);
+                return if matches!(refused, Refused::Full(_)) { Answer::Busy } else { Answer::NotLeader };
+            }
         }
         answer.await.unwrap_or(Answer::Unknown)
     }
@@ -230,9 +208,13 @@ impl Forwarder {
     }
 
     async fn link(&self, leader: NodeId, info: &NodeInfo) -> Result<Arc<Link>, Status> {
-        if let Some(link) = self.open_link(leader) {
-            return Ok(link);
+        match self.open_link(leader) {
+            Some(link) => Ok(link),
+            None => Box::pin(self.new_link(leader, info)).await,
         }
+    }
+
+    async fn new_link(&self, leader: NodeId, info: &NodeInfo) -> Result<Arc<Link>, Status> {
         let _guard = self.opening.lock().await;
         if let Some(link) = self.open_link(leader) {
             return Ok(link);
@@ -252,10 +234,13 @@ impl Forwarder {
 }
 
 async fn open(peers: &Peers, runtime: &Handle, leader: NodeId, address: &str) -> Result<Arc<Link>, Status> {
-    let (requests, queue) = mpsc::channel(QUEUE);
+    let (requests, queued) = queue(QUEUE);
     let header = peers.header(leader);
-    let messages =
-        messages(queue, request_size, |requests| proto::ForwardRequests { header: None, requests });
+    let messages = stream::unfold(queued, async |queued| {
+        let requests =
+            queued.filled().await.then(|| queued.take(MESSAGE_PARTS, MESSAGE_BYTES, request_size))?;
+        Some((proto::ForwardRequests { header: None, requests }, queued))
+    });
     let first = proto::ForwardRequests { header: Some(header), requests: Vec::new() };
     let outgoing = futures::StreamExt::chain(stream::once(std::future::ready(first)), messages);
     // Nothing can be asked before the leader has accepted the stream, so until then nothing was proposed.

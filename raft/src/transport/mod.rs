@@ -7,7 +7,9 @@
 pub(crate) mod client;
 pub(crate) mod convert;
 pub(crate) mod forward;
+mod forwarding;
 pub(crate) mod joining;
+mod replicate;
 pub(crate) mod server;
 
 use std::time::Duration;

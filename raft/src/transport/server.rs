@@ -23,20 +23,17 @@ use x509_parser::{extensions::GeneralName, prelude::FromDer};
 use super::{
     KEEP_ALIVE, MESSAGE_MAX,
     client::Peers,
-    convert,
-    forward::messages,
+    convert, forwarding,
     joining::JoinQueue,
     node_of_name,
     proto::{
-        self, forward_reply::Reply, forward_request, order_request::Order, raft_server::RaftServer,
-        snapshot_frame::Frame, store_server::StoreServer,
+        self, order_request::Order, raft_server::RaftServer, snapshot_frame::Frame, store_server::StoreServer,
     },
-    required,
+    replicate, required,
 };
 use crate::{
     barrier::ReadIndexes,
-    batch,
-    batcher::{self, Batcher, Proposed},
+    batcher::Batcher,
     checkpoint::Checkpoints,
     clock::{Clock, wall_clock},
     config::{StoreConfig, Timing},
@@ -45,7 +42,6 @@ use crate::{
     identity::OwnIdentity,
     level::Levels,
     membership::Membership,
-    sessions::COMMAND_MAX,
     snapshot::{SnapshotDir, SnapshotFile, SnapshotReceiver},
     state_store::snapshot_of,
     status,
@@ -60,8 +56,6 @@ const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 /// A node that was stopped for seconds finds many. The default of 20 would close the connection for that and only keep
 /// the node from catching up. Peers are authenticated.
 const RESETS_MAX: usize = 4096;
-/// Answers that may wait for a peer to read them.
-const REPLY_QUEUE: usize = 16 * 1024;
 /// Rows of the history in one message.
 const HISTORY_ROWS: usize = 256;
 /// Certificates whose names are remembered.
@@ -122,7 +116,7 @@ pub(crate) async fn serve(
     service: Arc<Service>,
     listener: TcpListener,
 ) -> Result<(), tonic::transport::Error> {
-    let raft = RaftServer::from_arc(service.clone())
+    let raft = RaftServer::new(service.clone())
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     let store = StoreServer::from_arc(service)
@@ -221,6 +215,27 @@ impl Service {
         self.raft.append_entries(append).await.map(drop).map_err(|error| stopped(&error))
     }
 
+    /// Hands a leader's request to Raft.
+    pub(super) async fn append_from(
+        &self,
+        sender: NodeId,
+        mut request: proto::AppendRequest,
+    ) -> Result<proto::AppendReply, Status> {
+        self.check(sender, request.header.take())?;
+        let request = convert::append_from_proto(request)?;
+        self.check_vote(sender, &request.vote)?;
+        // Noted before and after: a slow disk delays the answer, but the leader is alive.
+        if self.is_current(&request.vote) {
+            self.heard.leader();
+        }
+        let reply = self.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
+        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
+            self.heard.leader();
+        }
+        let reply = convert::append_reply_to_proto(&reply);
+        Ok(proto::AppendReply { wall_clock: wall_clock(), ..reply })
+    }
+
     /// Logs that a node is refused, once per reason.
     fn note(&self, sender: NodeId, status: &Status) {
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
@@ -260,26 +275,23 @@ fn stopped(error: &dyn std::error::Error) -> Status {
 }
 
 #[tonic::async_trait]
-impl proto::raft_server::Raft for Service {
+impl proto::raft_server::Raft for Arc<Service> {
     async fn append(
         &self,
         request: Request<proto::AppendRequest>,
     ) -> Result<Response<proto::AppendReply>, Status> {
         let sender = self.sender_of(&request)?;
-        let mut request = request.into_inner();
-        self.check(sender, request.header.take())?;
-        let request = convert::append_from_proto(request)?;
-        self.check_vote(sender, &request.vote)?;
-        // Noted before and after: a slow disk delays the answer, but the leader is alive.
-        if self.is_current(&request.vote) {
-            self.heard.leader();
-        }
-        let reply = self.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
-        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
-            self.heard.leader();
-        }
-        let reply = convert::append_reply_to_proto(&reply);
-        Ok(Response::new(proto::AppendReply { wall_clock: wall_clock(), ..reply }))
+        self.append_from(sender, request.into_inner()).await.map(Response::new)
+    }
+
+    type ReplicateStream = Replies<proto::AppendReply>;
+
+    async fn replicate(
+        &self,
+        request: Request<Streaming<proto::AppendRequest>>,
+    ) -> Result<Response<Self::ReplicateStream>, Status> {
+        let sender = self.sender_of(&request)?;
+        Ok(Response::new(Box::pin(replicate::replies(self.clone(), sender, request.into_inner()))))
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> Result<Response<proto::VoteReply>, Status> {
@@ -374,19 +386,10 @@ impl proto::store_server::Store for Service {
     ) -> Result<Response<Self::ForwardStream>, Status> {
         let sender = self.sender_of(&request)?;
         let mut incoming = request.into_inner();
-        let (replies, queue) = mpsc::channel(REPLY_QUEUE);
         let first =
             incoming.message().await?.ok_or_else(|| Status::invalid_argument("the stream is empty"))?;
         self.check(sender, first.header)?;
-        let forwarding = Forwarding {
-            batcher: self.batcher.clone(),
-            read_indexes: self.read_indexes.clone(),
-            clock: self.clock.clone(),
-            replies,
-        };
-        tokio::spawn(forwarding.run(first.requests, incoming));
-        let outgoing = messages(queue, reply_size, |replies| proto::ForwardReplies { replies });
-        Ok(Response::new(Box::pin(outgoing.map(Ok))))
+        Ok(Response::new(Box::pin(forwarding::replies(self, first.requests, incoming).map(Ok))))
     }
 
     type FetchHistoryStream = Replies<proto::HistoryRows>;
@@ -531,76 +534,6 @@ fn send_history(
         let failed = message.is_err();
         if sender.blocking_send(message).is_err() || failed {
             return;
-        }
-    }
-}
-
-fn reply_size(reply: &proto::ForwardReply) -> usize {
-    match &reply.reply {
-        Some(Reply::Result(bytes)) => bytes.len() + 16,
-        _ => 16,
-    }
-}
-
-/// Answers the requests of one stream.
-struct Forwarding {
-    batcher: Batcher,
-    read_indexes: ReadIndexes,
-    clock: Arc<Clock>,
-    replies: mpsc::Sender<proto::ForwardReply>,
-}
-
-impl Forwarding {
-    async fn run(self, first: Vec<proto::ForwardRequest>, mut incoming: Streaming<proto::ForwardRequests>) {
-        let mut requests = first;
-        loop {
-            for request in requests {
-                self.answer(request);
-            }
-            match incoming.message().await {
-                Ok(Some(message)) => requests = message.requests,
-                // The peer is gone; its requests are carried out all the same.
-                Ok(None) | Err(_) => return,
-            }
-        }
-    }
-
-    fn answer(&self, request: proto::ForwardRequest) {
-        let (id, replies) = (request.id, self.replies.clone());
-        match request.request {
-            Some(forward_request::Request::Propose(command)) => {
-                let answer = batcher::Answer::Stream { id, replies };
-                // An undecodable entry would stop every node that applies it.
-                if command.len() > COMMAND_MAX || batch::decode_command(&command).is_err() {
-                    tracing::error!("a forwarded command cannot be read; the nodes run different versions");
-                    answer.send(Proposed::NotLeader(None));
-                } else {
-                    self.batcher.submit(command, answer);
-                }
-            }
-            Some(forward_request::Request::ReadIndex(_)) => {
-                let read_indexes = self.read_indexes.clone();
-                tokio::spawn(async move {
-                    let reply = match read_indexes.index().await {
-                        Ok(index) => Reply::ReadIndex(index),
-                        Err(_) => Reply::NotLeader(proto::NotLeader { leader: 0 }),
-                    };
-                    // The peer may be gone.
-                    let _ = replies.send(proto::ForwardReply { id, reply: Some(reply) }).await;
-                });
-            }
-            Some(forward_request::Request::Clock(_)) => {
-                // The next reading replaces a lost one.
-                let reply = if self.clock.is_agreed() {
-                    Reply::Clock(self.clock.now().0)
-                } else {
-                    Reply::Unknown(true)
-                };
-                let _ = replies.try_send(proto::ForwardReply { id, reply: Some(reply) });
-            }
-            None => {
-                let _ = replies.try_send(proto::ForwardReply { id, reply: Some(Reply::Unknown(true)) });
-            }
         }
     }
 }

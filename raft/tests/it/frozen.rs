@@ -559,6 +559,12 @@ fn transactions_and_outcomes_have_their_frozen_bytes() {
 #[test]
 fn commands_and_batches_have_their_frozen_bytes() {
     check_enum("command", commands());
+    for (name, bytes) in golden("command") {
+        let (_, command) = commands().into_iter().find(|(known, _)| *known == name).unwrap();
+        assert_eq!(decode_command(&bytes).unwrap(), command);
+        assert!((0..bytes.len()).all(|end| decode_command(&bytes[..end]).is_err()), "{name} is cut short");
+        assert!(decode_command(&[&bytes[..], &[0]].concat()).is_err(), "{name} goes on");
+    }
     check_enum(
         "command_reply",
         vec![
@@ -574,6 +580,15 @@ fn commands_and_batches_have_their_frozen_bytes() {
     let bytes = golden("batch").remove("all").unwrap();
     assert_eq!(batch.encode().unwrap().0, bytes, "the envelope of a log entry is another one");
     assert_eq!(Batch::decode(&Payload(bytes.into())).unwrap(), batch);
+}
+
+/// A node stops at a command that it cannot read, and it reads rows in a way of their own.
+#[test]
+fn every_kind_of_row_is_read_in_a_command() {
+    let history = golden("history_row").values().map(|row| codec::decode_plain(row).unwrap()).collect();
+    let command =
+        Command::Txn { id: TxnId { session: 1, sequence: 2 }, acked_below: 1, txn: Txn { history, ..txn() } };
+    assert_eq!(decode_command(&encode_command(&command).unwrap()).unwrap(), command);
 }
 
 #[test]

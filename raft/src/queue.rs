@@ -1,0 +1,206 @@
+//! A bounded queue whose reader is woken once for all requests that arrived together.
+//!
+//! The reader of an ordinary channel wakes for the first item. On a busy node it then takes the processor from the thread that
+//! was about to decide the next request, and sends each command in a message of its own. Here the first writer rings only when
+//! its thread has nothing else to do, which on an idle node is at once.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use tokio::sync::Notify;
+use tokio::task::yield_now;
+
+/// After this long, other writers stop relying on the first one, whose thread may be busy with something slow.
+const GATHERING_MAX: Duration = Duration::from_millis(2);
+
+#[derive(Debug)]
+struct Items<T> {
+    waiting: VecDeque<T>,
+    /// When the queue stopped being empty.
+    since: Instant,
+    is_closed: bool,
+}
+
+#[derive(Debug)]
+struct Shared<T> {
+    items: Mutex<Items<T>>,
+    filled: Notify,
+    limit: usize,
+}
+
+impl<T> Shared<T> {
+    fn items(&self) -> MutexGuard<'_, Items<T>> {
+        self.items.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The end that is written to. When it is dropped, the reader ends behind what is queued.
+#[derive(Debug)]
+pub(crate) struct Writer<T>(Arc<Shared<T>>);
+
+/// The end that is read. When it is dropped, so is everything queued.
+#[derive(Debug)]
+pub(crate) struct Reader<T>(Arc<Shared<T>>);
+
+/// An item that was not queued.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Refused<T> {
+    Full(T),
+    Closed(T),
+}
+
+/// Wakes the reader when it is dropped, unless another writer does.
+#[derive(Debug)]
+pub(crate) struct Bell<'a>(Option<&'a Notify>);
+
+impl Bell<'_> {
+    /// Rings when the other tasks that are ready on this thread have had their turn.
+    pub(crate) async fn ring_behind_others(self) {
+        if self.0.is_some() {
+            yield_now().await;
+        }
+    }
+}
+
+impl Drop for Bell<'_> {
+    fn drop(&mut self) {
+        if let Some(filled) = self.0 {
+            filled.notify_one();
+        }
+    }
+}
+
+/// A queue of at most so many items.
+pub(crate) fn queue<T>(limit: usize) -> (Writer<T>, Reader<T>) {
+    let items = Mutex::new(Items { waiting: VecDeque::new(), since: Instant::now(), is_closed: false });
+    let shared = Arc::new(Shared { items, filled: Notify::new(), limit });
+    (Writer(shared.clone()), Reader(shared))
+}
+
+impl<T> Writer<T> {
+    pub(crate) fn push(&self, item: T) -> Result<Bell<'_>, Refused<T>> {
+        let now = Instant::now();
+        let mut items = self.0.items();
+        if items.is_closed {
+            return Err(Refused::Closed(item));
+        }
+        if items.waiting.len() >= self.0.limit {
+            return Err(Refused::Full(item));
+        }
+        let is_first = items.waiting.is_empty();
+        items.waiting.push_back(item);
+        if is_first {
+            items.since = now;
+        } else if now.saturating_duration_since(items.since) >= GATHERING_MAX {
+            drop(items);
+            self.0.filled.notify_one();
+        }
+        Ok(Bell(is_first.then_some(&self.0.filled)))
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.0.items().waiting.len()
+    }
+}
+
+impl<T> Drop for Writer<T> {
+    fn drop(&mut self) {
+        self.0.items().is_closed = true;
+        self.0.filled.notify_one();
+    }
+}
+
+impl<T> Reader<T> {
+    /// Waits until there is something to take; false if there never will be.
+    pub(crate) async fn filled(&self) -> bool {
+        loop {
+            {
+                let items = self.0.items();
+                if !items.waiting.is_empty() || items.is_closed {
+                    return !items.waiting.is_empty();
+                }
+            }
+            self.0.filled.notified().await;
+        }
+    }
+
+    /// Takes the oldest items, until they are so many or have reached so many bytes.
+    pub(crate) fn take(&self, count_max: usize, bytes_max: usize, size: impl Fn(&T) -> usize) -> Vec<T> {
+        let waiting = &mut self.0.items().waiting;
+        let mut bytes = 0;
+        let fits = |item: &&T| {
+            let had_room = bytes < bytes_max;
+            bytes += size(item);
+            had_room
+        };
+        let count = waiting.iter().take(count_max).take_while(fits).count();
+        waiting.drain(..count).collect()
+    }
+}
+
+impl<T> Drop for Reader<T> {
+    fn drop(&mut self) {
+        let mut items = self.0.items();
+        items.is_closed = true;
+        items.waiting.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+
+    use futures::future::join_all;
+    use futures::poll;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn requests_that_are_ready_together_are_taken_together() {
+        let (writer, reader) = queue(10);
+        let writer = Arc::new(writer);
+        let reading = tokio::spawn(async move { (reader.filled().await, reader.take(10, 1, |_| 0)) });
+        let write = |number| {
+            let writer = writer.clone();
+            tokio::spawn(async move { writer.push(number).unwrap().ring_behind_others().await })
+        };
+        join_all((0..5).map(write)).await;
+        assert_eq!(reading.await.unwrap(), (true, vec![0, 1, 2, 3, 4]));
+    }
+
+    #[tokio::test]
+    async fn a_first_writer_that_gives_up_or_is_held_up_keeps_nobody_waiting() {
+        for gives_up in [true, false] {
+            let (writer, reader) = queue(10);
+            let mut filled = pin!(reader.filled());
+            assert!(poll!(&mut filled).is_pending());
+            let bell = writer.push(1).unwrap();
+            assert!(poll!(&mut filled).is_pending());
+            if gives_up {
+                drop(bell.ring_behind_others());
+            } else {
+                writer.0.items().since -= GATHERING_MAX;
+                writer.push(2).unwrap();
+            }
+            assert!(poll!(filled).is_ready());
+        }
+    }
+
+    #[tokio::test]
+    async fn limits_hold_and_each_end_notices_that_the_other_is_gone() {
+        let (writer, reader) = queue(5);
+        for size in [9, 2, 2, 2, 2] {
+            writer.push(size).unwrap();
+        }
+        assert_eq!((writer.len(), writer.push(1).err()), (5, Some(Refused::Full(1))));
+        drop(writer);
+        for (count_max, wanted) in [(5, vec![9]), (5, vec![2, 2]), (1, vec![2]), (5, vec![2])] {
+            assert!(reader.filled().await);
+            assert_eq!(reader.take(count_max, 3, |size| *size), wanted);
+        }
+        assert!(!reader.filled().await);
+        let (writer, _) = queue(5);
+        assert_eq!(writer.push(1).err(), Some(Refused::Closed(1)));
+    }
+}

@@ -1,0 +1,120 @@
+//! The leader's side of the stream of [`super::forward`].
+
+use std::sync::Arc;
+
+use futures::{Stream, stream};
+use tokio::sync::mpsc;
+use tonic::Streaming;
+
+use super::{
+    forward::{MESSAGE_BYTES, MESSAGE_PARTS},
+    proto::{self, forward_reply::Reply, forward_request},
+    server::Service,
+};
+use crate::{
+    barrier::ReadIndexes,
+    batch::Received,
+    batcher::{self, Batcher, Proposed},
+    clock::Clock,
+    sessions::COMMAND_MAX,
+};
+
+/// Answers that may wait for a peer to read them.
+const REPLY_QUEUE: usize = 16 * 1024;
+
+/// Answers the first requests and those that follow. A message has as many answers as there are, up to a limit.
+pub(super) fn replies(
+    service: &Service,
+    first: Vec<proto::ForwardRequest>,
+    incoming: Streaming<proto::ForwardRequests>,
+) -> impl Stream<Item = proto::ForwardReplies> + Send + use<> {
+    let (replies, queue) = mpsc::channel(REPLY_QUEUE);
+    let forwarding = Forwarding {
+        batcher: service.batcher.clone(),
+        read_indexes: service.read_indexes.clone(),
+        clock: service.clock.clone(),
+        replies,
+    };
+    tokio::spawn(forwarding.run(first, incoming));
+    stream::unfold(queue, async |mut queue| {
+        let first = queue.recv().await?;
+        let mut bytes = reply_size(&first);
+        let mut replies = vec![first];
+        while bytes < MESSAGE_BYTES && replies.len() < MESSAGE_PARTS {
+            let Ok(next) = queue.try_recv() else { break };
+            bytes += reply_size(&next);
+            replies.push(next);
+        }
+        Some((proto::ForwardReplies { replies }, queue))
+    })
+}
+
+fn reply_size(reply: &proto::ForwardReply) -> usize {
+    match &reply.reply {
+        Some(Reply::Result(bytes)) => bytes.len() + 16,
+        _ => 16,
+    }
+}
+
+/// Answers the requests of one stream.
+struct Forwarding {
+    batcher: Batcher,
+    read_indexes: ReadIndexes,
+    clock: Arc<Clock>,
+    replies: mpsc::Sender<proto::ForwardReply>,
+}
+
+impl Forwarding {
+    async fn run(self, first: Vec<proto::ForwardRequest>, mut incoming: Streaming<proto::ForwardRequests>) {
+        let mut requests = first;
+        loop {
+            for request in requests {
+                self.answer(request);
+            }
+            match incoming.message().await {
+                Ok(Some(message)) => requests = message.requests,
+                // The peer is gone; its requests are carried out all the same.
+                Ok(None) | Err(_) => return,
+            }
+        }
+    }
+
+    fn answer(&self, request: proto::ForwardRequest) {
+        let (id, replies) = (request.id, self.replies.clone());
+        match request.request {
+            Some(forward_request::Request::Propose(command)) => {
+                let answer = batcher::Answer::Stream { id, replies };
+                // An undecodable entry would stop every node that applies it.
+                if command.len() > COMMAND_MAX || Received::read(&command).is_err() {
+                    tracing::error!("a forwarded command cannot be read; the nodes run different versions");
+                    answer.send(Proposed::NotLeader(None));
+                } else {
+                    drop(self.batcher.submit(command, answer));
+                }
+            }
+            Some(forward_request::Request::ReadIndex(_)) => {
+                let read_indexes = self.read_indexes.clone();
+                tokio::spawn(async move {
+                    let reply = match read_indexes.index().await {
+                        Ok(index) => Reply::ReadIndex(index),
+                        Err(_) => Reply::NotLeader(proto::NotLeader { leader: 0 }),
+                    };
+                    // The peer may be gone.
+                    let _ = replies.send(proto::ForwardReply { id, reply: Some(reply) }).await;
+                });
+            }
+            Some(forward_request::Request::Clock(_)) => {
+                // The next reading replaces a lost one.
+                let reply = if self.clock.is_agreed() {
+                    Reply::Clock(self.clock.now().0)
+                } else {
+                    Reply::Unknown(true)
+                };
+                let _ = replies.try_send(proto::ForwardReply { id, reply: Some(reply) });
+            }
+            None => {
+                let _ = replies.try_send(proto::ForwardReply { id, reply: Some(Reply::Unknown(true)) });
+            }
+        }
+    }
+}
