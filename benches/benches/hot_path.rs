@@ -1,4 +1,4 @@
-//! The hot path of a login, piece by piece: HOTP and TOTP over a window, opening a seed, the decision for one user, and
+//! The hot path of a login, piece by piece: opening a seed, the decision for one user, and
 //! applying its transaction to a state of 100,000 tokens.
 //!
 //! `cargo bench -p tessera-benches --bench hot_path`.
@@ -9,8 +9,6 @@ use std::hint::black_box;
 use std::sync::Arc;
 
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
-use tessera_core::algo::HashAlgorithm;
-use tessera_core::algo::hotp::Hotp;
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
 use tessera_core::decide::decide;
@@ -121,26 +119,7 @@ fn login(n: u64, otp: &str) -> Check {
     Check { user: user(n), pass: Some(SecretText::from(otp)), ..Check::default() }
 }
 
-fn arithmetic(c: &mut Criterion) {
-    let seed = b"12345678901234567890";
-    let mut group = c.benchmark_group("window");
-    group.bench_function("HOTP SHA-1, 10 counters", |b| {
-        b.iter(|| {
-            Hotp::new(black_box(seed), HashAlgorithm::Sha1, 6).unwrap().find(black_box("000000"), 0..10)
-        });
-    });
-    for (name, hash) in [
-        ("SHA-1", HashAlgorithm::Sha1),
-        ("SHA-256", HashAlgorithm::Sha256),
-        ("SHA-512", HashAlgorithm::Sha512),
-    ] {
-        group.bench_function(format!("TOTP {name}, 20 steps"), |b| {
-            b.iter(|| {
-                Hotp::new(black_box(seed), hash, 6).unwrap().find(black_box("000000"), 59_843_090..59_843_110)
-            });
-        });
-    }
-    group.finish();
+fn secrets(c: &mut Criterion) {
     let ring = Keyring::new(KeyId(1), &[7; 32]);
     let sealed = ring.seal(Purpose::Seed, "B1", SEED.as_bytes(), [1; 12]).unwrap();
     let mut group = c.benchmark_group("secret");
@@ -189,5 +168,5 @@ fn decisions(c: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, arithmetic, decisions);
+criterion_group!(benches, secrets, decisions);
 criterion_main!(benches);

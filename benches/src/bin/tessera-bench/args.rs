@@ -39,6 +39,15 @@ pub(crate) enum Spread {
     Client,
 }
 
+/// Other servers to measure against. Nothing is enrolled there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Yardstick {
+    /// Members of etcd: each login is a put of 256 bytes instead.
+    Etcd,
+    /// `yes-server`, which accepts every login without looking at it.
+    Yes,
+}
+
 /// Load generator for /validate/check of a running server or cluster.
 #[derive(Debug, Parser)]
 #[command(name = "tessera-bench", version)]
@@ -49,12 +58,16 @@ pub(crate) struct Args {
     /// Log in by RADIUS at this address; one for each --url.
     #[arg(long, value_name = "IP:PORT")]
     pub(crate) radius: Vec<SocketAddr>,
+    /// The URLs are those of this kind of server.
+    #[arg(long, value_enum, conflicts_with_all = ["radius", "mode", "cleanup"])]
+    pub(crate) yardstick: Option<Yardstick>,
     /// Administrator who enrols the tokens.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", default_value = "admin")]
     pub(crate) admin: String,
     /// Password of the administrator.
     #[arg(long, env = "TESSERA_ADMIN_PASSWORD", hide_env_values = true, value_name = "PASSWORD")]
-    pub(crate) admin_password: Password,
+    #[arg(required_unless_present = "yardstick")]
+    pub(crate) admin_password: Option<Password>,
     /// Clients, each with one open request; every client holds a connection to every node.
     #[arg(long, default_value_t = 64)]
     pub(crate) connections: usize,

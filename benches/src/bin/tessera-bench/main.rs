@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 mod args;
+mod etcd_client;
 mod hotp;
 mod http_client;
 mod plan;
@@ -29,9 +30,10 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use crate::args::Args;
-use crate::plan::{BenchToken, Plan};
+use crate::args::{Args, Yardstick};
+use crate::plan::Plan;
 use crate::report::Report;
+use crate::setup::Prepared;
 use crate::stats::{GapMeter, Stats};
 use crate::worker::{Clock, Worker};
 
@@ -67,39 +69,42 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         Some(path) => Some(std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?),
         None => None,
     };
-    let admin = setup::connect(args, ca_pem.as_deref()).await?;
-    let prepared = setup::prepare(args, &admin).await?;
     let tls = tessera_client::tls_config(ca_pem.as_deref(), args.insecure)?;
     let targets = args
         .urls
         .iter()
         .map(|url| http_client::Target::parse(url, &tls))
         .collect::<anyhow::Result<Vec<_>>>()?;
+    if args.yardstick.is_some() {
+        return drive(args, targets.into(), setup::imagine(args)?, &Secret::new("")).await;
+    }
+    let admin = setup::connect(args, ca_pem.as_deref()).await?;
+    let prepared = setup::prepare(args, &admin).await?;
     let secret = match args.radius.first() {
         Some(node) => radius_client::register(&admin, *node).await.context("cannot add the RADIUS client")?,
         None => Secret::new(""),
     };
-    let (stats, longest_gap) =
-        drive(args, Arc::from(targets), prepared.tokens, prepared.window, &secret).await?;
-    let report = Report::new(args, &stats, longest_gap, prepared.enrolment);
-    report.print(args.json)?;
+    let were_right = drive(args, targets.into(), prepared, &secret).await?;
     if !args.radius.is_empty() {
         admin.remove_radius_client(radius_client::GATEWAY).await?;
     }
     if args.cleanup {
         setup::clean_up(args, &admin).await?;
     }
-    Ok(stats.unexpected == 0)
+    Ok(were_right)
 }
 
-/// Runs all clients for the warm-up and the measured time.
+/// Runs all clients for the warm-up and the measured time, and prints the result. Returns whether all verdicts were right.
 async fn drive(
     args: &Args,
     targets: Arc<[http_client::Target]>,
-    tokens: Vec<BenchToken>,
-    window: u64,
+    Prepared { tokens, window, enrolment }: Prepared,
     secret: &Secret,
-) -> anyhow::Result<(Stats, Duration)> {
+) -> anyhow::Result<bool> {
+    let members = match args.yardstick {
+        Some(Yardstick::Etcd) => etcd_client::connect(&args.urls).await?,
+        Some(Yardstick::Yes) | None => Vec::new(),
+    };
     let first = Instant::now();
     let begin = first.checked_add(Duration::from_secs(args.warmup)).context("--warmup is too long")?;
     let end = begin.checked_add(Duration::from_secs(args.seconds)).context("--seconds is too long")?;
@@ -112,11 +117,13 @@ async fn drive(
         for node in &args.radius {
             worker.lines.push(radius_client::Line::open(*node, secret).await?);
         }
+        worker.members = members.iter().cycle().nth(index).cloned().unwrap_or_default();
         workers.spawn(worker.run(clock));
     }
     let mut total = Stats::new(targets.len())?;
     while let Some(stats) = workers.join_next().await {
         total.merge(&stats.context("a client task failed")??)?;
     }
-    Ok((total, gap.finish(Duration::from_secs(args.seconds))))
+    Report::new(args, &total, gap.finish(Duration::from_secs(args.seconds)), enrolment).print(args.json)?;
+    Ok(total.unexpected == 0)
 }

@@ -45,8 +45,17 @@ pub(crate) async fn connect(args: &Args, ca_pem: Option<&[u8]>) -> anyhow::Resul
         builder = builder.ca_certificate_pem(pem);
     }
     let client = builder.build()?;
-    client.login(&args.admin, &args.admin_password.0).await.context("cannot log in")?;
+    let password = args.admin_password.as_ref().context("the administrator's password is missing")?;
+    client.login(&args.admin, &password.0).await.context("cannot log in")?;
     Ok(client)
+}
+
+/// Tokens for a server that does not look at their OTPs.
+pub(crate) fn imagine(args: &Args) -> anyhow::Result<Prepared> {
+    let token =
+        |index| Ok(BenchToken::new(login(index), Hotp::new(&[0; SEED_BYTES]).context("unusable seed")?));
+    let tokens = (0..args.users).map(token).collect::<anyhow::Result<_>>()?;
+    Ok(Prepared { tokens, window: WINDOW_MIN, enrolment: Duration::ZERO })
 }
 
 /// Creates users, resolver and realm, and enrols one token per user.

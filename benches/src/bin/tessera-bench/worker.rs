@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::args::{Args, Spread};
+use crate::etcd_client::Member;
 use crate::http_client::{Connection, Target};
 use crate::plan::{Count, Kind, Outcome, Plan, Step};
 use crate::radius_client::Line;
@@ -29,6 +30,8 @@ pub(crate) struct Worker {
     connections: Vec<Connection>,
     /// One for each node, if logins go by RADIUS.
     pub(crate) lines: Vec<Line>,
+    /// One for each node, if these are members of etcd.
+    pub(crate) members: Vec<Member>,
     /// The node of the next request.
     node: usize,
     spread: Spread,
@@ -51,6 +54,7 @@ impl Worker {
         Self {
             connections: targets.iter().map(|_| Connection::default()).collect(),
             lines: Vec::new(),
+            members: Vec::new(),
             node: index % targets.len().max(1),
             targets,
             spread: args.spread,
@@ -100,6 +104,9 @@ impl Worker {
         let user = format!("{}@{REALM}", self.plan.login(step));
         if let Some(line) = self.lines.get_mut(node) {
             return line.check(&user, &step.otp, self.timeout).await;
+        }
+        if let Some(member) = self.members.get_mut(node) {
+            return member.put(user, self.timeout).await;
         }
         let body = form_urlencoded::Serializer::new(String::new())
             .append_pair("user", &user)
