@@ -19,7 +19,7 @@ use tokio::sync::Semaphore;
 use crate::admin_password;
 use crate::backoff::Backoff;
 use crate::message::{DeliveryError, Messenger};
-use crate::open_resolvers::OpenResolvers;
+use crate::open_resolvers::{OpenResolvers, Reading};
 use crate::resolver::{
     Definition, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver, ResolverError, SqlResolver,
     UserIdResolver,
@@ -157,7 +157,7 @@ impl Connectors {
             }
             Question::LoadResolver { resolver } => {
                 // The definition may never be stored, so nothing is kept.
-                self.open(resolver, keyring, true).await?;
+                self.open(resolver, keyring, true, &mut Reading::default()).await?;
                 Answer::Loaded
             }
             Question::TestResolver { resolver } => {
@@ -249,10 +249,22 @@ impl Connectors {
         wanted: &ResolverRef,
         keyring: &Keyring,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
+        match self.open.get(wanted, Instant::now()) {
+            Some(known) => Ok(known),
+            None => Box::pin(self.open_once(wanted, keyring)).await,
+        }
+    }
+
+    async fn open_once(
+        &self,
+        wanted: &ResolverRef,
+        keyring: &Keyring,
+    ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
+        let mut turn = self.open.turn(wanted).await;
         if let Some(known) = self.open.get(wanted, Instant::now()) {
             return Ok(known);
         }
-        let resolver = Box::pin(self.open(wanted, keyring, false)).await?;
+        let resolver = self.open(wanted, keyring, false, &mut turn).await?;
         self.open.put(wanted, Arc::clone(&resolver), Instant::now());
         Ok(resolver)
     }
@@ -263,6 +275,7 @@ impl Connectors {
         wanted: &ResolverRef,
         keyring: &Keyring,
         tried: bool,
+        reading: &mut Reading,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
         let name = wanted.spec.resolver();
         let definition = Definition::new(name.as_str(), wanted, keyring);
@@ -270,8 +283,11 @@ impl Connectors {
             ResolverKind::Passwd if wanted.definition.parameters.contains_key(CONTENT) => {
                 let content = definition.secret(CONTENT).map_err(|error| definition.unusable(error))?;
                 let name = name.to_string();
-                let reading = tokio::task::spawn_blocking(move || PasswdResolver::of_text(&name, &content));
-                Arc::new(reading.await??)
+                Arc::new(
+                    reading
+                        .finish(&wanted.definition, move || PasswdResolver::of_text(&name, &content))
+                        .await??,
+                )
             }
             ResolverKind::Passwd => {
                 let file_name =
@@ -281,10 +297,10 @@ impl Connectors {
                     file_name: file_name.to_owned(),
                     root_dir: self.root_dir.clone(),
                 };
-                let opening = tokio::task::spawn_blocking(move || {
+                let read = move || {
                     if tried { PasswdResolver::open(&config) } else { Ok(PasswdResolver::new(&config)) }
-                });
-                Arc::new(opening.await??)
+                };
+                Arc::new(reading.finish(&wanted.definition, read).await??)
             }
             ResolverKind::Ldap => Arc::new(LdapResolver::new(&definition, Arc::clone(&self.backoff)).await?),
             ResolverKind::Sql if wanted.definition.readonly => Arc::new(ManagedResolver::new(&definition)?),
@@ -342,4 +358,27 @@ fn explain(error: &dyn Error) -> String {
         cause = error.source();
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::future::try_join_all;
+    use tessera_core::record::{Parameter, ResolverV1};
+    use tessera_core::secret::KeyId;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn requests_that_find_a_resolver_closed_read_its_file_once() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("users"), "alice:x:1:1:Alice:/:/\n").unwrap();
+        let parameters = [("fileName".into(), Parameter::Plain("users".into()))].into();
+        let definition = Arc::new(ResolverV1 { kind: ResolverKind::Passwd, parameters, readonly: false });
+        let wanted =
+            ResolverRef { spec: "a.b".into(), definition, max_age: None, attributes: Arc::default() };
+        let (connectors, keyring) =
+            (Connectors::new(folder.path().to_owned()), Keyring::new(KeyId(1), &[7; 32]));
+        let opened = try_join_all((0..20).map(|_| connectors.resolver(&wanted, &keyring))).await.unwrap();
+        assert!(opened.iter().all(|resolver| Arc::ptr_eq(resolver, &opened[0])));
+    }
 }

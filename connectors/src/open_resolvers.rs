@@ -8,8 +8,10 @@ use std::time::{Duration, Instant};
 use tessera_core::facts::ResolverRef;
 use tessera_core::record::ResolverV1;
 use tessera_core::user::ResolverSpec;
+use tokio::sync::OwnedMutexGuard;
+use tokio::task::{JoinError, JoinHandle, spawn_blocking};
 
-use crate::resolver::UserIdResolver;
+use crate::resolver::{PasswdResolver, ResolverError, UserIdResolver};
 
 /// Resolvers kept open; above this, all are closed and reopened as needed.
 const OPEN_MAX: usize = 1024;
@@ -21,7 +23,33 @@ const UNUSED_MAX: Duration = Duration::from_secs(60);
 
 /// The open resolvers of a node. A resolver is reopened when its definition changes.
 #[derive(Default)]
-pub(crate) struct OpenResolvers(Mutex<HashMap<ResolverSpec, Vec<Open>>>);
+pub(crate) struct OpenResolvers {
+    open: Mutex<HashMap<ResolverSpec, Vec<Open>>>,
+    turns: Mutex<HashMap<ResolverSpec, Arc<tokio::sync::Mutex<Reading>>>>,
+}
+
+/// What came of reading a list of users.
+type Read = Result<PasswdResolver, ResolverError>;
+
+/// The reading of a list of users that is under way, if any. A long list takes longer than a request waits, so the next
+/// request goes on waiting for the same reading.
+#[derive(Default)]
+pub(crate) struct Reading(Option<(Arc<ResolverV1>, JoinHandle<Read>)>);
+
+impl Reading {
+    /// Reads on a thread that may block, unless this definition is being read already.
+    pub(crate) async fn finish(
+        &mut self,
+        definition: &Arc<ResolverV1>,
+        read: impl FnOnce() -> Read + Send + 'static,
+    ) -> Result<Read, JoinError> {
+        self.0.take_if(|(begun, _)| begun != definition);
+        let (_, under_way) = self.0.get_or_insert_with(|| (Arc::clone(definition), spawn_blocking(read)));
+        let ended = under_way.await;
+        self.0 = None;
+        ended
+    }
+}
 
 /// A resolver and the definition it was opened with.
 struct Open {
@@ -51,7 +79,7 @@ impl Open {
 impl OpenResolvers {
     /// The resolver with exactly this definition, if it is open.
     pub(crate) fn get(&self, wanted: &ResolverRef, now: Instant) -> Option<Arc<dyn UserIdResolver>> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let definitions = all.get_mut(&wanted.spec)?;
         definitions.retain(|open| open.is(wanted) || open.is_used(now));
         let known = definitions.iter_mut().find(|open| open.is(wanted))?;
@@ -59,9 +87,22 @@ impl OpenResolvers {
         Some(Arc::clone(&known.resolver))
     }
 
+    /// Waits for the turn to open a resolver. Otherwise each of the requests that find it closed would read all users into
+    /// memory.
+    pub(crate) async fn turn(&self, wanted: &ResolverRef) -> OwnedMutexGuard<Reading> {
+        let turn = {
+            let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+            if turns.len() >= OPEN_MAX {
+                turns.clear();
+            }
+            Arc::clone(turns.entry(wanted.spec.clone()).or_default())
+        };
+        turn.lock_owned().await
+    }
+
     /// Keeps a resolver that was opened.
     pub(crate) fn put(&self, wanted: &ResolverRef, resolver: Arc<dyn UserIdResolver>, now: Instant) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= OPEN_MAX {
             all.clear();
         }
@@ -80,7 +121,7 @@ impl OpenResolvers {
 
     /// The names of resolvers that read a file, each with a fingerprint that is equal where the files are.
     pub(crate) fn fingerprints(&self) -> Vec<(String, u64)> {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let current = |(spec, open): (&ResolverSpec, &Vec<Open>)| {
             let open = open.iter().max_by_key(|open| open.used)?;
             Some((spec.resolver().to_string(), open.resolver.fingerprint()?))
@@ -91,10 +132,10 @@ impl OpenResolvers {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt as _;
     use tessera_core::record::{Parameter, ResolverKind};
 
     use super::*;
-    use crate::resolver::PasswdResolver;
 
     fn definition(users: &str) -> (ResolverRef, Arc<dyn UserIdResolver>) {
         let parameters = [("content".into(), Parameter::Plain(users.into()))].into();
@@ -106,6 +147,29 @@ mod tests {
             attributes: Arc::default(),
         };
         (wanted, Arc::new(PasswdResolver::of_text("staff", &users.into()).unwrap()))
+    }
+
+    #[tokio::test]
+    async fn a_reading_that_nobody_has_waited_for_serves_the_next_request_for_the_same_definition() {
+        let (wanted, _) = definition("alice:x:1:1:Alice:/:/");
+        let (changed, _) = definition("bob:x:2:2:Bob:/:/");
+        let read = |users: &str| PasswdResolver::of_text("staff", &users.into());
+        for (next, has_alice) in [(&wanted, true), (&changed, false)] {
+            let open = OpenResolvers::default();
+            let (go_on, held) = std::sync::mpsc::channel::<()>();
+            let slow = move || {
+                held.recv().unwrap();
+                read("alice:x:1:1:Alice:/:/")
+            };
+            assert!(open.turn(&wanted).await.finish(&wanted.definition, slow).now_or_never().is_none());
+            go_on.send(()).unwrap();
+            let found =
+                open.turn(next).await.finish(&next.definition, move || read("bob:x:2:2:Bob:/:/")).await;
+            assert_eq!(
+                found.unwrap().unwrap().find_by_login("alice").await.unwrap().len(),
+                usize::from(has_alice)
+            );
+        }
     }
 
     #[test]
