@@ -43,6 +43,16 @@ function missed() {
     .map((element) => `too small for a finger: ${element.textContent.trim() || element.name}`);
 }
 
+/** Buttons that lie on a neighbour, as happens in a grid with too few cells. */
+function covered() {
+  const overlap = (one, other) =>
+    Math.min(one.right, other.right) - Math.max(one.left, other.left) > 1 &&
+    Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top) > 1;
+  return [...document.querySelectorAll(".button + .button")]
+    .filter((button) => overlap(button.getBoundingClientRect(), button.previousElementSibling.getBoundingClientRect()))
+    .map((button) => `lies on another button: ${button.textContent.trim()}`);
+}
+
 /** By how many pixels the page is too wide if its text is twice as large. */
 async function widthOfLargeText(page) {
   return page.evaluate(() => {
@@ -61,6 +71,7 @@ export async function inspect(page, name, { widths, height, locale, hasTouch }) 
   if (!hasTouch && (await widthOfLargeText(page)) > 0) found.push("large text scrolls sideways");
   for (const width of widths) {
     await page.setViewportSize({ width, height });
+    found.push(...(await page.evaluate(covered)));
     for (const [colorScheme, rules] of [["light", locale === "en" ? RULES : []], ["dark", locale === "en" ? COLOURS : []]]) {
       await page.emulateMedia({ colorScheme });
       found.push(...(await faults(page, rules)).map((fault) => `${width} ${colorScheme}: ${fault}`));

@@ -135,9 +135,11 @@ impl Gateways<'_> {
                 }
                 @if gateway.allows_unsigned { (Look::Warn.state(&html! { (language.say("Unsigned", "Unsigniert")) })) }
                 @if self.may_write {
-                    (button("", &asking("try"), None, language.say("Try…", "Testen…")))
-                    (button("", &asking("edit"), None, language.say("Change…", "Ändern…")))
-                    (button("stop", &asking("remove"), None, language.say("Remove…", "Entfernen…")))
+                    div.buttons {
+                        (button("", &asking("try"), None, language.say("Try…", "Testen…")))
+                        (button("", &asking("edit"), None, language.say("Change…", "Ändern…")))
+                        (button("stop", &asking("remove"), None, language.say("Remove…", "Entfernen…")))
+                    }
                 }
             }
         }
