@@ -1,7 +1,7 @@
 //! How every request passes through this crate: read it, identify the caller, run it on the node, render the result. Handlers
 //! see a [`Call`] and know nothing of cookies, statuses and metrics.
 
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::{Pin, pin};
 use std::sync::{Arc, OnceLock};
@@ -11,7 +11,7 @@ use axum::body::{Body, HttpBody as _};
 use axum::extract::{ConnectInfo, FromRequestParts as _, RawPathParams};
 use axum::response::{IntoResponse, Response};
 use bytes::{Bytes, BytesMut};
-use http::header::{ALLOW, CONTENT_TYPE, EXPECT, HeaderMap};
+use http::header::{ALLOW, CONTENT_TYPE, EXPECT, HeaderMap, HeaderName};
 use http::request::Parts;
 use http::{Method, Request, StatusCode};
 use http_body_util::BodyExt as _;
@@ -27,7 +27,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tracing::Instrument as _;
 
 use crate::auth::admission::{self, Denied};
-use crate::auth::client::Evidence;
+use crate::auth::client::{Evidence, written};
 use crate::auth::session::Session;
 use crate::auth::user::UserCookie;
 use crate::auth::watch::Watch;
@@ -58,6 +58,7 @@ const PART_PAUSE: Duration = Duration::from_millis(200);
 /// How long an import waits for another one to end.
 const IMPORT_PATIENCE: Duration = Duration::from_secs(5);
 
+static REPEAT_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// Longest `Idempotency-Key` in bytes.
 const REPEAT_KEY_MAX: usize = 128;
 const UNUSABLE_REPEAT_KEY: &str = "The Idempotency-Key header must be 1 to 128 visible ASCII characters.";
@@ -123,7 +124,7 @@ impl Call {
             self.visit.address.is_empty() || !self.caller.action.starts_with("manage/"),
             "a page has to name what it does"
         );
-        self.run_by(self.caller.clone(), request).await
+        self.run_by(&self.caller, request).await
     }
 
     /// The same under the name of the call that does only this. Pages do several things under one address, and the audit trail
@@ -133,7 +134,7 @@ impl Call {
         action: &str,
         request: R,
     ) -> Result<R::Reply, Failure> {
-        self.run_by(Caller { action: action.to_owned(), ..self.caller.clone() }, request).await
+        self.run_by(&Caller { action: action.to_owned(), ..self.caller.clone() }, request).await
     }
 
     /// The same for code that pages share with a call.
@@ -142,14 +143,14 @@ impl Call {
         self
     }
 
-    async fn run_by<R: context::Request>(&self, caller: Caller, request: R) -> Result<R::Reply, Failure> {
+    async fn run_by<R: context::Request>(&self, caller: &Caller, request: R) -> Result<R::Reply, Failure> {
         debug_assert!(
             self.access.covers(R::RIGHT),
             "the route table names another right: {}",
             self.caller.action
         );
         let request = Guarded { request, refusals: &self.shared.refusals, findings: &self.findings };
-        let (reply, about) = self.shared.node.run_login(request, caller).await.map_err(Failure::Run)?;
+        let (reply, about) = self.shared.node.run_login(&request, caller).await.map_err(Failure::Run)?;
         self.findings.add(about);
         reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })
     }
@@ -254,7 +255,7 @@ pub(crate) async fn serve(
     shared: Arc<Shared>,
     endpoint: Arc<Endpoint>,
     handler: Handler,
-    mut request: Request<Body>,
+    request: Request<Body>,
 ) -> Response {
     let id = RequestId::of(request.headers());
     if !endpoint.methods.allow(request.method()) {
@@ -264,15 +265,16 @@ pub(crate) async fn serve(
     // At the highest level, so that every log line of the request carries the id.
     let span = tracing::error_span!("request", request.id = %id.0, endpoint = endpoint.metrics.path);
     let header = id.header();
-    request.extensions_mut().insert(id);
-    let visit = endpoint.is_page.then(|| Visit::of(&request));
+    let visit = endpoint.is_page.then(|| Visit::of(&request, &id));
     let (begin, _open) = (Instant::now(), shared.metrics.open());
     let limit = endpoint.takes.time_max(shared.settings.request_timeout);
     let patience = Arc::<Patience>::default();
-    let answered =
-        pin!(answer(&shared, &endpoint, &handler, (request, visit.clone().unwrap_or_default()), &patience));
-    let reply = patience.wait(limit, answered).instrument(span.clone()).await.unwrap_or_else(|limit| {
-        span.in_scope(|| tracing::warn!(limit_ms = limit.as_millis(), "the request took too long"));
+    let arrived = (request, id, visit.clone().unwrap_or_default());
+    let mut answered = pin!(answer(&shared, &endpoint, &handler, arrived, &patience));
+    // `Instrument` would copy the span and enter it once more at the end.
+    let answered = pin!(poll_fn(|cx| span.in_scope(|| answered.as_mut().poll(cx))));
+    let reply = patience.wait(limit, answered).await.unwrap_or_else(|limit| {
+        tracing::warn!(parent: &span, limit_ms = limit.as_millis(), "the request took too long");
         shared.metrics.turned_away(Limit::Time);
         Reply::unavailable()
     });
@@ -282,13 +284,12 @@ pub(crate) async fn serve(
     };
     let duration = begin.elapsed();
     endpoint.metrics.observe(reply.ending, duration);
-    span.in_scope(|| {
-        tracing::debug!(
-            status = reply.status.as_u16(),
-            duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX),
-            "request answered"
-        );
-    });
+    tracing::debug!(
+        parent: &span,
+        status = reply.status.as_u16(),
+        duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX),
+        "request answered"
+    );
     reply.secured(shared.settings.https).header(request_id::HEADER, header).into_response()
 }
 
@@ -306,7 +307,7 @@ async fn answer(
     shared: &Arc<Shared>,
     endpoint: &Endpoint,
     handler: &Handler,
-    (request, visit): (Request<Body>, Visit),
+    (request, id, visit): (Request<Body>, RequestId, Visit),
     patience: &Arc<Patience>,
 ) -> Reply {
     let access = endpoint.access;
@@ -323,7 +324,7 @@ async fn answer(
         Err(page) => return page,
     };
     let configuration = shared.node.configuration();
-    let caller = caller(shared, &configuration, &parts, &params);
+    let caller = caller(shared, &configuration, &parts, &params, id);
     let httperror = params.control().httperror.clone();
     let Ok(repeat_key) = repeat_key(&parts) else {
         return plain_page(StatusCode::BAD_REQUEST, UNUSABLE_REPEAT_KEY);
@@ -356,7 +357,7 @@ async fn answer(
         if endpoint.is_page && matches!(denied, Denied::NotAuthenticated) {
             return visit.to_login();
         }
-        return admission::deny(&call, denied, errors).await;
+        return Box::pin(admission::deny(&call, denied, errors)).await;
     }
     if let Some(page) = guard::caller_turned_away(&call, &mut concerned) {
         return page;
@@ -366,11 +367,11 @@ async fn answer(
     let audit = Audit::of(&call, endpoint);
     let reply = match handled(call, endpoint, handler).await {
         Ok(reply) => reply,
-        Err(failure) if endpoint.is_page => match audit.refused(shared, failure).await {
+        Err(failure) if endpoint.is_page => match Box::pin(audit.refused(shared, failure)).await {
             Ok((refusal, ..)) => fault::refused(&visit, &refusal),
             Err(reply) => reply,
         },
-        Err(failure) => audit.failed(shared, failure, errors).await,
+        Err(failure) => Box::pin(audit.failed(shared, failure, errors)).await,
     };
     let reply = guard::settle(shared, concerned, &findings, reply.ending).unwrap_or(reply);
     admission::refresh(shared, session.as_ref(), reply)
@@ -474,7 +475,7 @@ fn to_u64(length: usize) -> u64 {
 
 /// The client's `Idempotency-Key`, if any; an error if it is unusable.
 fn repeat_key(parts: &Parts) -> Result<Option<String>, ()> {
-    let Some(value) = parts.headers.get("idempotency-key") else { return Ok(None) };
+    let Some(value) = parts.headers.get(&REPEAT_KEY) else { return Ok(None) };
     let key = value.to_str().map_err(drop)?;
     if (1..=REPEAT_KEY_MAX).contains(&key.len()) { Ok(Some(key.to_owned())) } else { Err(()) }
 }
@@ -501,14 +502,20 @@ pub(crate) fn client(
     evidence.address()
 }
 
-fn caller(shared: &Shared, configuration: &Configuration, parts: &Parts, params: &Params) -> Caller {
+fn caller(
+    shared: &Shared,
+    configuration: &Configuration,
+    parts: &Parts,
+    params: &Params,
+    id: RequestId,
+) -> Caller {
     let parameter = params.control().client.as_deref().filter(|_| shared.settings.client_from_parameter);
     Caller {
-        client: client(shared, configuration, parts, parameter).to_string(),
-        server: String::new(),
+        client: written(client(shared, configuration, parts, parameter)),
+        server: shared.node.name().to_owned(),
         action: parts.uri.path().trim_start_matches('/').to_owned(),
         administrator: None,
-        request_id: parts.extensions.get::<RequestId>().map(|id| id.0.clone()).unwrap_or_default(),
+        request_id: id.0,
         latin1: params.is_latin1(),
     }
 }

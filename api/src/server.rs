@@ -13,6 +13,8 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::ConnectInfo;
+use futures::future::{Either, select};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use http::header::{CONNECTION, HeaderValue};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -46,7 +48,6 @@ const LINGER: Duration = Duration::from_millis(300);
 /// Pause after a failed accept (too many open files), so that the loop does not spin.
 pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 const CLOSE: HeaderValue = HeaderValue::from_static("close");
-const HEADERS_MAX: usize = 100;
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
 /// The certificates of the web API. All clones change together.
@@ -348,25 +349,27 @@ where
             Ok::<_, Infallible>(reply)
         }
     });
+    // hyper takes 100 headers. Saying so would make it copy room for all of them with each request.
     let mut server = http1::Builder::new();
     server
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_TIMEOUT)
-        .max_headers(HEADERS_MAX)
         .max_buf_size(HEAD_BYTES_MAX)
-        .pipeline_flush(true);
+        // Head and body in one buffer. `pipeline_flush` would do that too, and lose the reply to a head that cannot be read.
+        .writev(false);
     let mut connection = std::pin::pin!(server.serve_connection(TokioIo::new(stream), service));
-    let result = tokio::select! {
-        result = &mut connection => result,
-        () = async { drop(closing.wait_for(|close| *close).await) } => {
-            connection.as_mut().graceful_shutdown();
-            connection.await
+    // In a set of its own this is only polled when it is woken, and not with every step of every request.
+    let mut asked_to_end = FuturesUnordered::from_iter([async {
+        tokio::select! {
+            _ = closing.wait_for(|close| *close) => true,
+            // The last reply of a connection that was used may still be on the way.
+            () = crowd.wants_place_of(&activity) => activity.was_used(),
         }
-        () = crowd.wants_place_of(&activity) => {
-            if !activity.was_used() {
-                return;
-            }
-            // Its last reply may still be on the way.
+    }]);
+    let result = match select(connection.as_mut(), asked_to_end.next()).await {
+        Either::Left((result, _)) => result,
+        Either::Right((Some(false), _)) => return,
+        Either::Right((_, mut connection)) => {
             connection.as_mut().graceful_shutdown();
             connection.await
         }

@@ -65,7 +65,8 @@ pub fn name_of(spec: &ResolverSpec) -> &str {
 
 /// As [`name_of`], for a specification that is read in place.
 pub(crate) fn name_in(spec: &str) -> &str {
-    spec.rsplit_once('.').map_or(spec, |(_, name)| name)
+    // Names are short, and `rsplit_once` takes long to begin.
+    spec.bytes().rposition(|byte| byte == b'.').and_then(|dot| spec.get(dot + 1..)).unwrap_or(spec)
 }
 
 /// Whether this is the resolver of the local administrators, whose users are records of this cluster.

@@ -25,6 +25,9 @@ const RETENTION_DAYS: &str = "audit.retention_days";
 /// About this many audit rows are kept at most.
 const RETENTION_ROWS: &str = "audit.retention_rows";
 
+/// The realm of a login without one.
+const DEFAULT_REALM: &str = "DefaultRealm";
+
 /// When the lock of a token ends by itself, unless a policy says otherwise.
 const LOCK_ENDS: &str = "DefaultLockEnds";
 
@@ -41,6 +44,8 @@ pub struct AuditRetention {
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     entries: BTreeMap<SettingKey, Arc<SettingV1>>,
+    /// Kept ready, because most logins need it.
+    default_realm: Option<RealmName>,
 }
 
 /// Whether and how precisely logins are dated (`token.last_access`).
@@ -79,7 +84,12 @@ pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
 impl Settings {
     /// Adds or replaces an entry.
     pub fn insert(&mut self, key: SettingKey, entry: Arc<SettingV1>) {
+        let is_default_realm = key.as_str() == DEFAULT_REALM;
         self.entries.insert(key, entry);
+        if is_default_realm {
+            self.default_realm =
+                self.text(DEFAULT_REALM).filter(|name| !name.trim().is_empty()).map(RealmName::folded);
+        }
     }
 
     /// All entries by key.
@@ -127,7 +137,8 @@ impl Settings {
     #[must_use]
     pub fn switch(&self, key: &str, fallback: bool) -> bool {
         self.text(key).map_or(fallback, |text| {
-            matches!(text.trim().to_ascii_lowercase().as_str(), "true" | "1" | "yes" | "on")
+            let text = text.trim();
+            ["true", "1", "yes", "on"].iter().any(|word| text.eq_ignore_ascii_case(word))
         })
     }
 
@@ -264,7 +275,7 @@ impl Settings {
     /// `DefaultRealm`: the realm of a login without one.
     #[must_use]
     pub fn default_realm(&self) -> Option<RealmName> {
-        self.text("DefaultRealm").filter(|name| !name.trim().is_empty()).map(RealmName::folded)
+        self.default_realm.clone()
     }
 
     /// `splitAtSign`: logins contain their realm.

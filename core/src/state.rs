@@ -45,6 +45,11 @@ pub trait StateRead {
     /// The replicated time: the latest time stamp of any transaction.
     fn time(&self) -> UnixMillis;
 
+    /// Revision of the record under a key; 0 if there is none.
+    fn record_revision(&self, key: &Key) -> Revision {
+        self.record(key).map_or(Revision(0), |slot| slot.revision)
+    }
+
     /// A token's usage; a token without one has never been used.
     fn usage(&self, serial: &Serial) -> Arc<UsageV1> {
         match self.record(&Key::Usage(serial.clone())).map(|slot| slot.record) {

@@ -24,13 +24,13 @@ pub fn without_blanks(otp: &str) -> SecretText {
 /// which nobody types.
 #[must_use]
 pub fn is_garbled(text: &str) -> bool {
-    text.contains(char::REPLACEMENT_CHARACTER)
+    !text.is_ascii() && text.contains(char::REPLACEMENT_CHARACTER)
 }
 
 /// The text with each letter and its accents composed into one character, where there is one.
 #[must_use]
 pub fn composed(text: &str) -> Cow<'_, str> {
-    if is_nfc(text) { text.into() } else { text.nfc().collect::<String>().into() }
+    if text.is_ascii() || is_nfc(text) { text.into() } else { text.nfc().collect::<String>().into() }
 }
 
 /// The text with accents as separate characters.

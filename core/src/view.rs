@@ -27,7 +27,9 @@ pub struct TokenChange {
 pub struct View<'a> {
     state: &'a dyn StateRead,
     configuration: Arc<Configuration>,
-    /// What was read: its revision, and the record if it is one. Nothing is looked up twice.
+    /// The revision of the configuration, once that was read. A login does so dozens of times, so it is kept apart.
+    configuration_read: Option<Revision>,
+    /// What else was read: its revision, and the record if it is one. Nothing is looked up twice.
     reads: BTreeMap<Dependency, (Revision, Option<Slot>)>,
     writes: BTreeMap<Key, Option<Record>>,
 }
@@ -42,13 +44,18 @@ impl<'a> View<'a> {
     /// A view of a pinned state. `configuration` must have been loaded from the same state.
     #[must_use]
     pub fn new(state: &'a dyn StateRead, configuration: Arc<Configuration>) -> Self {
-        Self { state, configuration, reads: BTreeMap::new(), writes: BTreeMap::new() }
+        Self {
+            state,
+            configuration,
+            configuration_read: None,
+            reads: BTreeMap::new(),
+            writes: BTreeMap::new(),
+        }
     }
 
     /// The compiled configuration; the decision depends on it from now on.
     pub fn configuration(&mut self) -> Arc<Configuration> {
-        let revision = self.configuration.revision;
-        self.reads.insert(Dependency::Index(IndexKey::Configuration), (revision, None));
+        self.configuration_read = Some(self.configuration.revision);
         self.configuration.clone()
     }
 
@@ -156,7 +163,10 @@ impl<'a> View<'a> {
 
     /// Everything read, as preconditions, and everything to be written.
     #[must_use]
-    pub fn finish(self) -> (Vec<Expectation>, Vec<(Key, Option<Record>)>) {
+    pub fn finish(mut self) -> (Vec<Expectation>, Vec<(Key, Option<Record>)>) {
+        if let Some(revision) = self.configuration_read {
+            self.reads.insert(Dependency::Index(IndexKey::Configuration), (revision, None));
+        }
         let expects =
             self.reads.into_iter().map(|(dependency, (revision, _))| Expectation { dependency, revision });
         (expects.collect(), self.writes.into_iter().collect())

@@ -62,7 +62,7 @@ impl NodeKeys {
     /// The keys for decisions on a state. If they do not fit it, which [`crate::keys::check`] finds out, whatever needs the
     /// missing key fails and everything else goes on.
     pub(crate) fn of(&self, state: &dyn StateRead) -> Arc<Keyring> {
-        let revision = rotation::current_key(state).map_or(Revision(0), |(_, revision)| revision);
+        let revision = rotation::key_revision(state);
         let ready = self.ready.load();
         let generation = self.generation.load(Ordering::Acquire);
         if ready.revision == revision && ready.generation == generation {

@@ -231,10 +231,10 @@ impl Node {
     /// As [`Self::run`].
     pub async fn run_login<R: Request>(
         &self,
-        request: R,
-        caller: Caller,
+        request: &R,
+        caller: &Caller,
     ) -> Result<(Result<R::Reply, Refusal>, BTreeSet<LoginSubject>), RunError> {
-        self.usable()?.run_whole(&request, caller).await.map(|answered| (answered.reply, answered.about))
+        self.usable()?.run_whole(request, caller).await.map(|answered| (answered.reply, answered.about))
     }
 
     /// As [`Self::run`], for lists whose remaining items are produced later.
@@ -246,7 +246,7 @@ impl Node {
         request: R,
         caller: Caller,
     ) -> Result<(Result<R::Reply, Refusal>, Pinned), RunError> {
-        let Answered { reply, state, turns, .. } = self.usable()?.run_whole(&request, caller.clone()).await?;
+        let Answered { reply, state, turns, .. } = self.usable()?.run_whole(&request, &caller).await?;
         Ok((reply, Pinned::new(self.clone(), caller, state, turns)))
     }
 

@@ -8,7 +8,9 @@ mod job;
 
 use std::collections::BTreeSet;
 use std::future::Future;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -31,7 +33,7 @@ use tessera_core::txn::{Outcome, Revision, Txn};
 use tessera_core::user::TransactionId;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::block_in_place;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 
 use self::job::Job;
 use crate::entropy::{self, NoEntropy};
@@ -226,14 +228,14 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         request: &R,
         caller: Caller,
     ) -> Result<Result<R::Reply, Refusal>, RunError> {
-        self.run_whole(request, caller).await.map(|answered| answered.reply)
+        self.run_whole(request, &caller).await.map(|answered| answered.reply)
     }
 
     /// As [`Self::run`], but also returns what the reply is based on.
     pub(crate) async fn run_whole<R: Request>(
         &self,
         request: &R,
-        caller: Caller,
+        caller: &Caller,
     ) -> Result<Answered<R::Reply, S::State>, RunError> {
         let mut kept = None;
         let (answered, undelivered) = {
@@ -249,21 +251,16 @@ impl<S: Replica, O: Outside> Runner<S, O> {
     fn on_heap<'a>(
         &'a self,
         job: &'a mut Job<'_>,
-        caller: Caller,
+        caller: &'a Caller,
     ) -> BoxFuture<'a, Result<Answered<(), S::State>, RunError>> {
         Box::pin(self.run_job(job, caller))
     }
 
-    async fn run_job(
-        &self,
-        job: &mut Job<'_>,
-        mut caller: Caller,
-    ) -> Result<Answered<(), S::State>, RunError> {
-        if caller.server.is_empty() {
-            caller.server.clone_from(&self.name);
-        }
+    async fn run_job(&self, job: &mut Job<'_>, caller: &Caller) -> Result<Answered<(), S::State>, RunError> {
+        let named = caller.server.is_empty().then(|| Caller { server: self.name.clone(), ..caller.clone() });
+        let caller = named.as_ref().unwrap_or(caller);
         let timer = self.metrics.seconds.start_timer();
-        let result = self.committed(job, &caller).await;
+        let result = self.committed(job, caller).await;
         timer.observe_duration();
         let label = match &result {
             Ok(Committed { reply: Ok(_), .. }) => "committed",
@@ -326,14 +323,14 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         let patience = if job.slow { self.patience.max(SLOW_PATIENCE) } else { self.patience };
         let mut progress = Progress::new(patience);
         let deadline = progress.deadline;
-        timeout_at(deadline, self.store.knows_time()).await.map_err(|_| RunError::Unavailable)?;
+        within(deadline, pin!(self.store.knows_time())).await.map_err(|_| RunError::Unavailable)?;
         let _turn = match job.lane.take() {
             Some(lane) => {
-                Some(timeout_at(deadline, self.lanes.enter(&lane)).await.map_err(|_| RunError::Busy)?)
+                Some(within(deadline, pin!(self.lanes.enter(&lane))).await.map_err(|_| RunError::Busy)?)
             }
             None => None,
         };
-        let mut state = if job.lists { self.newest(deadline).await? } else { self.store.view() };
+        let mut state = if job.lists { Box::pin(self.newest(deadline)).await? } else { self.store.view() };
         for _ in 0..ATTEMPTS_MAX {
             let Decision { reply, txn, effects, about } =
                 self.decide(job, caller, &*state, &mut progress).await?;
@@ -343,8 +340,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
                 return Ok(Committed { reply, effects, about, state, turns: progress.turns });
             }
             let login = Login::of(&txn.history);
-            let commit = self.store.commit(txn);
-            let outcome = timeout_at(deadline + COMMIT_GRACE, commit).await;
+            let outcome = timeout_at(deadline + COMMIT_GRACE, pin!(self.store.commit(txn))).await;
             match outcome.map_err(|_| RunError::OutcomeUnknown)??.settled() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
@@ -352,7 +348,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
                 }
                 Outcome::Conflict(_, revision) => {
                     self.metrics.conflicts.inc();
-                    state = self.state_after(revision, deadline).await?;
+                    state = Box::pin(self.state_after(revision, deadline)).await?;
                 }
                 Outcome::UnknownSession => return Err(RunError::Defect(RunDefect::Session)),
                 Outcome::Duplicate(_) => return Err(RunError::OutcomeUnknown),
@@ -477,9 +473,11 @@ impl<S: Replica, O: Outside> Runner<S, O> {
     ) -> Answer {
         let asked = Instant::now();
         let limit = until.min(asked + patience);
-        let answer = timeout_at(limit, self.outside.answer(question, keyring)).await;
-        let took = limit.saturating_duration_since(asked).as_millis();
-        let none = || Answer::Unavailable(format!("no answer within {took} ms"));
+        let answer = within(limit, pin!(self.outside.answer(question, keyring))).await;
+        let none = || {
+            let took = limit.saturating_duration_since(asked).as_millis();
+            Answer::Unavailable(format!("no answer within {took} ms"))
+        };
         let answer = if limit < until { Some(answer.unwrap_or_else(|_| none())) } else { answer.ok() };
         self.metrics.count_question(question, answer.as_ref(), asked.elapsed());
         answer.unwrap_or_else(none)
@@ -526,6 +524,14 @@ const fn may_decide(question: &Question) -> bool {
             | Question::UserByLogin { .. }
             | Question::PasswordMark { .. }
     )
+}
+
+/// As [`timeout_at`], for what is nearly always ready at once and then needs no timer.
+async fn within<F: Future>(deadline: Instant, mut work: Pin<&mut F>) -> Result<F::Output, Elapsed> {
+    match futures::poll!(work.as_mut()) {
+        Poll::Ready(done) => Ok(done),
+        Poll::Pending => timeout_at(deadline, work).await,
+    }
 }
 
 /// Does work that takes long while other threads look after the requests that wait on this one.

@@ -50,7 +50,7 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     match log.format {
         LogFormat::Text => {
-            let lines = lines.with_ansi(false).with_filter_reloading();
+            let lines = lines.with_filter_reloading();
             let handle = lines.reload_handle();
             lines.finish().try_init()?;
             keep(move |filter| handle.reload(filter).is_ok());

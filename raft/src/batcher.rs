@@ -8,7 +8,7 @@
 
 use std::{
     sync::{
-        Arc,
+        Arc, Weak,
         atomic::{AtomicU64, Ordering},
     },
     time::{Duration, Instant},
@@ -148,6 +148,17 @@ pub(crate) struct Batcher {
     counters: Arc<BatchCounters>,
 }
 
+/// A look at the leader's queue that does not keep it open.
+#[derive(Debug)]
+pub(crate) struct Backlog(Weak<Writer<Proposal>>);
+
+impl Backlog {
+    /// Whether commands wait for the next entry.
+    pub(crate) fn is_waiting(&self) -> bool {
+        self.0.upgrade().is_some_and(|queue| queue.len() > 0)
+    }
+}
+
 impl Batcher {
     /// Starts the queue. Must be called on the runtime of Raft.
     pub(crate) fn start(
@@ -204,6 +215,10 @@ impl Batcher {
     /// Number of commands waiting.
     pub(crate) fn queued(&self) -> usize {
         self.queue.len()
+    }
+
+    pub(crate) fn backlog(&self) -> Backlog {
+        Backlog(Arc::downgrade(&self.queue))
     }
 
     pub(crate) fn counters(&self) -> &BatchCounters {

@@ -15,7 +15,7 @@ use std::{
     sync::{
         Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
-        mpsc::{RecvTimeoutError, SyncSender, sync_channel},
+        mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel},
     },
     thread::JoinHandle,
     time::{Duration, Instant},
@@ -254,7 +254,21 @@ impl History {
     /// # Errors
     /// When the writer has ended.
     pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
-        self.requests.send(Request::Append(rows)).map_err(|_| HistoryError::Closed)
+        match self.requests.try_send(Request::Append(rows)) {
+            Ok(()) => Ok(()),
+            Err(TrySendError::Full(request)) => self.urge(request),
+            Err(TrySendError::Disconnected(_)) => Err(HistoryError::Closed),
+        }
+    }
+
+    /// Hands the writer a request that should not wait while it gathers rows.
+    fn urge(&self, request: Request) -> Result<(), HistoryError> {
+        let wake = || self.thread.iter().for_each(|writer| writer.thread().unpark());
+        // First for room in the queue, then for the request itself.
+        wake();
+        self.requests.send(request).map_err(|_| HistoryError::Closed)?;
+        wake();
+        Ok(())
     }
 
     /// Stores rows fetched from a peer, after checking them against the chain, and waits until that is done.
@@ -295,7 +309,7 @@ impl History {
         request: impl FnOnce(SyncSender<Result<(), HistoryError>>) -> Request,
     ) -> Result<(), HistoryError> {
         let (answer, answered) = sync_channel(1);
-        self.requests.send(request(answer)).map_err(|_| HistoryError::Closed)?;
+        self.urge(request(answer))?;
         answered.recv().map_err(|_| HistoryError::Closed)?
     }
 }
@@ -310,7 +324,7 @@ impl Drop for History {
             }
         }
         // This fails only when the thread has already ended.
-        let _ = self.requests.send(Request::Close);
+        let _ = self.urge(Request::Close);
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {

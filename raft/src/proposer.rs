@@ -1,10 +1,9 @@
 //! Brings a command to the leader, whoever that is, and finds out what became of it.
 
-use std::{sync::Arc, time::Duration};
+use std::{pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use openraft::{Raft, ServerState};
-use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
@@ -65,11 +64,6 @@ pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
     }
 }
 
-/// Waits until the leader that was last seen in the metrics is another one, or Raft has stopped.
-async fn replaced(metrics: &mut watch::Receiver<ServerMetrics>, leader: &Leader) {
-    while metrics.changed().await.is_ok() && leader_of(&metrics.borrow_and_update()) == *leader {}
-}
-
 /// Proposes commands at this node or at the leader.
 #[derive(Clone)]
 pub(crate) struct Proposer {
@@ -89,12 +83,14 @@ impl Proposer {
                 return if unknown { Fate::Unknown } else { Fate::Stopping };
             }
             let leader = leader_of(&metrics.borrow_and_update());
+            let attempt = pin!(self.attempt(&leader, command.clone()));
             let proposed = tokio::select! {
-                proposed = timeout_at(deadline, self.attempt(&leader, command.clone())) => {
+                biased;
+                proposed = timeout_at(deadline, attempt) => {
                     proposed.unwrap_or(if leader == Leader::Nobody { Proposed::NotLeader(None) } else { Proposed::Unknown })
                 }
                 // The command may be in the former leader's log; its successor knows or takes it anew.
-                () = replaced(&mut metrics, &leader) => Proposed::Unknown,
+                _ = reached(&mut metrics, |metrics| leader_of(metrics) != leader) => Proposed::Unknown,
             };
             match proposed {
                 Proposed::Reply(reply) => return Fate::Reply { reply, retried: unknown },

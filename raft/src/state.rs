@@ -346,6 +346,10 @@ impl StateRead for State {
         self.records.get(key)
     }
 
+    fn record_revision(&self, key: &Key) -> Revision {
+        self.records.revision(key)
+    }
+
     fn index(&self, index: &IndexKey) -> (Revision, Vec<Key>) {
         self.records.index(index)
     }

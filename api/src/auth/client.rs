@@ -119,6 +119,20 @@ impl<'a> Evidence<'a> {
     }
 }
 
+/// An address as `Display` writes it, which takes a thousand instructions for four numbers.
+pub(crate) fn written(address: IpAddr) -> String {
+    let IpAddr::V4(address) = address else { return address.to_string() };
+    let mut text = String::with_capacity(16);
+    for octet in address.octets() {
+        for unit in [100, 10, 1].into_iter().filter(|unit| octet >= *unit || *unit == 1) {
+            text.push(char::from(b'0' + octet / unit % 10));
+        }
+        text.push('.');
+    }
+    text.pop();
+    text
+}
+
 /// An address with or without port, quotes and brackets.
 fn parse_address(text: &str) -> Option<IpAddr> {
     let text = text.trim().trim_matches('"');
@@ -176,6 +190,14 @@ mod tests {
             settings: &settings,
         };
         assert_eq!(evidence.address().to_string(), expected);
+    }
+
+    #[test]
+    fn addresses_are_written_as_the_standard_library_does() {
+        let all = (0..=u8::MAX).map(|octet| IpAddr::from([octet, !octet, 0, octet]));
+        for address in all.chain([IpAddr::from([0x2001, 0xdb8, 0, 0, 0, 0, 0, 1])]) {
+            assert_eq!(written(address), address.to_string());
+        }
     }
 
     #[test]

@@ -36,7 +36,7 @@ pub(crate) struct Visit {
 }
 
 impl Visit {
-    pub(crate) fn of(request: &Request<Body>) -> Self {
+    pub(crate) fn of(request: &Request<Body>, id: &RequestId) -> Self {
         let (headers, posts) = (request.headers(), *request.method() == Method::POST);
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let chosen = cookie::read(headers, LANGUAGE).and_then(Language::of);
@@ -44,7 +44,7 @@ impl Visit {
         Self {
             language: chosen.or_else(accepted).unwrap_or_default(),
             address: if posts { page_of_form(headers) } else { path_and_query(request.uri()) },
-            request: request.extensions().get::<RequestId>().map(|id| id.0.clone()).unwrap_or_default(),
+            request: id.0.clone(),
             comes_from_elsewhere: posts && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
             accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
             was_signed_in: cookie::common_csrf(headers).is_some(),

@@ -1,5 +1,7 @@
 //! From the bytes of a request to its parameters.
 
+use std::borrow::Cow;
+
 use percent_encoding::percent_decode;
 use tessera_core::typed::is_garbled;
 use zeroize::Zeroizing;
@@ -39,9 +41,11 @@ impl BodyKind {
     pub fn of(content_type: Option<&str>) -> Self {
         let Some(header) = content_type else { return Self::None };
         let (mime, attributes) = header.split_once(';').unwrap_or((header, ""));
-        let mime = mime.trim().to_ascii_lowercase();
-        match mime.as_str() {
-            "application/x-www-form-urlencoded" => Self::Form,
+        let mime = mime.trim();
+        if mime.eq_ignore_ascii_case("application/x-www-form-urlencoded") {
+            return Self::Form;
+        }
+        match mime.to_ascii_lowercase().as_str() {
             "application/json" => Self::Json,
             "multipart/form-data" => boundary(attributes).map_or(Self::None, Self::Multipart),
             other if other.starts_with("application/") && other.ends_with("+json") => Self::Json,
@@ -99,15 +103,17 @@ impl Collector {
             let at = pair.iter().position(|byte| *byte == b'=').unwrap_or(pair.len());
             let (name, value) = pair.split_at_checked(at).unwrap_or((pair, b""));
             let (name, value) = (self.form_text(name), self.form_text(value.get(1..).unwrap_or_default()));
-            self.add(&name, value)?;
+            self.add(&name, value.into_owned())?;
         }
         Ok(())
     }
 
     /// A name or value of a form. Most have nothing to decode.
-    fn form_text(&mut self, bytes: &[u8]) -> String {
-        let is_encoded = bytes.iter().any(|byte| matches!(byte, b'+' | b'%'));
-        if is_encoded { self.text(&form_decoded(bytes)) } else { self.text(bytes) }
+    fn form_text<'a>(&mut self, bytes: &'a [u8]) -> Cow<'a, str> {
+        if bytes.iter().any(|byte| matches!(byte, b'+' | b'%')) {
+            return self.text(&form_decoded(bytes)).into();
+        }
+        std::str::from_utf8(bytes).map_or_else(|_| self.text(bytes).into(), Cow::Borrowed)
     }
 
     /// Text of the request. If it is not UTF-8, that is noted, and it is read as old programs mean it.

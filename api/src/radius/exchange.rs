@@ -108,7 +108,7 @@ impl Admitted {
     ) -> Result<Verdict, RunError> {
         let shared = &self.server.shared;
         let request = Guarded { request, refusals: &shared.refusals, findings };
-        let (verdict, about) = shared.node.run_login(request, caller.clone()).await?;
+        let (verdict, about) = shared.node.run_login(&request, caller).await?;
         findings.add(about);
         Ok(verdict.unwrap_or_default())
     }

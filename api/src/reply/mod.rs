@@ -13,6 +13,7 @@ mod xml;
 
 use std::borrow::Cow;
 use std::io;
+use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
@@ -243,6 +244,14 @@ fn envelope<R: Serialize, D: Serialize>(result: R, id: u64, detail: Option<D>) -
 /// The success envelope. `detail` must be `None` when there is nothing to say.
 pub(crate) fn success<V: Serialize, D: Serialize>(value: V, id: u64, detail: Option<D>) -> Reply {
     envelope(Success { status: true, value }, id, detail)
+}
+
+/// As [`success`] with `id` 0 and no detail, which answers nearly all logins.
+pub(crate) fn yes_or_no(is_yes: bool) -> Reply {
+    static BODIES: LazyLock<[Bytes; 2]> =
+        LazyLock::new(|| [true, false].map(|value| success(value, 0, NO_DETAIL).body));
+    let [yes, no] = &*BODIES;
+    Reply::new(JSON, Bytes::from_static(if is_yes { yes } else { no }))
 }
 
 /// The success envelope with `id` 1 and no detail, as most calls answer.

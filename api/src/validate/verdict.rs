@@ -148,12 +148,18 @@ impl QrWish {
 
 /// The answer "no", without a reason.
 pub(super) fn no() -> Reply {
-    reply::success(false, 0, NO_DETAIL).ending(Ending::Rejected)
+    reply::yes_or_no(false).ending(Ending::Rejected)
 }
 
 /// The JSON (or QR) reply to a verdict.
 pub(super) fn render(verdict: &Verdict, qr: Option<&QrWish>) -> Reply {
-    render_as(verdict.accepted, verdict, qr)
+    let is_bare =
+        verdict.challenge.is_none() && verdict.auth_info.is_none() && detail::members(verdict).is_none();
+    match (is_bare, verdict.accepted) {
+        (true, true) => reply::yes_or_no(true),
+        (true, false) => no(),
+        (false, accepted) => render_as(accepted, verdict, qr),
+    }
 }
 
 /// The reply to a verdict with a `result.value` that says more than yes or no.

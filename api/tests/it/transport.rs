@@ -87,6 +87,24 @@ async fn connections_are_kept_until_the_server_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_head_that_cannot_be_read_is_answered_with_the_reason() {
+    let server = Server::start().await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let (_phase, phases) = watch::channel(Serving::Normal);
+    tokio::spawn(serve(listener, None, server.router.clone(), phases));
+    let more = |headers| "X-More: 1\r\n".repeat(headers);
+    for (headers, status) in [(more(100), "200"), (more(101), "431"), ("no colon\r\n".to_owned(), "400")] {
+        let request = format!("GET /validate/ok HTTP/1.0\r\n{headers}\r\n");
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut reply = String::new();
+        stream.read_to_string(&mut reply).await.unwrap();
+        assert_eq!(reply.split(' ').nth(1), Some(status), "{reply}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
     const REQUEST: &str = "GET /validate/ok HTTP/1.1\r\nHost: localhost\r\n\r\n";
     let server = Server::start().await;

@@ -19,6 +19,7 @@ mod freeradius;
 mod hardware;
 mod idle;
 mod lists;
+mod log;
 mod machines;
 mod messages;
 mod outage;

@@ -8,10 +8,10 @@ use std::ops::Range;
 
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
-use zeroize::{Zeroize, Zeroizing};
+use zeroize::{Zeroize, Zeroizing, optimization_barrier};
 
-/// Counters that go through each step together.
-const LANES: usize = 8;
+/// Counters that go through each step together; the usual window is one round.
+const LANES: usize = 10;
 
 /// A hash with blocks of so many bytes (FIPS 180-4).
 pub(super) trait Blocks<const BLOCK: usize>: Digest {
@@ -70,14 +70,17 @@ impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
     pub(super) fn new(key: &[u8]) -> Self {
         let hashed = (key.len() > BLOCK).then(|| Zeroizing::new(H::digest(key).to_vec()));
         let key = hashed.as_ref().map_or(key, |hashed| hashed);
-        let absorbed = |pad: u8| {
-            let mut block = Zeroizing::new([pad; BLOCK]);
-            block.iter_mut().zip(key).for_each(|(byte, of_key)| *byte ^= of_key);
-            let mut state = Zeroizing::new(H::START);
-            H::compress(&mut state, &block);
-            state
-        };
-        Self { inner: absorbed(0x36), outer: absorbed(0x5c) }
+        let mut mac = Self { inner: H::START.into(), outer: H::START.into() };
+        let mut pads = [[0x36; BLOCK], [0x5c; BLOCK]];
+        for pad in &mut pads {
+            pad.iter_mut().zip(key).for_each(|(byte, of_key)| *byte ^= of_key);
+        }
+        H::compress(&mut mac.inner, &pads[0]);
+        H::compress(&mut mac.outer, &pads[1]);
+        // `Zeroize` would write byte by byte, which takes longer than the hash.
+        pads.as_flattened_mut().fill(0);
+        optimization_barrier(&pads);
+        mac
     }
 
     /// Shows each of so many counters from `first` on with its MAC, in order.
@@ -99,8 +102,8 @@ impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
             let inner = Self::compress(&self.inner, &counters, lanes);
             inner.iter().zip(&mut digests).take(lanes).for_each(|(state, block)| H::write(state, block));
             let outer = Self::compress(&self.outer, &digests, lanes);
-            for ((state, block), offset) in outer.iter().zip(&mut digests).zip(offsets) {
-                H::write(state, block);
+            outer.iter().zip(&mut digests).take(lanes).for_each(|(state, block)| H::write(state, block));
+            for (block, offset) in digests.iter().zip(offsets) {
                 show(first.wrapping_add(offset), block.get(..length).unwrap_or_default());
             }
         }
@@ -149,7 +152,7 @@ mod tests {
             length in prop_oneof![0..140_usize, 63..66_usize, 127..130_usize],
             bytes in proptest::collection::vec(any::<u8>(), 140),
             first in prop_oneof![any::<u64>(), 240..260_u64, Just(u64::MAX)],
-            count in 0..20_u64,
+            count in 0..25_u64,
         ) {
             let key = &bytes[..length];
             agrees::<Sha1, 64, Hmac<Sha1>>(key, first, count);

@@ -81,7 +81,8 @@ enum KeyedMac {
 pub struct Hotp {
     mac: KeyedMac,
     len: usize,
-    modulus: u64,
+    /// For ten digits the greatest number, which like 10^10 is more than any truncated value.
+    modulus: u32,
 }
 
 impl std::fmt::Debug for Hotp {
@@ -103,7 +104,7 @@ impl Hotp {
             HashAlgorithm::Sha256 => KeyedMac::Sha256(CounterMac::new(seed)),
             HashAlgorithm::Sha512 => KeyedMac::Sha512(CounterMac::new(seed)),
         };
-        Ok(Self { mac, len, modulus: 10_u64.saturating_pow(digits) })
+        Ok(Self { mac, len, modulus: 10_u32.saturating_pow(digits) })
     }
 
     /// The value at a counter (RFC 4226 section 5.3).
@@ -116,7 +117,7 @@ impl Hotp {
 
     /// Shows each of so many counters from `first` on with its value.
     fn each(&self, first: u64, count: u64, mut show: impl FnMut(u64, u64)) {
-        let show = |counter, mac: &[u8]| show(counter, u64::from(truncate(mac)) % self.modulus);
+        let show = |counter, mac: &[u8]| show(counter, u64::from(truncate(mac) % self.modulus));
         match &self.mac {
             KeyedMac::Sha1(mac) => mac.each(first, count, show),
             KeyedMac::Sha256(mac) => mac.each(first, count, show),

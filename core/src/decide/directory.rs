@@ -53,6 +53,9 @@ pub fn user_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> 
 /// # Errors
 /// As [`user_by_login`].
 pub(crate) fn meant_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<Meant, Stop> {
+    if login.is_ascii() {
+        return meant_by_spelling(cx, spec, login);
+    }
     let mut found = UserLookup::Absent;
     for spelling in spellings(login) {
         match (meant_by_spelling(cx, spec, &spelling)?, &found) {
@@ -75,11 +78,11 @@ fn meant_by_spelling(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> 
         return Ok(Meant::One(local_admin(cx, login)));
     }
     let Some(resolver) = resolver_ref(cx, spec) else { return Ok(Meant::One(unavailable(cx, spec))) };
-    let question = Question::UserByLogin { resolver, login: login.to_owned() };
-    if matches!(cx.ask(question.clone())?, Answer::Users(_)) {
+    let answer = cx.ask(Question::UserByLogin { resolver, login: login.to_owned() })?;
+    if matches!(answer, Answer::Users(_)) {
         return Ok(Meant::Several);
     }
-    ask_user(cx, spec, question).map(Meant::One)
+    Ok(Meant::One(user_in(answer)?.unwrap_or_else(|| unavailable(cx, spec))))
 }
 
 /// Asks resolvers for a login before [`meant_by_login`] looks at them one by one. They are asked at the same time, so that
@@ -111,7 +114,8 @@ pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Sto
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else {
         return Ok(unavailable(cx, &owner.resolver));
     };
-    ask_user(cx, &owner.resolver, Question::UserById { resolver, user_id: owner.user_id.clone() })
+    let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
+    Ok(user_in(answer)?.unwrap_or_else(|| unavailable(cx, &owner.resolver)))
 }
 
 /// The users of a resolver with these ids; `None` if the resolver did not answer (noted in the audit row).
@@ -220,12 +224,12 @@ fn ask_users(
     }
 }
 
-fn ask_user(cx: &mut Context<'_>, spec: &ResolverSpec, question: Question) -> Result<UserLookup, Stop> {
-    match cx.ask(question)?.user()? {
-        Ok(Some(entry)) => Ok(UserLookup::Entry(with_composed_login(entry))),
-        Ok(None) => Ok(UserLookup::Absent),
-        Err(_) => Ok(unavailable(cx, spec)),
-    }
+/// What a resolver said about one user; `None` if it did not answer.
+fn user_in(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
+    Ok(answer.user()?.ok().map(|found| match found {
+        Some(entry) => UserLookup::Entry(with_composed_login(entry)),
+        None => UserLookup::Absent,
+    }))
 }
 
 /// A user with the login in composed form, because policies and searches compare it with what people type.

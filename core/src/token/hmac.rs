@@ -143,12 +143,10 @@ fn hash_of(token: &TokenV1, otherwise: &str) -> HashAlgorithm {
 
 /// The hash with this name.
 pub(super) fn known_hash(name: &str) -> Option<HashAlgorithm> {
-    match name.trim().to_ascii_lowercase().as_str() {
-        "sha1" => Some(HashAlgorithm::Sha1),
-        "sha256" => Some(HashAlgorithm::Sha256),
-        "sha512" => Some(HashAlgorithm::Sha512),
-        _ => None,
-    }
+    let name = name.trim();
+    [("sha1", HashAlgorithm::Sha1), ("sha256", HashAlgorithm::Sha256), ("sha512", HashAlgorithm::Sha512)]
+        .into_iter()
+        .find_map(|(known, hash)| name.eq_ignore_ascii_case(known).then_some(hash))
 }
 
 /// A generated seed is as long as the hash's output (RFC 6238 section 5.1).

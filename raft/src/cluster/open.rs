@@ -258,6 +258,7 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
     let heard = Arc::new(Heard::new());
     let quorum_limit = Duration::from_millis(timing.election_max_ms);
     let batcher = Batcher::start(node, raft.clone(), clock.clone(), quorum_limit);
+    peers.follow(batcher.backlog());
     let forwarder = Arc::new(Forwarder::new(peers.clone(), runtime.handle.clone()));
     let own_reads = ReadIndexes::of_leader(raft.clone());
     let read_indexes = ReadIndexes::of_cluster(raft.clone(), own_reads.clone(), forwarder.clone());

@@ -5,8 +5,9 @@ use std::{
     sync::{
         PoisonError,
         atomic::Ordering,
-        mpsc::{Receiver, RecvTimeoutError, sync_channel},
+        mpsc::{Receiver, RecvTimeoutError, TryRecvError, sync_channel},
     },
+    thread,
     time::Instant,
 };
 
@@ -79,10 +80,19 @@ impl Writer {
     fn append(&mut self, rows: Vec<ChainedRow>) {
         let mut rows = rows;
         let mut close_after = None;
+        let mut has_waited = false;
         while rows.len() < BATCH_ROWS && close_after.is_none() {
-            match self.requests.recv_timeout(LINGER) {
-                Ok(Request::Append(more)) => rows.extend(more),
+            match self.requests.try_recv() {
+                Ok(Request::Append(more)) => {
+                    rows.extend(more);
+                    has_waited = false;
+                }
                 Ok(other) => close_after = Some(other),
+                Err(TryRecvError::Empty) if !has_waited => {
+                    // Waiting at the queue would wake this thread for every entry of the log. Who cannot wait unparks it.
+                    thread::park_timeout(LINGER);
+                    has_waited = true;
+                }
                 Err(_) => break,
             }
         }

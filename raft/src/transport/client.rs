@@ -5,7 +5,7 @@ use std::{
     fs::File,
     future::Future,
     io::{self, Read},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -31,6 +31,7 @@ use super::{
     required,
 };
 use crate::{
+    batcher::Backlog,
     clock::{Clock, counted},
     config::StoreConfig,
     election::reached,
@@ -74,6 +75,8 @@ pub(crate) struct Peers {
     handed_over_by: Mutex<Option<Vote>>,
     /// While true, this node sends no entries and no heartbeats.
     silent: watch::Sender<bool>,
+    /// Known once Raft runs, which needs these connections first.
+    backlog: OnceLock<Backlog>,
     channels: Mutex<BTreeMap<NodeId, (String, PeerChannels)>>,
 }
 
@@ -103,8 +106,15 @@ impl Peers {
             refusals: Mutex::default(),
             authority: Certificate::from_pem(&config.tls.ca_pem),
             identity: Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem),
+            backlog: OnceLock::new(),
             channels: Mutex::default(),
         }
+    }
+
+    /// Lets the connections know when more entries are about to follow.
+    pub(crate) fn follow(&self, backlog: Backlog) {
+        // A node has one queue.
+        let _ = self.backlog.set(backlog);
     }
 
     pub(crate) fn header(&self, to: NodeId) -> proto::Header {
@@ -325,7 +335,9 @@ impl RaftNetwork<TypeConfig> for Connection {
         let request = convert::append_to_proto(self.peers.header(self.target), rpc);
         let asked = counted();
         let client = &mut self.channels.as_mut().ok_or_else(unusable)?.raft;
-        let reply = self.line.append(client, request).await.map_err(|status| self.unreachable(&status))?;
+        let more_follows = self.peers.backlog.get().is_some_and(Backlog::is_waiting);
+        let reply = self.line.append(client, request, more_follows).await;
+        let reply = reply.map_err(|status| self.unreachable(&status))?;
         let Some(reply) = reply else { return Ok(AppendEntriesResponse::Success) };
         self.peers.clock.note_wall(self.target, asked, counted(), reply.wall_clock);
         convert::append_reply_from_proto(&reply).map_err(|status| malformed(&status))

@@ -7,6 +7,8 @@
 //! wait for the reply. openraft takes nothing from that reply but the time at which the member was heard. So a notice counts as
 //! answered if the member really has answered a moment ago. Reads confirm the leadership over connections of their own, which
 //! make a single request, and therefore always ask.
+//!
+//! While commands wait for the next entry, a notice is not even sent: that entry tells the same, or else the next heartbeat.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -71,7 +73,11 @@ impl Line {
         &mut self,
         client: &mut RaftClient<Channel>,
         request: proto::AppendRequest,
+        more_follows: bool,
     ) -> Result<Option<proto::AppendReply>, Status> {
+        if more_follows && self.told.is_some_and(|told| told.is_notice(&request, Instant::now())) {
+            return Ok(None);
+        }
         let Self { way, told } = std::mem::take(self);
         let committed = request.committed.map(|id| id.index);
         let (way, reply) = match way {

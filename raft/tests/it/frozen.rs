@@ -4,12 +4,11 @@
 //! encoding. A released line is never changed. If a test fails because of a new variant, add a line for it. If it fails
 //! because bytes differ, a stored form was changed: add a new variant instead.
 
+mod commands;
+
 use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
 
-use bytes::Bytes;
 use serde::{Serialize, de::DeserializeOwned};
-use tessera_core::audit::seal::SealV1;
-use tessera_core::audit::{AuditRowV1, HistoryRow, ReportRowV1};
 use tessera_core::record::{
     AdminV1, ApiKeyV1, AutoResync, CachedLoginV1, ChallengeAttributeV1, ChallengeV1, ChallengedV1, Channel,
     ClusterSecretV1, GatewayCredential, GatewayV1, HistoryAnchorV1, IndexKey, InfoValue, InvitationV1, Key,
@@ -19,13 +18,11 @@ use tessera_core::record::{
 };
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::time::UnixMillis;
-use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 use tessera_core::user::Owner;
 use tessera_raft::{
-    batch::{Batch, Command, CommandReply, decode_command, encode_command},
     codec::{self, MembershipV1},
     snapshot::{SnapshotHeader, StoredLogId},
-    type_config::{ClusterId, Payload},
+    type_config::ClusterId,
 };
 
 const NOW: UnixMillis = UnixMillis(1_795_293_000_000);
@@ -200,40 +197,6 @@ fn challenge() -> ChallengeV1 {
     }
 }
 
-fn audit() -> AuditRowV1 {
-    AuditRowV1 {
-        at: NOW,
-        action: "validate/check".into(),
-        success: true,
-        serial: "HOTP1".into(),
-        token_type: "hmac".into(),
-        user: "alice".into(),
-        realm: "corp".into(),
-        administrator: "'admin@linotp_admins (LinOTP_local_admins)'".into(),
-        action_detail: "wrong otp value".into(),
-        info: "info".into(),
-        server: "node-1".into(),
-        client: "192.0.2.7".into(),
-        request_id: "0f8fad5bd9cb469f".into(),
-    }
-}
-
-fn txn() -> Txn {
-    let usage_key = Key::Usage("HOTP1".into());
-    Txn {
-        now: NOW,
-        expects: vec![
-            Expectation { dependency: Dependency::Record(usage_key.clone()), revision: Revision(7) },
-            Expectation { dependency: Dependency::Index(IndexKey::Configuration), revision: Revision(0) },
-        ],
-        writes: vec![
-            (usage_key, Some(Record::Usage(Arc::new(usage())))),
-            (Key::Challenge("77.01".into()), None),
-        ],
-        history: vec![HistoryRow::Audit(audit())],
-    }
-}
-
 fn policy() -> PolicyV1 {
     PolicyV1 {
         active: "True".into(),
@@ -285,21 +248,6 @@ fn nodes() -> NodesV1 {
         (4, NodeEntry::Invited(invitation)),
     ]);
     NodesV1 { last_id: 4, nodes }
-}
-
-fn conflict() -> Outcome {
-    Outcome::Conflict(Dependency::Record(Key::Usage("HOTP1".into())), Revision(8))
-}
-
-fn commands() -> Vec<(&'static str, Command)> {
-    let id = TxnId { session: 3, sequence: 900 };
-    vec![
-        ("txn", Command::Txn { id, acked_below: 899, txn: txn() }),
-        ("open_session", Command::OpenSession { node: 2, incarnation: [7; 16] }),
-        ("expire_sessions", Command::ExpireSessions { idle_since: NOW }),
-        ("checkpoint", Command::Checkpoint),
-        ("set_time_back", Command::SetTimeBack { time: NOW }),
-    ]
 }
 
 #[test]
@@ -519,79 +467,6 @@ fn parts_of_records_have_their_frozen_bytes() {
 }
 
 #[test]
-fn transactions_and_outcomes_have_their_frozen_bytes() {
-    check("txn", vec![("full", txn()), ("empty", Txn::default())]);
-    check_enum(
-        "dependency",
-        vec![
-            ("record", Dependency::Record(Key::Usage("HOTP1".into()))),
-            ("index", Dependency::Index(IndexKey::Configuration)),
-        ],
-    );
-    let report = ReportRowV1 {
-        at: NOW,
-        event: "token_init".into(),
-        realm: "corp".into(),
-        status: "active&assigned".into(),
-        count: 300,
-    };
-    let seal = SealV1 { at: NOW, number: 300, hash: [9; 32], signature: Box::new([8; 64]) };
-    check_enum(
-        "history_row",
-        vec![
-            ("audit", HistoryRow::Audit(audit())),
-            ("report", HistoryRow::Report(report)),
-            ("seal", HistoryRow::Seal(seal)),
-        ],
-    );
-    let committed = Outcome::Committed(Revision(9));
-    check_enum(
-        "outcome",
-        vec![
-            ("committed", committed.clone()),
-            ("conflict", conflict()),
-            ("duplicate", Outcome::Duplicate(Box::new(committed))),
-            ("unknown_session", Outcome::UnknownSession),
-        ],
-    );
-}
-
-#[test]
-fn commands_and_batches_have_their_frozen_bytes() {
-    check_enum("command", commands());
-    for (name, bytes) in golden("command") {
-        let (_, command) = commands().into_iter().find(|(known, _)| *known == name).unwrap();
-        assert_eq!(decode_command(&bytes).unwrap(), command);
-        assert!((0..bytes.len()).all(|end| decode_command(&bytes[..end]).is_err()), "{name} is cut short");
-        assert!(decode_command(&[&bytes[..], &[0]].concat()).is_err(), "{name} goes on");
-    }
-    check_enum(
-        "command_reply",
-        vec![
-            ("txn", CommandReply::Txn(conflict())),
-            ("session", CommandReply::Session(4)),
-            ("done", CommandReply::Done),
-            ("checkpoint", CommandReply::Checkpoint(300)),
-        ],
-    );
-    let commands: Vec<Bytes> =
-        commands().iter().take(4).map(|(_, command)| encode_command(command).unwrap()).collect();
-    let batch = Batch { time: NOW, commands };
-    let bytes = golden("batch").remove("all").unwrap();
-    assert_eq!(batch.encode().unwrap().0, bytes, "the envelope of a log entry is another one");
-    assert_eq!(Batch::decode(&Payload(bytes.into())).unwrap(), batch);
-}
-
-/// A node stops at a command that it cannot read, and it reads rows in a way of their own.
-#[test]
-fn every_kind_of_row_is_read_in_a_command() {
-    let history = golden("history_row").values().map(|row| codec::decode_plain(row).unwrap()).collect();
-    let command =
-        Command::Txn { id: TxnId { session: 1, sequence: 2 }, acked_below: 1, txn: Txn { history, ..txn() } };
-    assert_eq!(decode_command(&encode_command(&command).unwrap()).unwrap(), command);
-}
-
-#[test]
 fn snapshot_header_has_its_frozen_bytes() {
     let header = SnapshotHeader {
         cluster: ClusterId(0x0f8f_ad5b_d9cb_469f_a165_7086_7728_950e),
@@ -605,11 +480,4 @@ fn snapshot_header_has_its_frozen_bytes() {
         counts: vec![(1, 1), (2, 1000)],
     };
     check("snapshot_header", vec![("full", header)]);
-}
-
-#[test]
-fn command_of_a_later_version_is_an_error_and_no_other_command() {
-    for number in 4..=250 {
-        assert!(decode_command(&[number]).is_err());
-    }
 }

@@ -130,6 +130,12 @@ pub fn current_key(state: &dyn StateRead) -> Option<(KeyId, Revision)> {
     Some((check.secret.key, slot.revision))
 }
 
+/// The revision of [`current_key`] alone; 0 before the first start is complete.
+#[must_use]
+pub fn key_revision(state: &dyn StateRead) -> Revision {
+    state.record_revision(&key_check())
+}
+
 /// Prepares the keys of a node for a state: makes the current key active and adds the PIN keys the state keeps.
 ///
 /// # Errors

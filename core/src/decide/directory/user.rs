@@ -154,7 +154,7 @@ impl KnownUser {
     pub fn new(entry: Arc<UserEntry>, owner: Owner, realm: RealmName, typed: &str) -> Self {
         let login = if entry.login.is_empty() { typed } else { &entry.login }.to_owned();
         let folded = entry.ignores_case.then(|| login.to_lowercase());
-        let realm_typed = realm.to_string();
+        let realm_typed = realm.as_str().to_owned();
         Self { login, typed: typed.to_owned(), folded, realm, realm_typed, owner, also: Vec::new(), entry }
     }
 }
@@ -236,7 +236,10 @@ fn find(
     let is_meant =
         |spec: &&ResolverSpec| parsed.resolver.is_none_or(|name| name.eq_ignore_ascii_case(name_of(spec)));
     let resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_meant).collect();
-    ask_for_login(cx, &resolvers, parsed.login)?;
+    // One question needs no company.
+    if resolvers.len() > 1 || !parsed.login.is_ascii() {
+        ask_for_login(cx, &resolvers, parsed.login)?;
+    }
     let mut found: Option<(Owner, Arc<UserEntry>)> = None;
     let mut also = Vec::new();
     for spec in resolvers {
@@ -256,9 +259,11 @@ fn find(
     }
     Ok(match found {
         Some((owner, entry)) => {
-            let realm_typed = parsed.realm.map_or_else(|| name.to_string(), |realm| realm.trim().to_owned());
-            let user = KnownUser::new(entry, owner, name, parsed.login);
-            Identified::Known(KnownUser { also, realm_typed, ..user })
+            let mut user = KnownUser { also, ..KnownUser::new(entry, owner, name, parsed.login) };
+            if let Some(typed) = parsed.realm {
+                typed.trim().clone_into(&mut user.realm_typed);
+            }
+            Identified::Known(user)
         }
         None => unknown(Some(name)),
     })
@@ -312,8 +317,8 @@ pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, 
 /// Requests of the same user, or about the same token, share a lane.
 pub(crate) fn lane(user: &UserParams, serial: Option<&str>) -> String {
     match sent(serial) {
-        Some(serial) => format!("s\0{serial}"),
-        None => format!("u\0{}\0{}", user.user, user.realm().unwrap_or_default().to_lowercase()),
+        Some(serial) => ["s\0", serial].concat(),
+        None => ["u\0", &user.user, "\0", &user.realm().unwrap_or_default().to_lowercase()].concat(),
     }
 }
 
