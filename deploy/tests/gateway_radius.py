@@ -197,7 +197,11 @@ def openvpn(nodes, host):
     log = host.root / "vpn.log"
     log.touch()
     ends = [subprocess.Popen(f"{both} {end}".split()) for end in (server, client)]
-    wait_for("three renewals", lambda: log.read_text().count("authentication succeeded") > 3)
+    try:
+        wait_for("three renewals", lambda: log.read_text().count("authentication succeeded") > 3)
+    except AssertionError as error:
+        error.add_note("\n".join(file.read_text()[-3000:] for file in (host.root / "client.log", log)))
+        raise
     assert "failed" not in log.read_text() and log.read_text().count("Initialization Sequence Completed") == 1, log.read_text()
     nodes.tessera("policy", "delete", "tunnel")
     wait_for("the code to count as used", lambda: "verification failed" in log.read_text())
