@@ -10,40 +10,50 @@ Needs valgrind, programs with their symbols, and `cargo build --release -p tesse
 import argparse
 import json
 import re
+import signal
 import subprocess
 import tempfile
+import time
 from collections import Counter
 from pathlib import Path
 
-from servers import answers, cluster, metric, running, wait_for
+from servers import Server, answers, cluster, metric, running, wait_for
 
 CLIENTS = 16
 SECONDS = 15
 # The generator enrols its tokens first, which must not be counted.
 WARMUP_COMMITS = 400
+COMMITS = "tessera_raft_commits_total"
 HASHES = re.compile(r"sha1::|sha2::")
 
 
-def own_costs(dump: Path) -> tuple[Counter[str], Counter[str]]:
-    """Instructions in each function itself, and how often each was called, from a dump of callgrind."""
-    costs, calls, function, called, is_call = Counter[str](), Counter[str](), "", "", False
+def own_costs(dump: Path) -> Counter[str]:
+    """Instructions in each function itself, from a dump of callgrind."""
+    costs, function, is_call = Counter[str](), "", False
     for line in dump.read_text().splitlines():
         if line.startswith("fn="):
             function = line[3:]
-        elif line.startswith("cfn="):
-            called = line[4:]
         elif line.startswith("calls="):
-            calls[called] += int(line[6:].split()[0])
             is_call = True
         elif line[:1].isdigit():
             # The line behind a call has the cost of the function that was called.
             costs[function] += 0 if is_call else int(line.split()[1])
             is_call = False
-    return costs, calls
+    return costs
 
 
-def record(program: Path, folder: Path, port: int) -> None:
-    """Leaves a dump of each thread in the folder."""
+def at_rest(load: subprocess.Popen[bytes], node: Server, valgrind: subprocess.Popen[bytes], order: str) -> int:
+    """Gives callgrind an order while the load stands still, and returns the node's commits at that moment."""
+    load.send_signal(signal.SIGSTOP)
+    try:
+        subprocess.run(["callgrind_control", order, str(valgrind.pid)], check=True, capture_output=True)
+        return round(metric(node.urls[0], COMMITS))
+    finally:
+        load.send_signal(signal.SIGCONT)
+
+
+def record(program: Path, folder: Path, port: int) -> int:
+    """Leaves a dump of each thread in the folder, and returns the number of logins in them."""
     with cluster(program, folder, port, 1) as node:
         config = json.loads((folder / "nodes/cluster.json").read_text())["nodes"][0]["config"]
     counting = ["--tool=callgrind", "--separate-threads=yes", "--compress-strings=no", "--compress-pos=no"]
@@ -52,24 +62,22 @@ def record(program: Path, folder: Path, port: int) -> None:
         wait_for("the node", lambda: valgrind.poll() is not None or answers(f"{node.urls[0]}/readyz"))
         if valgrind.poll() is not None:
             raise RuntimeError((folder / "valgrind.log").read_text())
-        with running(node.command(CLIENTS, 3600, f"--users={CLIENTS * 4}"), folder / "load.log"):
-            wait_for("logins", lambda: metric(node.urls[0], "tessera_raft_commits_total") > WARMUP_COMMITS)
-            subprocess.run(["callgrind_control", "--zero", str(valgrind.pid)], check=True, capture_output=True)
-            try:
-                valgrind.wait(SECONDS)
-            except subprocess.TimeoutExpired:
-                subprocess.run(["callgrind_control", "--dump", str(valgrind.pid)], check=True, capture_output=True)
+        with running(node.command(CLIENTS, 3600, f"--users={CLIENTS * 4}"), folder / "load.log") as load:
+            wait_for("logins", lambda: metric(node.urls[0], COMMITS) > WARMUP_COMMITS)
+            before = at_rest(load, node, valgrind, "--zero")
+            time.sleep(SECONDS)
+            logins = at_rest(load, node, valgrind, "--dump") - before
         valgrind.kill()
+    return logins
 
 
-def row(program: Path, folder: Path) -> str:
-    paths, hashes, count = Counter[bool](), 0, 0
+def row(program: Path, folder: Path, count: int) -> str:
+    paths, hashes = Counter[bool](), 0
     for dump in folder.glob("dump.1-*"):
-        costs, calls = own_costs(dump)
+        costs = own_costs(dump)
         hashing = sum(cost for function, cost in costs.items() if HASHES.search(function))
         paths[any("tessera_api::" in function for function in costs)] += costs.total() - hashing
         hashes += hashing
-        count += sum(number for function, number in calls.items() if function.endswith("audit::Login::of"))
     figures = [paths[True], paths[False], paths.total(), hashes]
     return f"| {program.name} | {count:,} | " + " | ".join(f"{round(figure / count, -2):,.0f}" for figure in figures) + " |"
 
@@ -85,8 +93,7 @@ def main() -> None:
         with tempfile.TemporaryDirectory() as temporary:
             folder = (wish.keep or Path(temporary)) / program.name
             folder.mkdir(parents=True)
-            record(program, folder, wish.port)
-            print(row(program, folder), flush=True)
+            print(row(program, folder, record(program, folder, wish.port)), flush=True)
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-RELEASE = Path(os.environ.get("CARGO_TARGET_DIR", Path(__file__).parent.parent / "target")) / "release"
+RELEASE = Path(os.environ.get("CARGO_TARGET_DIR", Path(__file__).parent.parent / "target")).resolve() / "release"
 PASSWORD = "password of the benchmark"
 START_SECONDS = 300
 
@@ -65,12 +65,22 @@ class Server:
         return json.loads(subprocess.run(self.command(clients, seconds, *more), stdout=subprocess.PIPE, check=True).stdout)
 
 
-def cluster_at(urls: list[str], pids: list[int], folder: Path) -> Server:
-    return Server(urls, [f"--admin-password={PASSWORD}", f"--passwd-file={folder / 'bench.passwd'}"], pids)
+@dataclass
+class Cluster(Server):
+    program: Path
+    folder: Path
+
+    def run(self, *words: object) -> str:
+        """What a command of the administrator prints."""
+        account = {"TESSERA_URL": ",".join(self.urls), "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
+        command = [self.program, *map(str, words)]
+        return subprocess.run(
+            command, env=account | {"HOME": str(self.folder)}, stdout=subprocess.PIPE, text=True, check=True
+        ).stdout
 
 
 @contextmanager
-def cluster(program: Path, folder: Path, port: int, nodes: int = 3, *more: str) -> Iterator[Server]:
+def cluster(program: Path, folder: Path, port: int, nodes: int = 3, *more: str) -> Iterator[Cluster]:
     """Durable nodes, which go on with the data in the folder. Takes twenty ports."""
     folder.mkdir(exist_ok=True)
     places = [f"--data-dir={folder / 'nodes'}", f"--http-port={port}", f"--cluster-port={port + 10}"]
@@ -80,7 +90,8 @@ def cluster(program: Path, folder: Path, port: int, nodes: int = 3, *more: str) 
         if dev.poll() is not None:
             raise RuntimeError(log.read_text())
         pids = [node["pid"] for node in json.loads((folder / "nodes/cluster.json").read_text())["nodes"]]
-        yield cluster_at([f"http://127.0.0.1:{port + node}" for node in range(nodes)], pids, folder)
+        options = [f"--admin-password={PASSWORD}", f"--passwd-file={folder / 'bench.passwd'}"]
+        yield Cluster([f"http://127.0.0.1:{port + node}" for node in range(nodes)], options, pids, program, folder)
 
 
 @contextmanager

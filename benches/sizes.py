@@ -8,7 +8,6 @@ Needs `cargo build --release -p tessera -p tessera-benches`, and 5 GB of memory 
 import argparse
 import hashlib
 import re
-import subprocess
 import tempfile
 import time
 import urllib.request
@@ -17,12 +16,12 @@ from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
-from servers import PASSWORD, RELEASE, Server, cluster, metric
+from servers import RELEASE, Cluster, Server, cluster, metric
 
-PROGRAM = RELEASE / "tessera"
 ROUNDS = 5
 CLIENTS = 64
 SECONDS = 4
+LISTS = {"a page of all tokens": "page=1&pagesize=15", "the tokens of a user": "user=user7@owners"}
 
 
 def seconds(work: Callable[[], object]) -> float:
@@ -31,25 +30,20 @@ def seconds(work: Callable[[], object]) -> float:
     return time.monotonic() - begin
 
 
-def tessera(nodes: Server, folder: Path, *words: object) -> str:
-    account = {"TESSERA_URL": ",".join(nodes.urls), "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD, "HOME": str(folder)}
-    return subprocess.run([PROGRAM, *map(str, words)], env=account, stdout=subprocess.PIPE, text=True, check=True).stdout
-
-
-def fill(nodes: Server, folder: Path, size: int) -> float:
+def fill(nodes: Cluster, size: int) -> float:
     """Returns the seconds of the import."""
-    users, tokens = folder / "users", folder / "tokens.csv"
+    users, tokens = nodes.folder / "users", nodes.folder / "tokens.csv"
     users.write_text("".join(f"user{number}:*:{number}:1::/:/\n" for number in range(size)))
     rows = (f"T{number:07},{hashlib.sha1(b'%d' % number).hexdigest()},hotp,user{number}\n" for number in range(size))
     tokens.write_text("serial,key,type,user\n" + "".join(rows))
-    tessera(nodes, folder, "resolver", "add-passwd", "owners", users)
-    tessera(nodes, folder, "realm", "set", "owners", "--resolver=owners")
-    return seconds(lambda: tessera(nodes, folder, "token", "import", tokens, "--format=oathcsv", "--realm=owners"))
+    nodes.run("resolver", "add-passwd", "owners", users)
+    nodes.run("realm", "set", "owners", "--resolver=owners")
+    return seconds(lambda: nodes.run("token", "import", tokens, "--format=oathcsv", "--realm=owners"))
 
 
-def snapshot(nodes: Server, folder: Path) -> float:
+def snapshot(nodes: Cluster) -> float:
     """Seconds of the slowest node, when all make one at once."""
-    tessera(nodes, folder, "cluster", "snapshot")
+    nodes.run("cluster", "snapshot")
     return max(metric(url, "tessera_raft_snapshot_last_seconds") for url in nodes.urls)
 
 
@@ -58,9 +52,9 @@ def mebibytes(nodes: Server) -> float:
     return max(map(int, resident)) / 1024
 
 
-def list_seconds(nodes: Server, folder: Path, query: str) -> float:
+def list_seconds(nodes: Cluster, query: str) -> float:
     name = hashlib.sha1(query.encode()).hexdigest()
-    key = tessera(nodes, folder, "admin", "api-key", "create", name, "--scope=admin").strip()
+    key = nodes.run("admin", "api-key", "create", name, "--scope=admin").strip()
     request = urllib.request.Request(f"{nodes.urls[0]}/admin/show?{query}", headers={"Authorization": f"Bearer {key}"})
 
     def ask() -> None:
@@ -71,29 +65,30 @@ def list_seconds(nodes: Server, folder: Path, query: str) -> float:
     return median(seconds(ask) for _ in range(21))
 
 
-def column(size: int, folder: Path, port: int, empty: Server) -> dict[str, str]:
-    with cluster(PROGRAM, folder, port) as nodes:
-        cells = {"import from one file": f"{fill(nodes, folder, size):.1f} s"}
-        cells["snapshot"] = f"{snapshot(nodes, folder):.2f} s"
+def column(size: int, folder: Path, port: int, empty: Cluster) -> dict[str, str]:
+    with cluster(empty.program, folder, port) as nodes:
+        cells = {"import from one file": f"{fill(nodes, size):.1f} s"}
+        cells["snapshot"] = f"{snapshot(nodes):.2f} s"
     with ExitStack() as running:
         begin = time.monotonic()
-        nodes = running.enter_context(cluster(PROGRAM, folder, port))
+        nodes = running.enter_context(cluster(empty.program, folder, port))
         cells["start of all three"] = f"{time.monotonic() - begin:.1f} s"
         cells["memory of a node then"] = f"{mebibytes(nodes):.0f} MiB"
         rounds = [[one.load(CLIENTS, SECONDS)["throughput"] for one in (nodes, empty)] for _ in range(ROUNDS)]
         cells["logins per second"] = f"{median(ours for ours, _ in rounds):,.0f}"
         cells["of those without these tokens"] = f"{median(ours / theirs for ours, theirs in rounds):.2f}"
-        for name, query in {"a page of all tokens": "page=1&pagesize=15", "the tokens of a user": "user=user7@owners"}.items():
-            cells[name] = f"{list_seconds(nodes, folder, query) * 1000:.1f} ms"
+        for name, query in LISTS.items():
+            cells[name] = f"{list_seconds(nodes, query) * 1000:.1f} ms"
     return cells
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("sizes", type=int, nargs="*", default=[1_000, 100_000, 1_000_000])
+    parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
     parser.add_argument("--port", type=int, default=28600, help="the first of forty")
     wish = parser.parse_args()
-    with tempfile.TemporaryDirectory() as folder, cluster(PROGRAM, Path(folder, "empty"), wish.port) as empty:
+    with tempfile.TemporaryDirectory() as folder, cluster(wish.program, Path(folder, "empty"), wish.port) as empty:
         columns = [column(size, Path(folder, str(size)), wish.port + 20, empty) for size in wish.sizes]
     print("| tokens | " + " | ".join(f"{size:,}" for size in wish.sizes) + " |\n|---" + "|---" * len(columns) + "|")
     for name in columns[0]:

@@ -16,19 +16,21 @@ use std::time::Instant;
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 
-const ROUNDS: usize = 15;
-const COUNTERS_IN_A_ROUND: u32 = 100_000;
+const ROUNDS: usize = 151;
+const COUNTERS_IN_A_ROUND: u32 = 10_000;
 
-/// Microseconds for a window: the median of the rounds.
+/// Microseconds for a window, in one round.
 fn time(window: u32, work: impl Fn()) -> f64 {
     let times = COUNTERS_IN_A_ROUND / window;
-    let round = |_| {
-        let begin = Instant::now();
-        (0..times).for_each(|_| work());
-        begin.elapsed().as_secs_f64() * 1e6 / f64::from(times)
-    };
-    let mut rounds: Vec<f64> = (0..ROUNDS).map(round).collect();
-    rounds.sort_by(f64::total_cmp);
+    let begin = Instant::now();
+    (0..times).for_each(|_| work());
+    begin.elapsed().as_secs_f64() * 1e6 / f64::from(times)
+}
+
+/// Microseconds of both in the round with the median ratio. They take turns, so that a busy host slows both alike.
+fn in_turns(window: u32, one: impl Fn(), other: impl Fn()) -> (f64, f64) {
+    let mut rounds: Vec<_> = (0..ROUNDS).map(|_| (time(window, &one), time(window, &other))).collect();
+    rounds.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
     *rounds.get(ROUNDS / 2).unwrap()
 }
 
@@ -63,12 +65,12 @@ fn main() {
     {
         let one_of_theirs = openssl(name);
         for window in [10, 100, 1000] {
-            let ours = time(window, || {
+            let search = || {
                 let hotp = Hotp::new(black_box(b"12345678901234567890"), hash, 6).unwrap();
                 assert_eq!(hotp.find(black_box("000000"), 0..window.into()), None);
-            });
-            let (theirs, bare) =
-                (one_of_theirs * f64::from(window), time(window, || compressions(hash, window)));
+            };
+            let (ours, bare) = in_turns(window, search, || compressions(hash, window));
+            let theirs = one_of_theirs * f64::from(window);
             let ratio = ours / theirs.min(bare);
             println!("| {name} | {window} | {ours:.2} µs | {theirs:.2} µs | {bare:.2} µs | {ratio:.2} |");
         }
