@@ -15,6 +15,9 @@ import subprocess
 import tempfile
 import time
 from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 from servers import Server, answers, cluster, metric, running, wait_for
@@ -24,32 +27,50 @@ SECONDS = 15
 # The generator enrols its tokens first, which must not be counted.
 WARMUP_COMMITS = 400
 COMMITS = "tessera_raft_commits_total"
-HASHES = re.compile(r"sha1::|sha2::")
+HASHES = re.compile(r"<?sha[12]::")
 
 
-def own_costs(dump: Path) -> Counter[str]:
-    """Instructions in each function itself, from a dump of callgrind."""
-    costs, function, is_call = Counter[str](), "", False
+@dataclass
+class Costs:
+    """Instructions of one thread."""
+
+    total: int = 0
+    # With all that the hashes call.
+    hashing: int = 0
+    serves_clients: bool = False
+
+
+def costs_in(dump: Path) -> Costs:
+    costs, function, called = Costs(), "", ""
     for line in dump.read_text().splitlines():
         if line.startswith("fn="):
             function = line[3:]
-        elif line.startswith("calls="):
-            is_call = True
+            costs.serves_clients |= "tessera_api::" in function
+        elif line.startswith("cfn="):
+            called = line[4:]
         elif line[:1].isdigit():
-            # The line behind a call has the cost of the function that was called.
-            costs[function] += 0 if is_call else int(line.split()[1])
-            is_call = False
+            # The line behind a call has the whole cost of the function that was called.
+            if not called:
+                costs.total += int(line.split()[1])
+            elif HASHES.match(called) and not HASHES.match(function):
+                costs.hashing += int(line.split()[1])
+            called = ""
     return costs
 
 
-def at_rest(load: subprocess.Popen[bytes], node: Server, valgrind: subprocess.Popen[bytes], order: str) -> int:
-    """Gives callgrind an order while the load stands still, and returns the node's commits at that moment."""
+@contextmanager
+def at_rest(load: subprocess.Popen[bytes]) -> Iterator[None]:
     load.send_signal(signal.SIGSTOP)
     try:
-        subprocess.run(["callgrind_control", order, str(valgrind.pid)], check=True, capture_output=True)
-        return round(metric(node.urls[0], COMMITS))
+        # Logins under way come to their end.
+        time.sleep(1)
+        yield
     finally:
         load.send_signal(signal.SIGCONT)
+
+
+def order(valgrind: subprocess.Popen[bytes], what: str) -> None:
+    subprocess.run(["callgrind_control", what, str(valgrind.pid)], check=True, capture_output=True)
 
 
 def record(program: Path, folder: Path, port: int) -> int:
@@ -64,9 +85,14 @@ def record(program: Path, folder: Path, port: int) -> int:
             raise RuntimeError((folder / "valgrind.log").read_text())
         with running(node.command(CLIENTS, 3600, f"--users={CLIENTS * 4}"), folder / "load.log") as load:
             wait_for("logins", lambda: metric(node.urls[0], COMMITS) > WARMUP_COMMITS)
-            before = at_rest(load, node, valgrind, "--zero")
+            # The metrics are read outside of what is counted.
+            with at_rest(load):
+                before = metric(node.urls[0], COMMITS)
+                order(valgrind, "--zero")
             time.sleep(SECONDS)
-            logins = at_rest(load, node, valgrind, "--dump") - before
+            with at_rest(load):
+                order(valgrind, "--dump")
+                logins = round(metric(node.urls[0], COMMITS) - before)
         valgrind.kill()
     return logins
 
@@ -74,10 +100,9 @@ def record(program: Path, folder: Path, port: int) -> int:
 def row(program: Path, folder: Path, count: int) -> str:
     paths, hashes = Counter[bool](), 0
     for dump in folder.glob("dump.1-*"):
-        costs = own_costs(dump)
-        hashing = sum(cost for function, cost in costs.items() if HASHES.search(function))
-        paths[any("tessera_api::" in function for function in costs)] += costs.total() - hashing
-        hashes += hashing
+        costs = costs_in(dump)
+        paths[costs.serves_clients] += costs.total - costs.hashing
+        hashes += costs.hashing
     figures = [paths[True], paths[False], paths.total(), hashes]
     return f"| {program.name} | {count:,} | " + " | ".join(f"{round(figure / count, -2):,.0f}" for figure in figures) + " |"
 
