@@ -252,7 +252,7 @@ impl Worker {
     async fn run(self) {
         while self.proposals.filled().await {
             let _turn = self.turn.lock().await;
-            // A restarted leader resumes leading at once, and may have a wrong clock.
+            // A node that leads right after its start may have a wrong clock.
             self.clock.agreed().await;
             let taken = self.take();
             if leads_with_quorum(&self.raft, self.quorum_limit) != Some(true) {

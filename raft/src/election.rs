@@ -148,7 +148,7 @@ impl ElectionDriver {
     pub(crate) async fn run(self) {
         let election_max = Duration::from_millis(self.timing.election_max_ms);
         let mut not_before = Instant::now();
-        let mut wait = election_max + jitter();
+        let mut wait = if self.votes_alone().await { Duration::ZERO } else { election_max + jitter() };
         loop {
             let due = self.heard.last_event().max(not_before) + wait;
             if due > Instant::now() {
@@ -176,6 +176,15 @@ impl ElectionDriver {
                 wait = jitter();
             }
         }
+    }
+
+    /// Whether there is no other voter, who could be leading already.
+    async fn votes_alone(&self) -> bool {
+        let own = BTreeSet::from([self.node]);
+        let alone = self
+            .raft
+            .with_raft_state(move |state| is_quorum(state.membership_state.effective().membership(), &own));
+        alone.await.unwrap_or(false)
     }
 
     async fn would_win(&self, members: &Membership) -> bool {

@@ -2,6 +2,10 @@
 //!
 //! All live entries are kept in memory, so replication and apply never read the disk. The records on disk have a format
 //! of our own, because openraft's types may change with an upgrade.
+//!
+//! A leader sends its entries while it writes them, so after a crash the others may have an entry that it lacks. If it went on
+//! in its term, as openraft does after a restart, it would give that entry's id to another one. So the disk never says that this
+//! node has won an election: whichever version opens it has to stand again.
 
 use std::{
     collections::VecDeque,
@@ -14,6 +18,7 @@ use std::{
 use bytes::Bytes;
 use openraft::{
     CommittedLeaderId, EntryPayload, LogState, OptionalSend, RaftLogReader, StorageIOError,
+    raft::AppendEntriesRequest,
     storage::{LogFlushed, RaftLogStorage},
 };
 use thiserror::Error;
@@ -21,7 +26,7 @@ use tokio::sync::oneshot;
 
 use crate::{
     codec::{self, CodecError, Kind, MembershipV1},
-    type_config::{Entry, LogId, Membership, Payload, StorageError, TypeConfig, Vote},
+    type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote},
     wal::{
         Done, EntryKind, EntryRecord, LogPosition, OpenError, VoteRecord, Wal, WalConfig, WalFailure,
         WalMetrics,
@@ -147,11 +152,21 @@ pub struct LogReader {
     cache: Arc<Mutex<Cache>>,
 }
 
+/// Takes a leader's new entry to the members before it is durable here.
+type SendAhead = Box<dyn Fn(AppendEntriesRequest<TypeConfig>) + Send + Sync>;
+
 /// The Raft log and vote of this node.
-#[derive(Debug)]
 pub struct LogStore {
+    node: NodeId,
     wal: Wal,
     reader: LogReader,
+    send_ahead: SendAhead,
+}
+
+impl Debug for LogStore {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("LogStore").field("wal", &self.wal).finish_non_exhaustive()
+    }
 }
 
 impl LogStore {
@@ -160,10 +175,11 @@ impl LogStore {
     /// # Errors
     /// When the write-ahead log refuses, see [`Wal::open`], or an entry's members cannot be decoded.
     pub fn open(config: WalConfig) -> Result<Self, LogOpenError> {
+        let node = config.node;
         let (wal, contents) = Wal::open(config)?;
         let mut cache = Cache {
             purged: contents.purged.map(log_id),
-            vote: contents.vote.map(vote_from_record),
+            vote: contents.vote.map(|vote| vote_from_record(not_won_by(node, vote))),
             ..Cache::default()
         };
         for record in contents.entries {
@@ -173,7 +189,25 @@ impl LogStore {
             cache.bytes += size(&entry);
             cache.entries.push_back(entry);
         }
-        Ok(Self { wal, reader: LogReader { cache: Arc::new(Mutex::new(cache)) } })
+        let reader = LogReader { cache: Arc::new(Mutex::new(cache)) };
+        Ok(Self { node, wal, reader, send_ahead: Box::new(drop) })
+    }
+
+    pub(crate) fn send_ahead_by(&mut self, send: SendAhead) {
+        self.send_ahead = send;
+    }
+
+    /// The request for an entry that is about to be appended, if it is a batch of this node as the leader.
+    fn request_for(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
+        let vote = cache.vote.filter(|vote| vote.committed && vote.leader_id.node_id == self.node)?;
+        let is_own_batch =
+            entry.log_id.leader_id == vote.leader_id && matches!(entry.payload, EntryPayload::Normal(_));
+        is_own_batch.then(|| AppendEntriesRequest {
+            vote,
+            prev_log_id: cache.last(),
+            entries: vec![entry.clone()],
+            leader_commit: self.wal.committed().map(log_id),
+        })
     }
 
     /// Measurements of the writer thread.
@@ -292,7 +326,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
         let (done, saved) = answer();
-        self.wal.save_vote(vote_record(vote), done);
+        self.wal.save_vote(not_won_by(self.node, vote_record(vote)), done);
         wait(saved).await.map_err(|error| StorageIOError::write_vote(&error))?;
         locked(&self.reader.cache).vote = Some(*vote);
         Ok(())
@@ -318,11 +352,12 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let mut records = Vec::new();
+        let (mut records, mut ahead) = (Vec::new(), None);
         {
             let mut cache = locked(&self.reader.cache);
             for entry in entries {
                 let log_id = entry.log_id;
+                ahead = ahead.or_else(|| self.request_for(&cache, &entry));
                 let stored = entry_record(&entry)
                     .map_err(LogStoreError::from)
                     .and_then(|record| cache.push(entry).map(|()| record))
@@ -332,6 +367,9 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         }
         self.wal
             .append(records, Box::new(|outcome| callback.log_io_completed(outcome.map_err(io::Error::from))));
+        if let Some(request) = ahead {
+            (self.send_ahead)(request);
+        }
         Ok(())
     }
 
@@ -389,6 +427,11 @@ fn log_id(position: LogPosition) -> LogId {
 
 fn vote_record(vote: &Vote) -> VoteRecord {
     VoteRecord { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
+}
+
+/// A node's vote for itself, as it was before the others agreed.
+fn not_won_by(node: NodeId, vote: VoteRecord) -> VoteRecord {
+    VoteRecord { committed: vote.committed && vote.node != node, ..vote }
 }
 
 fn vote_from_record(record: VoteRecord) -> Vote {

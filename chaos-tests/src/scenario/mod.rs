@@ -18,6 +18,7 @@ pub mod phones;
 pub mod planted;
 pub mod rolled_back;
 pub mod rolling_restart;
+pub mod sent_ahead;
 pub mod simultaneous;
 pub mod wrong_clocks;
 

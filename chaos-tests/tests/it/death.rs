@@ -2,6 +2,7 @@
 
 use tessera_chaos_tests::scenario::{
     all_killed, insistent, killed_while_writing, leader_gap, messages, no_majority, rolling_restart,
+    sent_ahead,
 };
 
 #[test]
@@ -17,6 +18,11 @@ fn logins_go_on_soon_after_the_leader_was_killed() -> Result<(), crate::Failure>
 #[test]
 fn a_node_killed_while_it_writes_opens_again() -> Result<(), crate::Failure> {
     crate::check(killed_while_writing::run())
+}
+
+#[test]
+fn a_leader_that_has_sent_more_than_it_wrote_does_not_lead_on() -> Result<(), crate::Failure> {
+    crate::check(sent_ahead::run())
 }
 
 #[test]

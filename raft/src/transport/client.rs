@@ -27,7 +27,7 @@ use tonic::{
 use super::{
     CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, SNAPSHOT_FRAME, convert, header, member_name, node_name,
     proto::{self, raft_client::RaftClient, store_client::StoreClient},
-    replicate::Line,
+    replicate::{Line, Lines, Replied},
     required,
 };
 use crate::{
@@ -77,6 +77,7 @@ pub(crate) struct Peers {
     silent: watch::Sender<bool>,
     /// Known once Raft runs, which needs these connections first.
     backlog: OnceLock<Backlog>,
+    lines: Lines,
     channels: Mutex<BTreeMap<NodeId, (String, PeerChannels)>>,
 }
 
@@ -107,6 +108,7 @@ impl Peers {
             authority: Certificate::from_pem(&config.tls.ca_pem),
             identity: Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem),
             backlog: OnceLock::new(),
+            lines: Lines::default(),
             channels: Mutex::default(),
         }
     }
@@ -115,6 +117,14 @@ impl Peers {
     pub(crate) fn follow(&self, backlog: Backlog) {
         // A node has one queue.
         let _ = self.backlog.set(backlog);
+    }
+
+    /// Sends an entry of this leader while its own disk still writes it.
+    pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
+        if !*self.silent.borrow() {
+            let request = convert::append_to_proto(proto::Header::default(), request);
+            self.lines.send_ahead(&request, |member| self.header(member));
+        }
     }
 
     pub(crate) fn header(&self, to: NodeId) -> proto::Header {
@@ -292,12 +302,11 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         if let Err(error) = &channels {
             tracing::error!(node = target, address = node.raft_addr, error = %error, "cannot use the address of a member");
         }
-        Connection { target, peers: self.0.clone(), channels: channels.ok(), line: Line::default() }
+        Connection { target, peers: self.0.clone(), channels: channels.ok(), line: Line::to(target) }
     }
 }
 
 /// openraft's connection to one peer.
-#[derive(Debug)]
 pub(crate) struct Connection {
     target: NodeId,
     peers: Arc<Peers>,
@@ -333,12 +342,11 @@ impl RaftNetwork<TypeConfig> for Connection {
     ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
         self.peers.silence_ended().await;
         let request = convert::append_to_proto(self.peers.header(self.target), rpc);
-        let asked = counted();
         let client = &mut self.channels.as_mut().ok_or_else(unusable)?.raft;
         let more_follows = self.peers.backlog.get().is_some_and(Backlog::is_waiting);
-        let reply = self.line.append(client, request, more_follows).await;
+        let reply = self.line.append(&self.peers.lines, client, request, more_follows).await;
         let reply = reply.map_err(|status| self.unreachable(&status))?;
-        let Some(reply) = reply else { return Ok(AppendEntriesResponse::Success) };
+        let Some(Replied { reply, asked }) = reply else { return Ok(AppendEntriesResponse::Success) };
         self.peers.clock.note_wall(self.target, asked, counted(), reply.wall_clock);
         convert::append_reply_from_proto(&reply).map_err(|status| malformed(&status))
     }

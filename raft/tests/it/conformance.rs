@@ -13,7 +13,7 @@ use tessera_raft::{
     snapshot::SnapshotDir,
     state_store::StateStore,
     type_config::{ClusterId, Membership, NodeInfo, TypeConfig},
-    wal::WalConfig,
+    wal::{VoteRecord, Wal, WalConfig},
 };
 
 const CLUSTER: ClusterId = ClusterId(1);
@@ -162,6 +162,21 @@ fn entries_votes_and_members_come_back_after_reopening() {
         assert_eq!(log.read_vote().await.unwrap(), Some(vote));
         assert_eq!(log.read_committed().await.unwrap(), Some(entries[2].log_id));
     });
+}
+
+#[test]
+fn a_leader_comes_back_as_a_candidate_whichever_version_wrote_or_reads_its_log() {
+    let dir = tempfile::tempdir().unwrap();
+    let won = Vote::new_committed(4, 0);
+    with_log(&dir, async |log| {
+        log.save_vote(&won).await.unwrap();
+        assert_eq!(log.read_vote().await.unwrap(), Some(won));
+    });
+    let (wal, contents) = Wal::open(WalConfig::new(dir.path(), CLUSTER, 0)).unwrap();
+    assert_eq!(contents.vote, Some(VoteRecord { term: 4, node: 0, committed: false }));
+    wal.save_vote(VoteRecord { term: 5, node: 0, committed: true }, Box::new(Result::unwrap));
+    drop(wal);
+    assert_eq!(with_log(&dir, async |log| log.read_vote().await.unwrap()), Some(Vote::new(5, 0)));
 }
 
 #[test]
