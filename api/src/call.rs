@@ -119,12 +119,15 @@ impl Call {
     }
 
     /// Runs a request on the node.
-    pub(crate) async fn run<R: context::Request>(&self, request: R) -> Result<R::Reply, Failure> {
+    pub(crate) fn run<R: context::Request>(
+        &self,
+        request: R,
+    ) -> impl Future<Output = Result<R::Reply, Failure>> {
         debug_assert!(
             self.visit.address.is_empty() || !self.caller.action.starts_with("manage/"),
             "a page has to name what it does"
         );
-        self.run_by(&self.caller, request).await
+        self.run_by(&self.caller, request)
     }
 
     /// The same under the name of the call that does only this. Pages do several things under one address, and the audit trail
@@ -262,8 +265,8 @@ pub(crate) async fn serve(
         let reply = other_method(endpoint.methods, request.method());
         return reply.secured(shared.settings.https).header(request_id::HEADER, id.header()).into_response();
     }
-    // At the highest level, so that every log line of the request carries the id.
-    let span = tracing::error_span!("request", request.id = %id.0, endpoint = endpoint.metrics.path);
+    // At the highest level, so that every log line of the request carries the id. The node's log of text knows these two fields.
+    let span = tracing::error_span!("request", request.id = id.0.as_str(), endpoint = endpoint.metrics.path);
     let header = id.header();
     let visit = endpoint.is_page.then(|| Visit::of(&request, &id));
     let (begin, _open) = (Instant::now(), shared.metrics.open());

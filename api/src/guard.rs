@@ -80,8 +80,8 @@ impl Findings {
         Self { is_guarded, about: Mutex::default(), waits: Mutex::default() }
     }
 
-    pub(crate) fn add(&self, about: BTreeSet<LoginSubject>) {
-        self.about.lock().unwrap_or_else(PoisonError::into_inner).extend(about);
+    pub(crate) fn add(&self, mut about: BTreeSet<LoginSubject>) {
+        self.about.lock().unwrap_or_else(PoisonError::into_inner).append(&mut about);
     }
 }
 

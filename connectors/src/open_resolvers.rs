@@ -1,6 +1,6 @@
 //! Resolvers that are kept open.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -24,8 +24,8 @@ const UNUSED_MAX: Duration = Duration::from_secs(60);
 /// The open resolvers of a node. A resolver is reopened when its definition changes.
 #[derive(Default)]
 pub(crate) struct OpenResolvers {
-    open: Mutex<HashMap<ResolverSpec, Vec<Open>>>,
-    turns: Mutex<HashMap<ResolverSpec, Arc<tokio::sync::Mutex<Reading>>>>,
+    open: Mutex<BTreeMap<ResolverSpec, Vec<Open>>>,
+    turns: Mutex<BTreeMap<ResolverSpec, Arc<tokio::sync::Mutex<Reading>>>>,
 }
 
 /// What came of reading a list of users.

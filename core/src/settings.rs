@@ -26,7 +26,7 @@ const RETENTION_DAYS: &str = "audit.retention_days";
 const RETENTION_ROWS: &str = "audit.retention_rows";
 
 /// The realm of a login without one.
-const DEFAULT_REALM: &str = "DefaultRealm";
+pub(crate) const DEFAULT_REALM: &str = "DefaultRealm";
 
 /// When the lock of a token ends by itself, unless a policy says otherwise.
 const LOCK_ENDS: &str = "DefaultLockEnds";
@@ -44,6 +44,8 @@ pub struct AuditRetention {
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     entries: BTreeMap<SettingKey, Arc<SettingV1>>,
+    /// The same, ordered by the length of the key first. A login looks up half a dozen, and mostly need not compare texts.
+    by_length: Vec<(SettingKey, Arc<SettingV1>)>,
     /// Kept ready, because most logins need it.
     default_realm: Option<RealmName>,
 }
@@ -85,6 +87,8 @@ impl Settings {
     /// Adds or replaces an entry.
     pub fn insert(&mut self, key: SettingKey, entry: Arc<SettingV1>) {
         let is_default_realm = key.as_str() == DEFAULT_REALM;
+        let place = self.place(key.as_str()).map_or_else(|free| free..free, |taken| taken..taken + 1);
+        self.by_length.splice(place, [(key.clone(), entry.clone())]);
         self.entries.insert(key, entry);
         if is_default_realm {
             self.default_realm =
@@ -100,7 +104,12 @@ impl Settings {
     /// An entry, however its key is spelled.
     #[must_use]
     pub fn entry(&self, key: &str) -> Option<&Arc<SettingV1>> {
-        self.entries.get(stored_key(key))
+        self.by_length.get(self.place(stored_key(key)).ok()?).map(|(_, entry)| entry)
+    }
+
+    fn place(&self, key: &str) -> Result<usize, usize> {
+        self.by_length
+            .binary_search_by(|(known, _)| (known.as_str().len(), known.as_str()).cmp(&(key.len(), key)))
     }
 
     /// An entry's plain text; `None` if absent or sealed.

@@ -39,12 +39,17 @@ pub fn decomposed(text: &str) -> Cow<'_, str> {
     if text.is_ascii() { text.into() } else { text.nfd().collect::<String>().into() }
 }
 
+/// Whether it is plain at first sight that a text has no other [`spellings`].
+pub(crate) const fn has_one_spelling(text: &str) -> bool {
+    text.is_ascii()
+}
+
 /// The forms of a text to try: composed, which is how nearly everybody stores it, decomposed, and as typed. Most texts
 /// have only one.
 #[must_use]
 pub fn spellings(text: &str) -> Vec<Zeroizing<String>> {
     let typed = || Zeroizing::new(text.to_owned());
-    if text.is_ascii() {
+    if has_one_spelling(text) {
         return vec![typed()];
     }
     // No letter becomes more than three times as long.

@@ -21,6 +21,8 @@ pub struct NodeMetrics {
     otp_results: IntCounterVec,
     questions: IntCounterVec,
     question_seconds: HistogramVec,
+    /// What every login adds to, so that it need not look for it.
+    usual: Usual,
     pub(crate) seconds: Histogram,
     pub(crate) expired: IntCounter,
     clock_offset: Gauge,
@@ -28,6 +30,13 @@ pub struct NodeMetrics {
     disk_free: IntGauge,
     disk_size: IntGauge,
     pub(crate) certificate_days: IntGauge,
+}
+
+#[derive(Clone, Debug)]
+struct Usual {
+    committed: IntCounter,
+    users_answered: IntCounter,
+    user_seconds: Histogram,
 }
 
 impl NodeMetrics {
@@ -40,12 +49,25 @@ impl NodeMetrics {
         let counter = |name: &str, help: &str| IntCounter::new(name, help);
         let counters =
             |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
+        let decided =
+            counters("tessera_node_requests_total", "Requests run, by how they ended.", &["result"])?;
+        let questions = counters(
+            "tessera_connector_questions_total",
+            "Questions asked outside, user stores and password hashes, by kind and result.",
+            &["question", "result"],
+        )?;
+        let question_seconds = HistogramVec::new(
+            HistogramOpts::new("tessera_connector_question_seconds", "Time to answer such a question.")
+                .buckets(SECONDS.to_vec()),
+            &["question"],
+        )?;
         let metrics = Self {
-            decided: counters(
-                "tessera_node_requests_total",
-                "Requests run, by how they ended.",
-                &["result"],
-            )?,
+            usual: Usual {
+                committed: decided.with_label_values(&["committed"]),
+                users_answered: questions.with_label_values(&["user_by_login", "answered"]),
+                user_seconds: question_seconds.with_label_values(&["user_by_login"]),
+            },
+            decided,
             conflicts: counter(
                 "tessera_node_conflicts_total",
                 "Decisions that were overtaken by another transaction and made again.",
@@ -55,16 +77,8 @@ impl NodeMetrics {
                 "Answers of /validate that were committed, by the type of the token and the result.",
                 &["type", "result"],
             )?,
-            questions: counters(
-                "tessera_connector_questions_total",
-                "Questions asked outside, user stores and password hashes, by kind and result.",
-                &["question", "result"],
-            )?,
-            question_seconds: HistogramVec::new(
-                HistogramOpts::new("tessera_connector_question_seconds", "Time to answer such a question.")
-                    .buckets(SECONDS.to_vec()),
-                &["question"],
-            )?,
+            questions,
+            question_seconds,
             seconds: Histogram::with_opts(
                 HistogramOpts::new("tessera_node_request_seconds", "Time from the request to its commit.")
                     .buckets(SECONDS.to_vec()),
@@ -114,12 +128,16 @@ impl NodeMetrics {
         for login in Login::frequent() {
             let _ = self.otp_results.with_label_values(&[login.token_type, login.result]);
         }
-        for result in ["committed", "refused"] {
-            let _ = self.decided.with_label_values(&[result]);
-        }
-        for question in ["user_by_login", "verify_password_hash"] {
-            let _ = self.questions.with_label_values(&[question, "answered"]);
-            let _ = self.question_seconds.with_label_values(&[question]);
+        let _ = self.decided.with_label_values(&["refused"]);
+        let _ = self.questions.with_label_values(&["verify_password_hash", "answered"]);
+        let _ = self.question_seconds.with_label_values(&["verify_password_hash"]);
+    }
+
+    /// Counts a request by how it ended.
+    pub(crate) fn count_request(&self, result: &str) {
+        match result {
+            "committed" => self.usual.committed.inc(),
+            other => self.decided.with_label_values(&[other]).inc(),
         }
     }
 
@@ -132,6 +150,10 @@ impl NodeMetrics {
 
     /// Counts a question that was asked outside, and its answer if there was one in time.
     pub(crate) fn count_question(&self, question: &Question, answer: Option<&Answer>, took: Duration) {
+        if let (Question::UserByLogin { .. }, Some(Answer::User(_))) = (question, answer) {
+            self.usual.users_answered.inc();
+            return self.usual.user_seconds.observe(took.as_secs_f64());
+        }
         let kind = kind_of(question);
         let result = match answer {
             None => "no_time",

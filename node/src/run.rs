@@ -267,7 +267,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
             Ok(Committed { reply: Err(_), .. }) => "refused",
             Err(error) => error.label(),
         };
-        self.metrics.decided.with_label_values(&[label]).inc();
+        self.metrics.count_request(label);
         if let Err(RunError::Defect(defect)) = &result {
             tracing::error!(request.action = %caller.action, error = %defect, "request could not be decided");
         }

@@ -1,5 +1,7 @@
 //! The log of a node: to standard error, as text or JSON.
 
+mod fields;
+
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -50,7 +52,7 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     match log.format {
         LogFormat::Text => {
-            let lines = lines.with_filter_reloading();
+            let lines = lines.fmt_fields(fields::Fields).with_filter_reloading();
             let handle = lines.reload_handle();
             lines.finish().try_init()?;
             keep(move |filter| handle.reload(filter).is_ok());

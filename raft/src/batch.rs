@@ -105,6 +105,15 @@ impl<'a> Received<'a> {
     /// Reads an encoded command. A leader does so before it proposes what another node sent: an entry that cannot be read stops
     /// every node that applies it.
     pub(crate) fn read(bytes: &'a [u8]) -> Result<Self, Unreadable> {
+        Self::with_texts_as::<&str>(bytes)
+    }
+
+    /// The same for a command from the log, whose leader has written or read the texts of its rows.
+    pub(crate) fn from_log(bytes: &'a [u8]) -> Result<Self, Unreadable> {
+        Self::with_texts_as::<&[u8]>(bytes)
+    }
+
+    fn with_texts_as<Text: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Self, Unreadable> {
         // The position of `Command::Txn`.
         let Some(fields) = bytes.strip_prefix(&[0]) else {
             let command = Reader::new(bytes).whole()?;
@@ -114,7 +123,7 @@ impl<'a> Received<'a> {
         };
         let mut reader = Reader::new(fields);
         let (id, acked_below, now, expects, writes, count): (_, _, _, _, _, u64) = reader.next()?;
-        let rows = (0..count).map(|_| reader.encoded::<HistoryRowOf<&str>>()).collect::<Result<_, _>>()?;
+        let rows = (0..count).map(|_| reader.encoded::<HistoryRowOf<Text>>()).collect::<Result<_, _>>()?;
         reader.whole::<()>()?;
         let txn = Txn { now, expects, writes, history: Vec::new() };
         Ok(Self { command: Command::Txn { id, acked_below, txn }, rows })
@@ -132,7 +141,9 @@ impl Batch {
     /// # Errors
     /// When the batch is longer than an envelope may be.
     pub fn encode(&self) -> Result<Payload, CodecError> {
-        codec::encode(Kind::Batch, self).map(|bytes| Payload(Bytes::from(bytes)))
+        // A number or a length takes nine bytes at most.
+        let room = self.commands.iter().map(|command| command.len() + 9).sum::<usize>() + 2 * 9;
+        codec::encode_with_room(Kind::Batch, self, room).map(|bytes| Payload(Bytes::from(bytes)))
     }
 
     /// Reads the payload of a log entry.

@@ -167,19 +167,27 @@ fn checksum(head: &[u8], body: &[u8]) -> u32 {
 /// # Errors
 /// When the value has no positional encoding or is longer than [`MAX_BODY`].
 pub fn encode<T: Serialize + ?Sized>(kind: Kind, value: &T) -> Result<Vec<u8>, CodecError> {
-    let body = bincode::serde::encode_to_vec(value, config())
+    encode_with_room(kind, value, 0)
+}
+
+/// The same for a value that is known to take about so many bytes.
+pub(crate) fn encode_with_room<T: Serialize + ?Sized>(
+    kind: Kind,
+    value: &T,
+    room: usize,
+) -> Result<Vec<u8>, CodecError> {
+    let mut out = Vec::with_capacity(ENVELOPE_LEN + room);
+    out.resize(ENVELOPE_LEN, 0);
+    bincode::serde::encode_into_std_write(value, &mut out, config())
         .map_err(|source| CodecError::Encode { kind: Some(kind), source })?;
+    let (envelope, body) = out.split_at_mut(ENVELOPE_LEN);
     let too_long = || CodecError::TooLong { found: body.len(), limit: MAX_BODY };
     if body.len() > MAX_BODY {
         return Err(too_long());
     }
     let len = u32::try_from(body.len()).map_err(|_| too_long())?;
     let head = [MAGIC, FORMAT_VERSION, kind as u8, 0];
-    let mut out = Vec::with_capacity(ENVELOPE_LEN + body.len());
-    out.extend_from_slice(&head);
-    out.extend_from_slice(&checksum(&head, &body).to_le_bytes());
-    out.extend_from_slice(&len.to_le_bytes());
-    out.extend_from_slice(&body);
+    envelope.copy_from_slice([head, checksum(&head, body).to_le_bytes(), len.to_le_bytes()].as_flattened());
     Ok(out)
 }
 

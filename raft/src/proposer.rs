@@ -4,7 +4,10 @@ use std::{pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use openraft::{Raft, ServerState};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::{
+    sync::watch,
+    time::{Instant, timeout, timeout_at},
+};
 
 use crate::{
     batch::CommandReply,
@@ -64,6 +67,11 @@ pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
     }
 }
 
+/// Waits until the leader that was just read from the metrics is no longer the one, or Raft has stopped.
+async fn replaced(metrics: &mut watch::Receiver<ServerMetrics>, leader: &Leader) {
+    while metrics.changed().await.is_ok() && leader_of(&metrics.borrow_and_update()) == *leader {}
+}
+
 /// Proposes commands at this node or at the leader.
 #[derive(Clone)]
 pub(crate) struct Proposer {
@@ -90,7 +98,7 @@ impl Proposer {
                     proposed.unwrap_or(if leader == Leader::Nobody { Proposed::NotLeader(None) } else { Proposed::Unknown })
                 }
                 // The command may be in the former leader's log; its successor knows or takes it anew.
-                _ = reached(&mut metrics, |metrics| leader_of(metrics) != leader) => Proposed::Unknown,
+                () = replaced(&mut metrics, &leader) => Proposed::Unknown,
             };
             match proposed {
                 Proposed::Reply(reply) => return Fate::Reply { reply, retried: unknown },

@@ -184,6 +184,9 @@ impl State {
     }
 
     fn write(&mut self, key: &Key, record: Option<Record>, revision: Revision) {
+        if record.as_ref().is_some_and(|record| self.records.replace_usage(key, record, revision)) {
+            return;
+        }
         let old = self.records.get(key);
         let new = record.map(|record| {
             let created = old.as_ref().map_or_else(

@@ -169,7 +169,7 @@ impl StateStore {
     ) -> io::Result<BatchReply> {
         let (time, commands) = Batch::read(payload).map_err(io::Error::other)?;
         // All are decoded before the first is applied: a node that meets something unknown stops, it never skips.
-        let commands: Result<Vec<_>, _> = commands.into_iter().map(Received::read).collect();
+        let commands: Result<Vec<_>, _> = commands.into_iter().map(Received::from_log).collect();
         let commands = commands.map_err(|source| {
             io::Error::other(format!(
                 "the log holds a command that this version cannot read ({source}); it was written by a newer version: \

@@ -4,8 +4,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::str::FromStr;
 
 use http::HeaderMap;
+use http::header::{FORWARDED, HeaderName};
 use ipnet::IpNet;
 use tessera_core::settings::Settings;
+
+static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
 /// An address or a network in CIDR form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,19 +94,19 @@ impl<'a> Evidence<'a> {
     }
 
     /// All lines of a header.
-    fn lines(self, name: &str) -> Vec<&'a str> {
+    fn lines(self, name: &HeaderName) -> Vec<&'a str> {
         self.headers.get_all(name).iter().filter_map(|line| line.to_str().ok()).collect()
     }
 
     /// The client in `X-Forwarded-For`.
     fn forwarded_for(self, proxies: &[Network]) -> Option<IpAddr> {
-        let lines = self.lines("x-forwarded-for");
+        let lines = self.lines(&X_FORWARDED_FOR);
         client_of(lines.iter().flat_map(|line| line.split(',')).map(parse_address).collect(), proxies)
     }
 
     /// The client in the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
     fn forwarded(self, proxies: &[Network]) -> Option<IpAddr> {
-        let lines = self.lines("forwarded");
+        let lines = self.lines(&FORWARDED);
         let pairs = lines.iter().flat_map(|line| line.split([',', ';'])).filter_map(|pair| {
             let (name, value) = pair.split_once('=')?;
             name.trim().eq_ignore_ascii_case("for").then(|| parse_address(value))

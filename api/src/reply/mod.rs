@@ -184,9 +184,7 @@ impl Reply {
             self.headers.get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"));
         let transport = https.then_some(&STRICT_TRANSPORT);
         for (name, value) in ALWAYS.iter().chain(transport).chain(PAGE.iter().filter(|_| is_page)) {
-            if !self.headers.contains_key(name) {
-                self.headers.insert(name.clone(), value.clone());
-            }
+            self.headers.entry(name).or_insert_with(|| value.clone());
         }
         self
     }

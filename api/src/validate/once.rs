@@ -27,11 +27,7 @@ where
 {
     let checked = decide(call, request).await?;
     let Checked::Verdict(verdict) = &checked else { return Ok(checked) };
-    if verdict.wait.is_none() {
-        return Ok(checked);
-    }
-    // On the heap, so that other logins do not carry room for it.
-    match Box::pin(wait::for_phone(call, verdict)).await? {
+    match wait::for_phone(call, verdict).await? {
         Phone::Unasked => Ok(checked),
         Phone::Confirmed(check) => decide(call, again(*check)).await,
         Phone::Unconfirmed => Ok(Checked::Verdict(Box::default())),

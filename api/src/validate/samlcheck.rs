@@ -33,7 +33,7 @@ pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
     match run(&call, request).await {
         Ok(told) => {
             let value = Value { auth: told.verdict.accepted, attributes: told.attributes };
-            Ok(render_as(value, &told.verdict, None))
+            Ok(render_as(&value, &told.verdict))
         }
         Err(Failure::Refused { .. }) => Ok(no()),
         Err(other) => Err(other),

@@ -153,28 +153,32 @@ pub(super) fn no() -> Reply {
 
 /// The JSON (or QR) reply to a verdict.
 pub(super) fn render(verdict: &Verdict, qr: Option<&QrWish>) -> Reply {
-    let is_bare =
-        verdict.challenge.is_none() && verdict.auth_info.is_none() && detail::members(verdict).is_none();
-    match (is_bare, verdict.accepted) {
-        (true, true) => reply::yes_or_no(true),
-        (true, false) => no(),
-        (false, accepted) => render_as(accepted, verdict, qr),
-    }
+    let reply = detailed(verdict.accepted, verdict, qr);
+    reply.unwrap_or_else(|| reply::yes_or_no(verdict.accepted)).ending(ending(verdict))
 }
 
 /// The reply to a verdict with a `result.value` that says more than yes or no.
-pub(super) fn render_as<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrWish>) -> Reply {
-    let ending = if verdict.accepted { Ending::Ok } else { Ending::Rejected };
-    match (&verdict.challenge, &verdict.auth_info) {
-        (Some(challenge), _) => qr
-            .and_then(|qr| qr.reply(challenge))
-            .unwrap_or_else(|| challenged(value, challenge, verdict))
-            .ending(ending),
-        (None, auth_info) => match (detail::members(verdict), auth_info) {
-            (Some(members), _) => reply::success(value, 0, Some(members)).ending(ending),
-            (None, Some(auth_info)) => reply::success(value, 0, Some(AuthInfo { auth_info })).ending(ending),
-            (None, None) => reply::success(value, 0, NO_DETAIL).ending(ending),
-        },
+pub(super) fn render_as<V: Serialize>(value: &V, verdict: &Verdict) -> Reply {
+    let reply = detailed(value, verdict, None);
+    reply.unwrap_or_else(|| reply::success(value, 0, NO_DETAIL)).ending(ending(verdict))
+}
+
+const fn ending(verdict: &Verdict) -> Ending {
+    if verdict.accepted { Ending::Ok } else { Ending::Rejected }
+}
+
+/// The reply, if there is more to tell than the value.
+fn detailed<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrWish>) -> Option<Reply> {
+    if let Some(challenge) = &verdict.challenge {
+        return Some(
+            qr.and_then(|qr| qr.reply(challenge)).unwrap_or_else(|| challenged(value, challenge, verdict)),
+        );
+    }
+    match detail::members(verdict) {
+        Some(members) => Some(reply::success(value, 0, Some(members))),
+        None => {
+            verdict.auth_info.as_ref().map(|auth_info| reply::success(value, 0, Some(AuthInfo { auth_info })))
+        }
     }
 }
 

@@ -25,7 +25,8 @@ pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, F
     let Some(token) = asked.next() else { return Ok(Phone::Unasked) };
     let limit = Duration::from_secs(seconds);
     call.waits_for_person(limit);
-    if !call.shared.node.is_confirmed(&token.transaction_id, limit).await? {
+    // On the heap, so that other logins do not carry room for it.
+    if !Box::pin(call.shared.node.is_confirmed(&token.transaction_id, limit)).await? {
         return Ok(Phone::Unconfirmed);
     }
     Ok(Phone::Confirmed(Box::new(Check {

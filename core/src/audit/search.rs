@@ -92,19 +92,22 @@ pub const TEXTS: [Column; 11] = [
     Column::Client,
 ];
 
-/// When a row was written, and its texts in the order of [`TEXTS`].
+/// When a row was written, and its texts in the order of [`TEXTS`]: as `str`, or as bytes that nobody has checked yet.
 #[must_use]
-pub fn texts<'a>(
-    row: &'a HistoryRowOf<impl Deref<Target = str>>,
+pub fn texts<'a, T: ?Sized>(
+    row: &'a HistoryRowOf<impl Deref<Target = T>>,
     count: &'a mut String,
-) -> (UnixMillis, [&'a str; 11]) {
+) -> (UnixMillis, [&'a T; 11])
+where
+    str: AsRef<T>,
+{
     match row {
         HistoryRowOf::Audit(row) => {
             let success = if row.success { "1" } else { "0" };
             let texts = [
                 &*row.action,
                 &*row.action_detail,
-                success,
+                success.as_ref(),
                 &*row.serial,
                 &*row.token_type,
                 &*row.user,
@@ -118,9 +121,10 @@ pub fn texts<'a>(
         }
         HistoryRowOf::Report(row) => {
             *count = row.count.to_string();
-            (row.at, [&*row.event, "", "", "", &*row.status, "", &*row.realm, "", count, "", ""])
+            let texts = [&*row.event, "", "", "", &*row.status, "", &*row.realm, "", count, "", ""];
+            (row.at, texts.map(AsRef::as_ref))
         }
-        HistoryRowOf::Seal(row) => (row.at, [""; 11]),
+        HistoryRowOf::Seal(row) => (row.at, ["".as_ref(); 11]),
     }
 }
 

@@ -11,7 +11,7 @@ use crate::decision::Stop;
 use crate::facts::{Answer, FoundPage, LongList, Question, ResolverRef, SearchTerm};
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::is_local_admins;
-use crate::typed::{composed, decomposed, spellings};
+use crate::typed::{composed, decomposed, has_one_spelling, spellings};
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
 
 /// The answer of a resolver that was asked for one user.
@@ -53,7 +53,7 @@ pub fn user_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> 
 /// # Errors
 /// As [`user_by_login`].
 pub(crate) fn meant_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<Meant, Stop> {
-    if login.is_ascii() {
+    if has_one_spelling(login) {
         return meant_by_spelling(cx, spec, login);
     }
     let mut found = UserLookup::Absent;

@@ -148,11 +148,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
 
     #[inline]
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unreadable> {
-        visitor.visit_borrowed_str(match self.bytes()? {
-            // Half the texts of an audit row.
-            [] => "",
-            bytes => std::str::from_utf8(bytes).map_err(|_| Unreadable)?,
-        })
+        visitor.visit_borrowed_str(std::str::from_utf8(self.bytes()?).map_err(|_| Unreadable)?)
     }
 
     #[inline]

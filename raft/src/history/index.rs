@@ -125,7 +125,7 @@ pub(super) const fn kind_number(kind: RowKind) -> u8 {
 struct Growing {
     segment: Segment,
     /// The places of the texts, by column.
-    places: Vec<HashMap<Box<str>, u16>>,
+    places: Vec<HashMap<Box<[u8]>, u16>>,
 }
 
 impl Growing {
@@ -137,11 +137,13 @@ impl Growing {
 
     /// Adds the next row. One that cannot be read takes part without texts: it must not vanish from the trail.
     fn add(&mut self, row: &ChainedRow) {
-        let decoded = Reader::new(&row.bytes).whole::<HistoryRowOf<&str>>().ok();
+        let decoded = Reader::new(&row.bytes).whole::<HistoryRowOf<&[u8]>>().ok();
         let mut count = String::new();
         let (at, values) = match &decoded {
             Some(row) => texts(row, &mut count),
-            None => (UnixMillis(self.segment.times.last().copied().unwrap_or_default()), [""; TEXTS.len()]),
+            None => {
+                (UnixMillis(self.segment.times.last().copied().unwrap_or_default()), [&b""[..]; TEXTS.len()])
+            }
         };
         let kind = decoded.as_ref().map(RowKind::of).unwrap_or_default();
         let segment = &mut self.segment;
@@ -150,13 +152,14 @@ impl Growing {
         segment.hash = row.hash;
         for ((texts, places), value) in segment.texts.iter_mut().zip(&mut self.places).zip(values) {
             // Most columns say the same row after row.
-            let repeated = texts.rows.last().filter(|last| texts.value(**last) == Some(value));
+            let repeated =
+                texts.rows.last().filter(|last| texts.value(**last).map(str::as_bytes) == Some(value));
             let place = match repeated.or_else(|| places.get(value)) {
                 Some(place) => *place,
                 None => {
                     // There are not more texts than rows.
                     let place = u16::try_from(texts.ends.len()).unwrap_or(u16::MAX);
-                    texts.text.push_str(value);
+                    texts.text.push_str(std::str::from_utf8(value).unwrap_or_default());
                     texts.ends.push(u32::try_from(texts.text.len()).unwrap_or(u32::MAX));
                     places.insert(value.into(), place);
                     place

@@ -31,6 +31,15 @@ pub(super) struct Records {
     /// Index and key; there are no values.
     members: PagedMap,
     expiries: OrdSet<(UnixMillis, Key)>,
+    /// The revision in the head of [`IndexKey::Configuration`], which every login asks for, on every node.
+    configuration: Revision,
+}
+
+/// How a [`Record`] begins, as far as [`Records::replace_usage`] cares.
+#[derive(Deserialize)]
+enum Beginning {
+    Token,
+    Usage,
 }
 
 /// A record as it is held.
@@ -168,13 +177,29 @@ impl Records {
             was.map(|at| self.expiries.remove(&(at, key.clone())));
             is.map(|at| self.expiries.insert((at, key.clone())));
         }
-        let Some(Slot { revision, created, record }) = new else {
-            self.slots.remove(&place);
-            return;
-        };
+        match new {
+            Some(Slot { revision, created, record }) => self.put(&place, *revision, *created, record),
+            None => self.slots.remove(&place),
+        }
+    }
+
+    /// Does what a login does, if this is a usage in the place of another one; says whether it was. A usage is in no index and
+    /// does not expire, so the old one need not be decoded.
+    pub(super) fn replace_usage(&mut self, key: &Key, record: &Record, revision: Revision) -> bool {
+        if !matches!(record, Record::Usage(_)) {
+            return false;
+        }
+        let place = ordered(key);
+        let old = self.slots.get(&place).and_then(|slot| Reader::new(slot).next().ok());
+        let Some((Revision(_), created, Beginning::Usage)) = old else { return false };
+        self.put(&place, revision, created, record);
+        true
+    }
+
+    fn put(&mut self, place: &[u8], revision: Revision, created: u64, record: &Record) {
         let mut bytes = Vec::with_capacity(256);
         held(codec::write_plain(&(revision, created, record), &mut bytes));
-        self.slots.insert(&place, &bytes);
+        self.slots.insert(place, &bytes);
     }
 
     /// Takes over a record as written by [`Encoded::write`]. Its indexes follow with [`Self::restore_index`].
@@ -215,6 +240,9 @@ impl Records {
     /// An index without members is forgotten and reads as revision 0 again: a decision that saw it empty would see the
     /// same now.
     fn put_head(&mut self, place: &[u8], index: &IndexKey, revision: Revision, members: u64) {
+        if matches!(index, IndexKey::Configuration) {
+            self.configuration = if members == 0 { Revision(0) } else { revision };
+        }
         if members == 0 {
             self.heads.remove(place);
             return;
@@ -229,6 +257,9 @@ impl Records {
     }
 
     pub(super) fn index_revision(&self, index: &IndexKey) -> Revision {
+        if matches!(index, IndexKey::Configuration) {
+            return self.configuration;
+        }
         self.head(&ordered_index(index)).map_or(Revision(0), |(revision, _)| revision)
     }
 

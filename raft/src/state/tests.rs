@@ -184,7 +184,8 @@ proptest! {
         for (at, (command, reply)) in log.into_iter().enumerate() {
             // Through the encoding, as a follower gets it.
             let bytes = crate::batch::encode_command(&command).unwrap();
-            let received = Received::read(&bytes).unwrap();
+            let received = Received::from_log(&bytes).unwrap();
+            prop_assert_eq!(&received, &Received::read(&bytes).unwrap());
             let again = replica.apply_received(UnixMillis(u64::try_from(at).unwrap()), received, &mut replica_rows);
             prop_assert_eq!(again, reply);
         }

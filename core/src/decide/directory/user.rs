@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::name_of;
-use crate::typed::composed;
+use crate::typed::{composed, has_one_spelling};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 
 pub(crate) use super::resolver_ref;
@@ -237,7 +237,7 @@ fn find(
         |spec: &&ResolverSpec| parsed.resolver.is_none_or(|name| name.eq_ignore_ascii_case(name_of(spec)));
     let resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_meant).collect();
     // One question needs no company.
-    if resolvers.len() > 1 || !parsed.login.is_ascii() {
+    if resolvers.len() > 1 || !has_one_spelling(parsed.login) {
         ask_for_login(cx, &resolvers, parsed.login)?;
     }
     let mut found: Option<(Owner, Arc<UserEntry>)> = None;

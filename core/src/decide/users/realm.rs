@@ -13,9 +13,8 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{IndexKey, Key, RealmV1, Record};
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse_spec, spec};
+use crate::settings::DEFAULT_REALM;
 use crate::user::{RealmName, ResolverSpec};
-
-const DEFAULT_REALM: &str = "DefaultRealm";
 
 /// `system/getRealms`: one realm, or all of them when it is unknown or not given.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

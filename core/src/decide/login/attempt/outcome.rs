@@ -120,7 +120,10 @@ impl Round<'_> {
             cx.audit.success = true;
             verdict.token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
             let text = match self.login.user {
-                Some(user) => format!("user '{}'@'{}' successfully authenticated.", user.login, user.realm),
+                Some(user) => {
+                    ["user '", &user.login, "'@'", user.realm.as_str(), "' successfully authenticated."]
+                        .concat()
+                }
                 None => format!("serial '{}' successfully authenticated.", candidate.serial),
             };
             detail(cx, &text);
