@@ -20,7 +20,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from servers import Server, answers, cluster, metric, running, wait_for
+from servers import answers, cluster, metric, running, wait_for
 
 CLIENTS = 16
 SECONDS = 15
