@@ -553,8 +553,8 @@ impl Replica for Store {
         Self::wait_applied(self, revision, deadline).await.map_err(RunError::from)
     }
 
-    async fn commit(&self, txn: Txn) -> Result<Outcome, RunError> {
-        Self::commit(self, txn).await.map_err(RunError::from)
+    async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, RunError> {
+        self.commit_by(txn, deadline).await.map_err(RunError::from)
     }
 
     async fn knows_time(&self) {

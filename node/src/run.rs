@@ -31,8 +31,7 @@ use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
 use tessera_core::user::TransactionId;
-use tokio::runtime::{Handle, RuntimeFlavor};
-use tokio::task::block_in_place;
+use tessera_raft::apart::apart;
 use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 
 use self::job::Job;
@@ -53,8 +52,7 @@ const COMMIT_TIME: Duration = Duration::from_millis(500);
 const FEW: usize = 32;
 /// Time limit of a request that asks user stores for long lists, and of each of its questions.
 const SLOW_PATIENCE: Duration = Duration::from_secs(60);
-/// The store has the same time limit as the request. This is added to the last commit so that the store's own answer
-/// comes first, which says whether the outcome is known.
+/// A commit may take this much longer than its request, so that one that begins at the last moment has a chance.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
 /// How often a request checks whether the message it waits for is dealt with.
 const OUTBOX_POLL: Duration = Duration::from_millis(25);
@@ -128,8 +126,8 @@ pub(crate) trait Replica: Sync {
         revision: Revision,
         deadline: Instant,
     ) -> impl Future<Output = Result<Arc<Self::State>, RunError>> + Send;
-    /// Commits a transaction.
-    fn commit(&self, txn: Txn) -> impl Future<Output = Result<Outcome, RunError>> + Send;
+    /// Commits a transaction, or says by the deadline what is known about it.
+    fn commit(&self, txn: Txn, deadline: Instant) -> impl Future<Output = Result<Outcome, RunError>> + Send;
     /// Waits until the cluster's time is known.
     fn knows_time(&self) -> impl Future<Output = ()> + Send;
     /// Cluster time.
@@ -340,8 +338,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
                 return Ok(Committed { reply, effects, about, state, turns: progress.turns });
             }
             let login = Login::of(&txn.history);
-            let outcome = timeout_at(deadline + COMMIT_GRACE, pin!(self.store.commit(txn))).await;
-            match outcome.map_err(|_| RunError::OutcomeUnknown)??.settled() {
+            match self.store.commit(txn, deadline + COMMIT_GRACE).await?.settled() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
                     return Ok(Committed { reply, effects, about, state, turns: progress.turns });
@@ -532,12 +529,6 @@ async fn within<F: Future>(deadline: Instant, mut work: Pin<&mut F>) -> Result<F
         Poll::Ready(done) => Ok(done),
         Poll::Pending => timeout_at(deadline, work).await,
     }
-}
-
-/// Does work that takes long while other threads look after the requests that wait on this one.
-fn apart<T>(work: impl FnOnce() -> T) -> T {
-    let has_others = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
-    if has_others { block_in_place(work) } else { work() }
 }
 
 #[cfg(test)]

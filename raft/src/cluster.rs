@@ -187,10 +187,18 @@ impl Store {
     /// # Errors
     /// See [`CommitError`]; only after `OutcomeUnknown` may the transaction have been applied.
     pub async fn commit(&self, txn: Txn) -> Result<Outcome, CommitError> {
+        self.commit_by(txn, Instant::now() + self.inner.commit_timeout).await
+    }
+
+    /// The same, given up at a deadline if that comes before the store's own time limit.
+    ///
+    /// # Errors
+    /// As [`Self::commit`].
+    pub async fn commit_by(&self, txn: Txn, deadline: Instant) -> Result<Outcome, CommitError> {
         let inner = &self.inner;
         inner.counters.commits.fetch_add(1, Ordering::Relaxed);
         let began = Instant::now();
-        let committed = inner.sessions.commit(txn, inner.commit_timeout).await;
+        let committed = inner.sessions.commit(txn, deadline.min(began + inner.commit_timeout)).await;
         inner.counters.times.add_time(began.elapsed());
         match &committed {
             Ok(Outcome::Conflict(..)) => {

@@ -62,7 +62,7 @@ impl StoreConfig {
             tls,
             timing: Timing::default(),
             commit_timeout: Duration::from_secs(5),
-            threads: 2,
+            threads: 1,
             snapshot: SnapshotPolicy::default(),
             session_idle: Duration::from_secs(600),
             checkpoint_interval: Duration::from_secs(300),

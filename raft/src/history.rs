@@ -25,7 +25,7 @@ use sha2::{Digest, Sha256};
 use tessera_core::audit::HistoryRow;
 use thiserror::Error;
 
-use crate::{codec, priority};
+use crate::{apart::apart, codec, priority};
 
 mod block;
 mod index;
@@ -256,7 +256,7 @@ impl History {
     pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
         match self.requests.try_send(Request::Append(rows)) {
             Ok(()) => Ok(()),
-            Err(TrySendError::Full(request)) => self.urge(request),
+            Err(TrySendError::Full(request)) => apart(|| self.urge(request)),
             Err(TrySendError::Disconnected(_)) => Err(HistoryError::Closed),
         }
     }

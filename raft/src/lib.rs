@@ -1,5 +1,6 @@
 //! The replicated store of Tessera.
 
+pub mod apart;
 pub mod archive;
 mod barrier;
 #[doc(hidden)]

@@ -91,7 +91,8 @@ struct Cache {
     vote: Option<Vote>,
 }
 
-fn size(entry: &Entry) -> usize {
+/// Bytes of an entry, roughly.
+pub(crate) fn size(entry: &Entry) -> usize {
     ENTRY_OVERHEAD
         + match &entry.payload {
             EntryPayload::Blank => 0,

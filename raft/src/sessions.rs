@@ -119,8 +119,7 @@ impl Sessions {
     }
 
     /// Commits a transaction, or finds out that it was not.
-    pub(crate) async fn commit(&self, txn: Txn, limit: Duration) -> Result<Outcome, CommitError> {
-        let deadline = Instant::now() + limit;
+    pub(crate) async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, CommitError> {
         let mut unusable = None;
         let mut command = Command::Txn { id: TxnId { session: 0, sequence: 0 }, acked_below: 0, txn };
         loop {

@@ -18,11 +18,13 @@ use openraft::{
 use tessera_core::txn::Revision;
 use tokio::sync::{oneshot, watch};
 
+use crate::apart::by_size;
 use crate::batch::{Batch, Command, CommandReply, Received};
 use crate::checkpoint::Pin;
 use crate::fault;
 use crate::history::ChainedRow;
 use crate::level;
+use crate::log_store;
 use crate::priority;
 use crate::reason::reason;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile};
@@ -159,6 +161,32 @@ impl StateStore {
     #[must_use]
     pub const fn last_applied(&self) -> Option<LogId> {
         self.last_applied
+    }
+
+    fn apply_entries(&mut self, entries: Vec<Entry>) -> Result<Vec<BatchReply>, Box<StorageError>> {
+        let mut replies = Vec::new();
+        let mut rows = Vec::new();
+        for entry in entries {
+            let log_id = entry.log_id;
+            let reply = match &entry.payload {
+                EntryPayload::Blank => BatchReply::default(),
+                EntryPayload::Normal(payload) => {
+                    let applied = self.apply_payload(log_id.index, payload, &mut rows);
+                    applied.map_err(|error| apply_error(log_id, &error))?
+                }
+                EntryPayload::Membership(membership) => {
+                    self.membership = StoredMembership::new(Some(log_id), membership.clone());
+                    BatchReply::default()
+                }
+            };
+            replies.push(reply);
+            self.last_applied = Some(log_id);
+        }
+        if !rows.is_empty() {
+            (self.history)(rows);
+        }
+        self.publish();
+        Ok(replies)
     }
 
     fn apply_payload(
@@ -313,29 +341,9 @@ impl RaftStateMachine<TypeConfig> for StateStore {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let mut replies = Vec::new();
-        let mut rows = Vec::new();
-        for entry in entries {
-            let log_id = entry.log_id;
-            let reply = match &entry.payload {
-                EntryPayload::Blank => BatchReply::default(),
-                EntryPayload::Normal(payload) => {
-                    let applied = self.apply_payload(log_id.index, payload, &mut rows);
-                    applied.map_err(|error| apply_error(log_id, &error))?
-                }
-                EntryPayload::Membership(membership) => {
-                    self.membership = StoredMembership::new(Some(log_id), membership.clone());
-                    BatchReply::default()
-                }
-            };
-            replies.push(reply);
-            self.last_applied = Some(log_id);
-        }
-        if !rows.is_empty() {
-            (self.history)(rows);
-        }
-        self.publish();
-        Ok(replies)
+        let entries: Vec<Entry> = entries.into_iter().collect();
+        let bytes = entries.iter().map(log_store::size).sum();
+        by_size(bytes, || self.apply_entries(entries)).map_err(|error| *error)
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {

@@ -308,7 +308,7 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
         commit_timeout: Duration::from_secs(5),
         snapshot_transactions: 200_000,
         snapshot_log_bytes: 64 * MIB,
-        threads: 2,
+        threads: 1,
         checkpoint_interval: Duration::from_secs(300),
     };
     reader.set("cluster.bootstrap", &mut cluster.bootstrap);

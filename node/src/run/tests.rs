@@ -72,12 +72,15 @@ impl Replica for Script {
         self.revision.store(revision.0, Ordering::SeqCst);
         Ok(self.state())
     }
-    async fn commit(&self, txn: Txn) -> Result<Outcome, RunError> {
+    async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, RunError> {
         self.committed.lock().unwrap().push(txn);
         let next = self.outcomes.lock().unwrap().pop_front();
         match next {
             Some(outcome) => outcome,
-            None => std::future::pending().await,
+            None => {
+                tokio::time::sleep_until(deadline).await;
+                Err(RunError::OutcomeUnknown)
+            }
         }
     }
     async fn knows_time(&self) {}
@@ -232,7 +235,7 @@ async fn errors_of_the_store_are_never_a_reply() {
 }
 
 #[tokio::test]
-async fn a_commit_without_an_answer_has_an_unknown_outcome() {
+async fn a_commit_has_the_time_of_its_request_and_a_little_more() {
     let mut runner = runner(Script::new([]));
     runner.patience = Duration::from_millis(30);
     let started = Instant::now();

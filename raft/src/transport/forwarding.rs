@@ -12,6 +12,7 @@ use super::{
     server::Service,
 };
 use crate::{
+    apart::by_size,
     barrier::ReadIndexes,
     batch::Received,
     batcher::{self, Batcher, Proposed},
@@ -85,7 +86,8 @@ impl Forwarding {
             Some(forward_request::Request::Propose(command)) => {
                 let answer = batcher::Answer::Stream { id, replies };
                 // An undecodable entry would stop every node that applies it.
-                if command.len() > COMMAND_MAX || Received::read(&command).is_err() {
+                if command.len() > COMMAND_MAX || by_size(command.len(), || Received::read(&command).is_err())
+                {
                     tracing::error!("a forwarded command cannot be read; the nodes run different versions");
                     answer.send(Proposed::NotLeader(None));
                 } else {

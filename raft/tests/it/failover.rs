@@ -80,7 +80,7 @@ async fn follower_that_was_frozen_does_not_depose_the_leader() {
     let leader = nodes.get(nodes.leader().await);
     let frozen = nodes.get(nodes.a_follower().await);
     let term = leader.status().term;
-    let ice = Frozen::freeze(&frozen, 2).await;
+    let ice = Frozen::freeze(&frozen).await;
     let until_then = Instant::now() + SILENCE;
     let mut value = 0;
     while Instant::now() < until_then {
@@ -119,6 +119,18 @@ async fn node_alone_neither_leads_nor_raises_the_term() {
     }
     nodes.leader().await;
     committed_at_last(&store, &set("t", 2)).await;
+}
+
+#[tokio::test]
+async fn a_commit_is_given_up_at_the_deadline_of_its_request() {
+    let mut nodes = Nodes::cluster(3, |config| config.commit_timeout = Duration::from_secs(60)).await;
+    let follower = nodes.a_follower().await;
+    for other in (1..=3).filter(|id| *id != follower) {
+        nodes.kill(other).await;
+    }
+    let (store, deadline) = (nodes.get(follower), Instant::now() + Duration::from_millis(200));
+    let ended = tokio::time::timeout(Duration::from_secs(30), store.commit_by(set("t", 1), deadline)).await;
+    assert!(matches!(ended, Ok(Err(CommitError::Unavailable | CommitError::OutcomeUnknown))), "{ended:?}");
 }
 
 #[tokio::test]

@@ -317,7 +317,8 @@ pub(crate) async fn barrier_at_last(store: &Store) -> Arc<State> {
 pub(crate) struct Frozen(Arc<(Mutex<bool>, Condvar)>);
 
 impl Frozen {
-    pub(crate) async fn freeze(store: &Store, threads: usize) -> Self {
+    pub(crate) async fn freeze(store: &Store) -> Self {
+        let threads = store.raft_runtime().metrics().num_workers();
         let gate = Arc::new((Mutex::new(false), Condvar::new()));
         let held = Arc::new(std::sync::atomic::AtomicUsize::new(0));
         for _ in 0..threads {
