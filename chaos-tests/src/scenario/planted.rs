@@ -100,6 +100,10 @@ fn options(planted: Planted, defect: &str) -> Options {
 /// If the defect is not found, or something is found without it.
 pub async fn skipped_revision_check(planted: Planted) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
+        // Not before the cluster is made: of two nodes that are admitted at once, one would be lost.
+        for id in cluster.ids().into_iter().filter(|_| planted == Planted::Yes) {
+            cluster.set_fault(id, "skip-revision-check")?;
+        }
         let sites = cluster.sites().await?;
         let tokens = Token::several("TWICE", 60, Kind::Hotp, choices);
         load::enrol_all(&sites, &tokens).await?;
@@ -112,8 +116,7 @@ pub async fn skipped_revision_check(planted: Planted) -> Result<Figures> {
         let found = Found::of(&cluster.history().record(), &listing, figures);
         judge(planted, &found, &[("no_replay", found.no_replay), ("one_order", found.one_order)])
     };
-    let options = options(planted, "skip-revision-check");
-    scenario::run_with("skipped_revision_check", 3, &options, body).await
+    scenario::run("skipped_revision_check", 3, body).await
 }
 
 /// Entries are reported durable before they are: all nodes are killed at the same instant under load.
