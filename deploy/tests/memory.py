@@ -160,7 +160,8 @@ def fill(node, count):
     node.tessera("token", "init", "--type", "pw", "--serial", "PW", "--otpkey", "geheim")
 
 
-# Each path with parameters that ask for much. A path may have several lines, or be called without any.
+# Each path with parameters that ask for much. A path may have several lines, or be called without any. Those of the
+# self-service have no session, so only their refusal is tried.
 CALLS = """
 GET  /admin/show
 GET  /admin/show                      filter=T0&sortby=username
@@ -238,6 +239,48 @@ POST /validate/check_yubikey          pass=ccccccbchvthlivuitriujjifivbvtrjkjfir
 POST /validate/simplecheck            user=user1&pass=000000
 POST /validate/samlcheck              user=user1&pass=000000
 POST /validate/smspin                 user=user1&pass=000000
+GET  /.well-known/webauthn
+GET  /u2f/valid_facets
+GET  /u2f/valid_facets/{realm}        realm=people
+GET  /admin/why                       user=user1&realm=people
+GET  /system/getRadiusClients
+POST /admin/invite                    user=user1&realm=people
+POST /admin/verify                    serial=T0000001&otp=000000
+POST /system/setRadiusClient          name=x
+POST /system/testRadiusClient         name=x
+POST /system/delRadiusClient          name=x
+POST /ttype/push                      serial=T0000001
+POST /validate/accept_transaction     transactionid=1&signature=1
+POST /validate/reject_transaction     transactionid=1&signature=1
+POST /validate/initialize
+POST /validate/pair                   pairing_response=x
+POST /userservice/activate_check_status
+POST /userservice/activate_init
+POST /userservice/activateocratoken
+POST /userservice/assign
+POST /userservice/auth
+POST /userservice/context
+POST /userservice/delete
+POST /userservice/disable
+POST /userservice/enable
+POST /userservice/enroll
+POST /userservice/fido2_activate_begin
+POST /userservice/fido2_activate_finish
+POST /userservice/finishocra2token
+POST /userservice/getSerialByOtp
+POST /userservice/history
+POST /userservice/login
+POST /userservice/logout
+POST /userservice/pre_context
+POST /userservice/reset
+POST /userservice/resync
+POST /userservice/setdescription
+POST /userservice/setmpin
+POST /userservice/setpin
+POST /userservice/unassign
+POST /userservice/userinfo
+POST /userservice/usertokenlist
+POST /userservice/verify
 POST /admin/testresolver              name=people
 POST /admin/loadtokens                type=oathcsv&dryrun=true  <tokens.csv
 POST /admin/loadtokens                type=oathcsv&strict=false  <tokens.csv
