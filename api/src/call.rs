@@ -10,7 +10,6 @@ use std::time::{Duration, Instant};
 use axum::body::{Body, HttpBody as _};
 use axum::extract::{ConnectInfo, FromRequestParts as _, RawPathParams};
 use axum::response::{IntoResponse, Response};
-use bytes::{Bytes, BytesMut};
 use http::header::{ALLOW, CONTENT_TYPE, EXPECT, HeaderMap, HeaderName};
 use http::request::Parts;
 use http::{Method, Request, StatusCode};
@@ -42,7 +41,7 @@ use crate::patience::Patience;
 use crate::reply::{Ending, Reply, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::settings::{ApiSettings, BODY_BYTES_MAX};
-use crate::uploads::{Room, Uploads};
+use crate::uploads::{Arriving, Room, Uploads, by_length};
 
 /// How much of an oversized body is read and discarded before the reply.
 const DISCARDED_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -411,8 +410,8 @@ async fn read(
         }
     })?;
     let kind = BodyKind::of(parts.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()));
-    let params = decode(parts.uri.query(), kind, &body).map_err(error::malformed)?;
-    Ok((params, room))
+    let params = by_length(body.len(), || decode(parts.uri.query(), kind, &body.whole()));
+    Ok((params.map_err(error::malformed)?, room))
 }
 
 /// The path elements named by the route, or an error page if they are not text.
@@ -435,7 +434,7 @@ async fn collect(
     headers: &HeaderMap,
     bytes_max: usize,
     room: &mut Room,
-) -> Result<Bytes, Reply> {
+) -> Result<Arriving, Reply> {
     let too_large = || {
         let text = format!("The request is larger than {} MiB.", bytes_max / (1024 * 1024));
         plain_page(StatusCode::PAYLOAD_TOO_LARGE, &text)
@@ -443,9 +442,8 @@ async fn collect(
     if headers.contains_key(EXPECT) && body.size_hint().lower() > to_u64(bytes_max) {
         return Err(too_large());
     }
-    // A buffer that grows step by step briefly takes twice its length.
     let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-    let mut kept = BytesMut::with_capacity(announced.min(bytes_max));
+    let mut kept = Arriving::new(announced);
     let (mut discarded, mut is_busy) = (0_usize, false);
     let refused = |is_busy| if is_busy { Reply::busy() } else { too_large() };
     while let Some(frame) = body.frame().await {
@@ -461,15 +459,15 @@ async fn collect(
             }
         } else {
             if room.grow(kept.len().saturating_add(data.len())).await {
-                kept.extend_from_slice(&data);
+                kept.add(&data);
             } else {
                 (is_busy, discarded) = (true, data.len());
-                kept = BytesMut::new();
+                kept = Arriving::default();
                 room.give_back();
             }
         }
     }
-    if discarded > 0 { Err(refused(is_busy)) } else { Ok(kept.freeze()) }
+    if discarded > 0 { Err(refused(is_busy)) } else { Ok(kept) }
 }
 
 fn to_u64(length: usize) -> u64 {

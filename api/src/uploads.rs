@@ -5,10 +5,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tessera_node::apart;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
 use crate::call::FILE_BYTES_MAX;
+use crate::settings::BODY_BYTES_MAX;
 
 const MIB: usize = 1024 * 1024;
 /// The total size of files received at the same time.
@@ -75,6 +77,53 @@ impl Room {
     }
 }
 
+/// A body while it arrives, in pieces of a MiB, so that it takes no more memory than its [`Room`].
+///
+/// One buffer of the announced length would not do. The allocator hands out memory that it has not given back to the system
+/// yet, so ten clients that wait for room would hold that of ten files.
+#[derive(Debug, Default)]
+pub(crate) struct Arriving {
+    full: Vec<Vec<u8>>,
+    last: Vec<u8>,
+}
+
+impl Arriving {
+    pub(crate) fn new(announced: usize) -> Self {
+        Self { full: Vec::new(), last: Vec::with_capacity(announced.min(MIB)) }
+    }
+
+    pub(crate) const fn len(&self) -> usize {
+        self.full.len() * MIB + self.last.len()
+    }
+
+    pub(crate) fn add(&mut self, mut data: &[u8]) {
+        while let Some((fitting, rest)) = data.split_at_checked(MIB - self.last.len())
+            && !rest.is_empty()
+        {
+            self.last.extend_from_slice(fitting);
+            self.full.push(std::mem::replace(&mut self.last, Vec::with_capacity(MIB)));
+            data = rest;
+        }
+        self.last.extend_from_slice(data);
+    }
+
+    pub(crate) fn whole(self) -> Vec<u8> {
+        if self.full.is_empty() {
+            return self.last;
+        }
+        let mut whole = Vec::with_capacity(self.len());
+        for piece in self.full.into_iter().chain([self.last]) {
+            whole.extend_from_slice(&piece);
+        }
+        whole
+    }
+}
+
+/// Does work on a body or a file of this length; if that is more than a form's, without holding up other requests.
+pub(crate) fn by_length<T>(length: usize, work: impl FnOnce() -> T) -> T {
+    if length > BODY_BYTES_MAX { apart(work) } else { work() }
+}
+
 /// The memory this process may use: that of its control group, as in containers, or of the machine.
 pub(crate) fn memory_max() -> usize {
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
@@ -123,6 +172,23 @@ mod tests {
         assert_eq!(limits("4:memory:/not/seen/from/here"), [1 << 29]);
         assert!(limits("3:cpu,cpuacct:/").is_empty() && limits("").is_empty());
         assert!(memory_max() > 1 << 24);
+    }
+
+    #[test]
+    fn a_body_takes_memory_as_it_arrives_and_not_as_it_is_announced() {
+        let sent: Vec<u8> = (0..=250).cycle().take(3 * MIB + 5).collect();
+        for (length, step) in
+            [(0, 1), (9, 1), (MIB, MIB), (MIB + 1, 4096), (3 * MIB + 5, 65_000), (3 * MIB, 3 * MIB)]
+        {
+            let mut body = Arriving::new(100 * MIB);
+            for data in sent[..length].chunks(step) {
+                body.add(data);
+                let taken: usize = body.full.iter().chain([&body.last]).map(Vec::capacity).sum();
+                assert!(taken < body.len() + MIB, "{taken} for {}", body.len());
+            }
+            assert_eq!(body.len(), length);
+            assert!(body.whole() == sent[..length], "{length} in steps of {step}");
+        }
     }
 
     #[tokio::test]

@@ -13,6 +13,8 @@ use tessera_core::import::format::{Format, Options, read};
 use tessera_core::import::{ImportError, Parsed, Row};
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
+use tessera_raft::apart::apart;
+use tokio::task::yield_now;
 use tokio::time::Instant;
 
 use crate::node::{Node, NotReady};
@@ -112,7 +114,7 @@ impl Node {
     pub async fn read_tokens(&self, file: TokenFile) -> Result<Parsed, ImportError> {
         let failed = |problem: &str| ImportError { place: 1, problem: problem.to_owned() };
         // Serials that are not in the file are then the same when it is imported again.
-        let entropy = self.keyring().fingerprint(file.text.expose().as_bytes());
+        let entropy = apart(|| self.keyring().fingerprint(file.text.expose().as_bytes()));
         let entropy = entropy.map_err(|_| failed("this node has no active cluster key"))?;
         let reading = tokio::task::spawn_blocking(move || {
             let mut random = Random::new(&entropy);
@@ -188,6 +190,8 @@ impl Node {
                 Arc::make_mut(&mut before).extend(done.coming);
             }
             report(done.rows);
+            // A batch that commits nothing may not have waited, and a node may have a single thread for requests.
+            yield_now().await;
         }
         Ok(())
     }

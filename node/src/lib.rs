@@ -51,5 +51,6 @@ pub use retention::RetentionError;
 pub use rotation::KeyStatus;
 pub use run::{RunDefect, RunError};
 pub use scout::Scout;
+pub use tessera_raft::apart::apart;
 pub use turns::{Pinned, Turns};
 pub use vitals::{Trouble, troubles, warnings};

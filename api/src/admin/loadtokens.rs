@@ -25,6 +25,7 @@ use crate::describe::{Content, Doc, Kind, may, must, value};
 use crate::error::{self, Failure, UNNUMBERED};
 use crate::params::Params;
 use crate::reply::{self, Lines, Reply, xml_failure, xml_success};
+use crate::uploads::by_length;
 
 /// If very many rows fail, the sentence names only the first ones.
 const NAMED_FAILURES_MAX: usize = 20;
@@ -282,7 +283,7 @@ fn read(params: &mut Params, content: Vec<u8>, form: &Form) -> Result<(Wishes, S
 
 /// The text of a file.
 pub(crate) fn text(params: &Params, content: Vec<u8>) -> Result<SecretText, Unread> {
-    let text = decoded(content, params.text("encoding").unwrap_or_default());
+    let text = by_length(content.len(), || decoded(content, params.text("encoding").unwrap_or_default()));
     text.map(SecretText::new).map_err(|problem| Unread::InForm(problem.to_string()))
 }
 

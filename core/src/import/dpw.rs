@@ -9,7 +9,7 @@ use super::{Device, ImportError, Parsed, Row, lines};
 /// # Errors
 /// When a line is too long.
 pub fn parse(text: &str) -> Result<Parsed, ImportError> {
-    let mut parsed = Parsed::default();
+    let mut parsed = Parsed::for_lines_of(text);
     for line in lines(text) {
         let (place, line) = line?;
         if line.starts_with('#') || line.trim().is_empty() {

@@ -110,6 +110,12 @@ impl ImportError {
 }
 
 impl Parsed {
+    /// For a file with a token in each line. A list that grows step by step leaves as much behind as it takes in the end.
+    fn for_lines_of(text: &str) -> Self {
+        let filled = lines(text).map_while(Result::ok).filter(|(_, line)| !line.trim().is_empty());
+        Self { rows: Vec::with_capacity(filled.take(TOKENS_MAX).count()), ..Self::default() }
+    }
+
     fn add(&mut self, row: Row) -> Result<(), ImportError> {
         if row.token.seed.expose().trim().is_empty() {
             // Everybody would know its OTPs.

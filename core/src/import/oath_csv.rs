@@ -112,7 +112,7 @@ impl Columns {
 /// # Errors
 /// When a line is too long, or there are too many.
 pub fn parse(text: &str) -> Result<Parsed, ImportError> {
-    let mut parsed = Parsed::default();
+    let mut parsed = Parsed::for_lines_of(text);
     let mut columns = USUAL;
     for row in table::rows(text) {
         let Some((place, cells)) = parsed.cells(row?) else { continue };

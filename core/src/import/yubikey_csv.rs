@@ -10,7 +10,7 @@ use crate::facts::Random;
 /// # Errors
 /// When a line is too long, or there are too many.
 pub fn parse(text: &str, random: &mut Random) -> Result<Parsed, ImportError> {
-    let mut parsed = Parsed::default();
+    let mut parsed = Parsed::for_lines_of(text);
     for row in table::rows(text) {
         let Some((place, cells)) = parsed.cells(row?) else { continue };
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
