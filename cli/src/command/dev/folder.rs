@@ -4,7 +4,9 @@ use std::fmt::Write as _;
 use std::fs;
 use std::io::ErrorKind;
 use std::net::{TcpListener, UdpSocket};
+use std::num::NonZero;
 use std::path::{Path, PathBuf};
+use std::thread::available_parallelism;
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
@@ -65,6 +67,12 @@ pub(super) struct NodePlace {
     pub(super) http: String,
     pub(super) cluster: String,
     pub(super) radius: Option<String>,
+}
+
+/// The threads with which each of so many nodes on one machine serves clients. With one for each processor, as on a machine of
+/// their own, they would mostly wake each other.
+fn share(processors: usize, nodes: u16) -> usize {
+    processors.div_ceil(usize::from(nodes.max(1)))
 }
 
 impl Folder {
@@ -139,13 +147,15 @@ impl Folder {
     fn node_config(&self, id: u16) -> String {
         let place = self.node(id);
         let bootstrap = id == 1;
+        let threads = share(available_parallelism().map_or(1, NonZero::get), self.kept.nodes);
         let mut text = format!(
             "# Written by `tessera dev`, which does not write it again.\n\n\
              [node]\nid = {id}\nname = \"node-{id}\"\ndata_dir = \"data\"\n\n\
              [cluster]\nid = \"{}\"\nlisten = \"{}\"\nadvertise = \"{}\"\nbootstrap = {bootstrap}\n\
              key_file = \"../cluster.key\"\nca_file = \"../ca.pem\"\ncertificate_file = \"node.pem\"\n\
              private_key_file = \"node-key.pem\"\n\n\
-             [http]\nlisten = \"{}\"\nurl = \"{}\"\nplain = true\ntrusted_proxies = [\"127.0.0.1\"]\n\n\
+             [http]\nlisten = \"{}\"\nurl = \"{}\"\nplain = true\ntrusted_proxies = [\"127.0.0.1\"]\n\
+             # This node's share of the processors.\nthreads = {threads}\n\n\
              [session]\ncookie_secure = false\n",
             self.kept.cluster_id, place.cluster, place.cluster, place.http, place.url
         );
@@ -295,6 +305,12 @@ mod tests {
 
     fn prepared(path: &Path, wanted: Wanted) -> anyhow::Result<Folder> {
         Folder::plan(path, wanted)?.prepare()
+    }
+
+    #[test]
+    fn nodes_share_the_processors_and_each_has_a_thread() {
+        let shares = [(2, 1), (2, 3), (8, 3), (1, 5)].map(|(processors, nodes)| share(processors, nodes));
+        assert_eq!(shares, [2, 1, 3, 1]);
     }
 
     fn wanted() -> Wanted {
