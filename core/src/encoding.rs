@@ -1,13 +1,13 @@
 //! Faster ways to read parts of records. They write what serde's own implementations write.
 //!
 //! A record is read whenever a login needs it, and every node reads everything written. Serde reads byte strings byte
-//! by byte and builds shared texts in two steps.
+//! by byte and builds shared values in two steps.
 
 use std::fmt;
 use std::sync::Arc;
 
-use serde::Deserializer;
 use serde::de::{Error, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 
 /// The name under which fixed-length byte strings are requested. A decoder that knows it may hand them over in one
 /// piece; for others they are tuples.
@@ -63,21 +63,38 @@ impl Visitor<'_> for Bytes {
     }
 }
 
-/// Reads a text that is shared.
-pub(crate) fn shared_text<'de, D: Deserializer<'de>>(from: D) -> Result<Arc<str>, D::Error> {
-    from.deserialize_str(SharedText)
+/// Reads a value that is shared.
+pub(crate) fn shared<'de, T: Deserialize<'de>, D: Deserializer<'de>>(from: D) -> Result<Arc<T>, D::Error> {
+    T::deserialize(from).map(Arc::new)
 }
 
-struct SharedText;
+/// A name, as a text.
+pub(crate) mod name {
+    use std::fmt;
 
-impl Visitor<'_> for SharedText {
-    type Value = Arc<str>;
+    use serde::de::{Error, Visitor};
+    use serde::{Deserializer, Serializer};
+    use smol_str::SmolStr;
 
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a text")
+    pub(crate) fn serialize<S: Serializer>(name: &SmolStr, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(name)
     }
 
-    fn visit_str<E: Error>(self, text: &str) -> Result<Arc<str>, E> {
-        Ok(text.into())
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<SmolStr, D::Error> {
+        from.deserialize_str(Name)
+    }
+
+    struct Name;
+
+    impl Visitor<'_> for Name {
+        type Value = SmolStr;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("a text")
+        }
+
+        fn visit_str<E: Error>(self, text: &str) -> Result<SmolStr, E> {
+            Ok(text.into())
+        }
     }
 }

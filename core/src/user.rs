@@ -3,18 +3,19 @@
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 
-use crate::encoding::shared_text;
+use crate::encoding::name;
 
-/// A name that is cheap to clone and ordered as text. The newtypes below keep the kinds of names apart.
+/// A name that is cheap to clone and ordered as text. Up to 23 bytes need no allocation: a login reads some thirty names on three
+/// nodes. The newtypes below keep the kinds of names apart.
 macro_rules! names {
     ($($(#[$doc:meta])* $name:ident;)*) => {$(
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-        pub struct $name(#[serde(deserialize_with = "shared_text")] Arc<str>);
+        pub struct $name(#[serde(with = "name")] SmolStr);
 
         impl $name {
             /// The name as text.
@@ -92,7 +93,9 @@ impl RealmName {
     /// The comparison form of a realm name from a request; unlike [`Self::parse`] it refuses nothing.
     #[must_use]
     pub fn folded(text: &str) -> Self {
-        Self(text.trim().to_lowercase().into())
+        let text = text.trim();
+        let is_folded = text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
+        Self(if is_folded { text.into() } else { text.to_lowercase().into() })
     }
 }
 

@@ -94,9 +94,9 @@ pub enum Key {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Record {
     /// Under [`Key::Token`].
-    Token(Arc<TokenV1>),
+    Token(#[serde(deserialize_with = "crate::encoding::shared")] Arc<TokenV1>),
     /// Under [`Key::Usage`].
-    Usage(Arc<UsageV1>),
+    Usage(#[serde(deserialize_with = "crate::encoding::shared")] Arc<UsageV1>),
     /// Under [`Key::Challenge`].
     Challenge(Arc<ChallengeV1>),
     /// Under [`Key::Realm`].

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 /// Everything `tessera-core` may be linked with. Nothing here performs I/O, reads a clock or starts a thread.
 /// `getrandom` with `libc` and `cfg-if` comes with a default feature of `aead` and is not called.
-const CORE_MAY_USE: [&str; 59] = [
+const CORE_MAY_USE: [&str; 60] = [
     "aead",
     "aes",
     "aes-gcm",
@@ -64,6 +64,7 @@ const CORE_MAY_USE: [&str; 59] = [
     "sha1",
     "sha2",
     "simdutf8",
+    "smol_str",
     "subtle",
     "syn",
     "thiserror",
