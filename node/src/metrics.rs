@@ -133,11 +133,11 @@ impl NodeMetrics {
         let _ = self.question_seconds.with_label_values(&["verify_password_hash"]);
     }
 
-    /// Counts a request by how it ended.
-    pub(crate) fn count_request(&self, result: &str) {
+    /// Counts a request as committed, or by the label of what else became of it.
+    pub(crate) fn count_request(&self, result: Result<(), &str>) {
         match result {
-            "committed" => self.usual.committed.inc(),
-            other => self.decided.with_label_values(&[other]).inc(),
+            Ok(()) => self.usual.committed.inc(),
+            Err(label) => self.decided.with_label_values(&[label]).inc(),
         }
     }
 

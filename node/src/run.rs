@@ -260,12 +260,11 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         let timer = self.metrics.seconds.start_timer();
         let result = self.committed(job, caller).await;
         timer.observe_duration();
-        let label = match &result {
-            Ok(Committed { reply: Ok(_), .. }) => "committed",
-            Ok(Committed { reply: Err(_), .. }) => "refused",
-            Err(error) => error.label(),
-        };
-        self.metrics.count_request(label);
+        self.metrics.count_request(match &result {
+            Ok(Committed { reply: Ok(()), .. }) => Ok(()),
+            Ok(Committed { reply: Err(_), .. }) => Err("refused"),
+            Err(error) => Err(error.label()),
+        });
         if let Err(RunError::Defect(defect)) = &result {
             tracing::error!(request.action = %caller.action, error = %defect, "request could not be decided");
         }

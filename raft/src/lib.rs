@@ -20,6 +20,7 @@ mod histogram;
 pub mod history;
 mod identity;
 pub mod level;
+mod lock;
 #[doc(hidden)]
 pub mod log_store;
 mod membership;

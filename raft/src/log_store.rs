@@ -12,7 +12,7 @@ use std::{
     fmt::Debug,
     io,
     ops::{Bound, RangeBounds},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex},
 };
 
 use bytes::Bytes;
@@ -26,6 +26,7 @@ use tokio::sync::oneshot;
 
 use crate::{
     codec::{self, CodecError, Kind, MembershipV1},
+    lock::locked,
     type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote},
     wal::{
         Done, EntryKind, EntryRecord, LogPosition, OpenError, VoteRecord, Wal, WalConfig, WalFailure,
@@ -141,10 +142,6 @@ impl Cache {
         let skip = usize::try_from(start.saturating_sub(first)).unwrap_or(usize::MAX);
         self.entries.iter().skip(skip).take_while(move |entry| entry.log_id.index < end)
     }
-}
-
-fn locked(cache: &Mutex<Cache>) -> MutexGuard<'_, Cache> {
-    cache.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Reads the entries in memory.

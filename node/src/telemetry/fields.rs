@@ -30,10 +30,14 @@ impl Visit for OfRequest<'_> {
         let parts = match (field.index(), field.name(), self.written) {
             (0, "request.id", None) => ["request.id=", value, ""],
             (1, "endpoint", Some(Ok(()))) => [" endpoint=\"", value, "\""],
-            _ => return,
+            _ => return self.record_debug(field, &value),
         };
         self.written = Some(parts.into_iter().try_for_each(|part| self.writer.write_str(part)));
     }
 
-    fn record_debug(&mut self, _: &Field, _: &dyn fmt::Debug) {}
+    fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
+        if self.written == Some(Ok(())) {
+            self.written = Some(write!(self.writer, " {field}={value:?}"));
+        }
+    }
 }

@@ -375,3 +375,29 @@ fn split_head(bytes: &[u8]) -> ((Revision, u64), &[u8]) {
     let mut reader = Reader::new(bytes);
     (held(reader.next()), reader.rest())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+
+    #[test]
+    fn the_short_way_for_a_usage_leaves_what_the_long_one_does() {
+        let key = Key::Usage("T".into());
+        let slot = |revision, next_counter| Slot {
+            revision: Revision(revision),
+            created: 7,
+            record: Record::Usage(Arc::new(UsageV1 { next_counter, ..UsageV1::default() })),
+        };
+        let (old, new) = (slot(1, 5), slot(2, 300));
+        let mut long = Records::default();
+        assert!(!long.replace_usage(&key, &old.record, old.revision), "there is none to replace");
+        long.replace(&key, None, Some(&old), old.revision);
+        let mut short = long.clone();
+        long.replace(&key, Some(&old), Some(&new), new.revision);
+        assert!(short.replace_usage(&key, &new.record, new.revision));
+        assert_eq!(long.sizes(), [1, 0, 0, 0], "a usage is in no index and does not expire");
+        assert_eq!((short.get(&key), short.sizes()), (Some(new), long.sizes()));
+    }
+}

@@ -17,7 +17,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 
 use futures::stream::BoxStream;
@@ -30,6 +30,7 @@ use tonic::{Status, Streaming};
 use super::proto::{self, append_reply, raft_client::RaftClient};
 use super::server::Service;
 use crate::clock::counted;
+use crate::lock::locked;
 use crate::type_config::NodeId;
 
 /// For this long after an answer, notices need none.
@@ -201,10 +202,6 @@ impl AtRest {
 
 fn has_agreed(reply: &proto::AppendReply) -> bool {
     reply.result() == append_reply::Result::Success
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The leader's lines that have had a stream, each with its member.
