@@ -23,6 +23,9 @@ pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
 )]
 pub struct TooMany(pub usize);
 
+/// Lines of a file, without comments and empty rows. A user may have several, in columns that are not read.
+const LINES_MAX: usize = 200_000;
+
 /// The stored form of users, before it is sealed.
 ///
 /// # Errors
@@ -145,6 +148,11 @@ impl Default for FileForm {
 /// Why a file cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
+    /// Refused unread: a line takes a kilobyte while the file is read.
+    #[error(
+        "the file has more than {LINES_MAX} lines, far more than a managed resolver holds: use a database for so many"
+    )]
+    TooLong,
     /// A field that users do not have.
     #[error(
         "there is no field '{0}': username, userid, surname, givenname, email, phone, mobile and password are known"
@@ -207,6 +215,10 @@ pub enum FileError {
 /// [`FileError`]; nothing in the file is usable then.
 pub fn parse(text: &str, form: &FileForm) -> Result<Vec<ManagedUser>, FileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let is_filled = |line: &&str| !line.starts_with('#') && line.contains(char::is_alphanumeric);
+    if text.split(['\n', '\r']).filter(is_filled).nth(LINES_MAX).is_some() {
+        return Err(FileError::TooLong);
+    }
     let mut users = Vec::new();
     let (mut ids, mut logins) = (BTreeSet::new(), BTreeSet::new());
     let rows = match form {
@@ -235,7 +247,7 @@ fn csv_users(
     skip_header: bool,
     given: Option<&BTreeMap<String, usize>>,
 ) -> Result<Vec<(usize, ManagedUser)>, FileError> {
-    rows.retain(|(_, row)| row.iter().any(|field| !field.trim().is_empty()) && !is_separator(row));
+    rows.retain(|(_, row)| has_text(row) && !is_separator(row));
     let named = if given.is_none() { header(&rows)? } else { None };
     let (columns, before) = match (given, named) {
         (Some(given), _) => (given.clone(), usize::from(skip_header)),
@@ -255,6 +267,10 @@ fn csv_users(
         }
     }
     Ok(users)
+}
+
+fn has_text(row: &[String]) -> bool {
+    row.iter().any(|field| !field.trim().is_empty())
 }
 
 fn usual_columns() -> Columns {
@@ -349,7 +365,8 @@ fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<
             row.push(std::mem::take(&mut field));
         } else if ends_line {
             row.push(std::mem::take(&mut field));
-            rows.push((begin, std::mem::take(&mut row)));
+            // A spreadsheet may save a million empty rows.
+            rows.extend(Some((begin, std::mem::take(&mut row))).filter(|(_, row)| has_text(row)));
             begin = line;
         } else if character != '\r' {
             field.push(character);
@@ -425,6 +442,14 @@ impl Differences {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_of_too_many_lines_is_refused_and_empty_rows_do_not_count() {
+        let many = "a:x:1:1:::\n".repeat(LINES_MAX + 1);
+        assert!(matches!(parse(&many, &FileForm::Passwd), Err(FileError::TooLong)));
+        let one = format!("alice,1\r\n{}", ",\r\n".repeat(LINES_MAX + 1));
+        assert_eq!(parse(&one, &FileForm::default()).unwrap().len(), 1);
+    }
 
     fn user(fields: [&str; 8]) -> ManagedUser {
         let [username, userid, surname, givenname, email, phone, mobile, password] =

@@ -1,22 +1,24 @@
 //! `POST /tools/import_users`: users from a file into a managed resolver.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_core::decide::users::resolver::ImportUsers;
 use tessera_core::decision::Refusal;
-use tessera_core::managed::{Differences, FileForm, ManagedUser, parse};
+use tessera_core::managed::{Differences, FileForm, ManagedUser, parse, stored_form};
 use tessera_core::text_file::decoded;
 use tessera_core::user::ResolverName;
-use tessera_node::{check_passwords, has_password};
+use tessera_node::{apart, check_passwords, has_password};
 
 use crate::call::Call;
 use crate::describe::{Doc, Kind, may, must, value};
 use crate::error::Failure;
 use crate::params::{Params, invalid};
 use crate::reply::{self, Reply};
+use crate::settings::BODY_BYTES_MAX;
 
 /// Users by id. `updated` are those that stay as they are.
 #[derive(Serialize, JsonSchema)]
@@ -57,14 +59,16 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     };
     let resolver = call.params.filled("resolver").ok_or(Refusal::MissingParameter("resolver"))?;
     let resolver = ResolverName::from(resolver);
-    let form = form(&call.params)?;
-    let text = decoded(content, call.params.text("encoding").unwrap_or_default())
-        .map_err(|problem| Refusal::Other(problem.to_string()))?;
-    let mut users = parse(&text, &form).map_err(|problem| Refusal::Other(problem.to_string()))?;
+    // Users take many times the memory of their file, so long ones are read in turns with files of tokens.
+    let turn = if content.len() > BODY_BYTES_MAX {
+        let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
+        Some(permit)
+    } else {
+        None
+    };
     let is_plain = call.params.is_set("passwords_in_plaintext");
-    if is_plain || matches!(form, FileForm::Csv { .. }) {
-        check_passwords(&users, is_plain).map_err(|problem| Refusal::Other(problem.to_string()))?;
-    }
+    let mut users = apart(|| read(&call.params, content, is_plain))?;
+    drop(turn);
     let dry_run = call.params.is_set("dryrun");
     if is_plain {
         let hashing = call.shared.node.hash_passwords(&resolver, users, dry_run).await;
@@ -74,6 +78,21 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let differences = call.run(ImportUsers { resolver, users: users.into(), dry_run }).await?;
     let Differences { created, updated, modified, deleted } = differences;
     Ok(reply::value(Shown { created, updated, modified, deleted, first }))
+}
+
+/// The users of a file, if there is room for them.
+fn read(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<Vec<ManagedUser>, Refusal> {
+    let refused = |problem: &dyn Display| Refusal::Other(problem.to_string());
+    let form = form(params)?;
+    let text =
+        decoded(content, params.text("encoding").unwrap_or_default()).map_err(|problem| refused(&problem))?;
+    let users = parse(&text, &form).map_err(|problem| refused(&problem))?;
+    if is_plain || matches!(form, FileForm::Csv { .. }) {
+        check_passwords(&users, is_plain).map_err(|problem| refused(&problem))?;
+    } else {
+        stored_form(&users).map_err(|problem| refused(&problem))?;
+    }
+    Ok(users)
 }
 
 /// A user without the password; only whether there is one.

@@ -129,6 +129,10 @@ async fn imported_users_log_in_with_their_passwords_until_the_file_forgets_them(
     assert_eq!((&again["updated"], &again["modified"]), (&json!({"1": "alice", "2": "bob"}), &json!({})));
     assert_eq!(import("alice,1\nalice,2", "").await.error().0, -311);
     assert_eq!(admin.post("/tools/import_users", "resolver=imported").await.error().0, 905);
+    // A dry run says what the import would, in either format.
+    let crowd: Vec<String> = (1..30_000).map(|number| format!("u{number}:x:{number}")).collect();
+    let form = format!("resolver=crowd&format=passwd&dryrun=true&file={}", crowd.join("%0A"));
+    assert!(admin.post("/tools/import_users", &form).await.error().1.contains("use a database"));
 
     let form = "realm=staff&resolvers=useridresolver.SQLIdResolver.IdResolver.imported";
     assert_eq!(admin.post("/system/setRealm", form).await.value(), true);
