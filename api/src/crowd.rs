@@ -105,10 +105,23 @@ impl Activity {
         *self.silent_since.lock().unwrap_or_else(PoisonError::into_inner) = since;
     }
 
+    /// Completes when no request has been under way for so long.
+    pub(crate) async fn silent_for(&self, limit: Duration) {
+        loop {
+            match self.left_of(limit) {
+                Some(left) if left.is_zero() => return,
+                left => tokio::time::sleep(left.unwrap_or(limit)).await,
+            }
+        }
+    }
+
     /// How much longer it may stay silent in a crowd; `None` during a request.
     fn patience(&self) -> Option<Duration> {
+        self.left_of(if self.was_used() { UNUSED_AGAIN } else { UNUSED })
+    }
+
+    fn left_of(&self, allowed: Duration) -> Option<Duration> {
         let since = *self.silent_since.lock().unwrap_or_else(PoisonError::into_inner);
-        let allowed = if self.was_used() { UNUSED_AGAIN } else { UNUSED };
         Some(allowed.saturating_sub(since?.elapsed()))
     }
 }

@@ -19,7 +19,7 @@ use http::header::{CONNECTION, HeaderValue};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert, VerifierBuilderError, WebPkiClientVerifier};
@@ -203,7 +203,12 @@ pub async fn serve_behind(
     let mut connections = JoinSet::new();
     let start = |connections: &mut JoinSet<()>, (stream, peer, place): Accepted| {
         let (tls, router) = (tls.clone(), router.clone());
-        let phase = Phase { serving: serving.clone(), closing: closing.clone(), crowd: crowd.clone() };
+        let phase = Phase {
+            serving: serving.clone(),
+            closing: closing.clone(),
+            crowd: crowd.clone(),
+            head_timeout: HEAD_TIMEOUT,
+        };
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
             if let Some((stream, peer)) = client(stream, peer, proxied).await {
@@ -245,6 +250,7 @@ struct Phase {
     serving: watch::Receiver<Serving>,
     closing: watch::Receiver<bool>,
     crowd: Crowd,
+    head_timeout: Duration,
 }
 
 type Accepted = (TcpStream, SocketAddr, OwnedSemaphorePermit);
@@ -332,7 +338,7 @@ async fn http<S>(stream: S, peer: SocketAddr, router: Router, phase: Phase)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let Phase { serving, mut closing, crowd } = phase;
+    let Phase { serving, mut closing, crowd, head_timeout } = phase;
     let activity = Arc::new(Activity::new());
     let used = activity.clone();
     let service = service_fn(move |mut request: http::Request<Incoming>| {
@@ -352,8 +358,8 @@ where
     // hyper takes 100 headers. Saying so would make it copy room for all of them with each request.
     let mut server = http1::Builder::new();
     server
-        .timer(TokioTimer::new())
-        .header_read_timeout(HEAD_TIMEOUT)
+        // It would set a timer for each request. Ours, below, lasts for many.
+        .header_read_timeout(None)
         .max_buf_size(HEAD_BYTES_MAX)
         // Head and body in one buffer. `pipeline_flush` would do that too, and lose the reply to a head that cannot be read.
         .writev(false);
@@ -364,6 +370,7 @@ where
             _ = closing.wait_for(|close| *close) => true,
             // The last reply of a connection that was used may still be on the way.
             () = crowd.wants_place_of(&activity) => activity.was_used(),
+            () = activity.silent_for(head_timeout) => activity.was_used(),
         }
     }]);
     let result = match select(connection.as_mut(), asked_to_end.next()).await {
@@ -376,5 +383,39 @@ where
     };
     if let Err(error) = result {
         tracing::debug!(%error, "connection ended early");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
+    use tokio::time::{sleep, timeout};
+
+    use super::*;
+
+    const LIMIT: Duration = Duration::from_millis(200);
+
+    /// What a client reads until its connection is closed. A reply takes longer than the limit for heads.
+    async fn until_closed(sent: &str) -> String {
+        let (_serve, serving) = watch::channel(Serving::Normal);
+        let (_close, closing) = watch::channel(false);
+        let phase = Phase { serving, closing, crowd: Crowd::of_this_process(), head_timeout: LIMIT };
+        let router = Router::new().fallback(async || sleep(LIMIT * 2).await);
+        let (mut client, stream) = duplex(4096);
+        client.write_all(sent.as_bytes()).await.unwrap();
+        tokio::spawn(http(stream, ([127, 0, 0, 1], 1).into(), router, phase));
+        let mut read = String::new();
+        timeout(Duration::from_secs(60), client.read_to_string(&mut read)).await.unwrap().unwrap();
+        read
+    }
+
+    #[tokio::test]
+    async fn a_connection_without_a_whole_head_is_closed_and_one_with_a_slow_reply_is_not() {
+        let (whole, half) = ("GET / HTTP/1.1\r\nHost: a\r\n\r\n", "GET / HTTP/1.1\r\nHo");
+        for (sent, replies) in
+            [("", 0), (half, 0), (whole, 1), (&[whole, half].concat(), 1), (&whole.repeat(2), 2)]
+        {
+            assert_eq!(until_closed(sent).await.matches("200 OK").count(), replies, "{sent}");
+        }
     }
 }
