@@ -5,6 +5,7 @@ pub mod search;
 
 use crate::audit::seal::SealV1;
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 
 use crate::record::TokenType;
 use crate::time::UnixMillis;
@@ -41,7 +42,7 @@ pub struct AuditRowOf<Text> {
 }
 
 /// An audit row that owns its texts.
-pub type AuditRowV1 = AuditRowOf<Box<str>>;
+pub type AuditRowV1 = AuditRowOf<SmolStr>;
 
 /// Characters of a path, a name or an address in the audit trail.
 const NAME_MAX: usize = 255;
@@ -143,7 +144,7 @@ impl Login {
 }
 
 /// A row of the history that owns its texts.
-pub type HistoryRow = HistoryRowOf<Box<str>>;
+pub type HistoryRow = HistoryRowOf<SmolStr>;
 
 /// A row of the append-only history. With `&str` for its texts, the row of a login is read in place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -179,7 +180,7 @@ mod tests {
 
     #[test]
     fn over_long_texts_are_cut() {
-        let name = |length| "\u{fc}".repeat(length).into_boxed_str();
+        let name = |length| SmolStr::from("\u{fc}".repeat(length));
         let row = |length| AuditRowV1 { user: name(length), serial: name(length), ..AuditRowV1::default() };
         assert_eq!(row(255).bounded(), row(255));
         let cut = row(256).bounded();

@@ -67,34 +67,3 @@ impl Visitor<'_> for Bytes {
 pub(crate) fn shared<'de, T: Deserialize<'de>, D: Deserializer<'de>>(from: D) -> Result<Arc<T>, D::Error> {
     T::deserialize(from).map(Arc::new)
 }
-
-/// A name, as a text.
-pub(crate) mod name {
-    use std::fmt;
-
-    use serde::de::{Error, Visitor};
-    use serde::{Deserializer, Serializer};
-    use smol_str::SmolStr;
-
-    pub(crate) fn serialize<S: Serializer>(name: &SmolStr, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(name)
-    }
-
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<SmolStr, D::Error> {
-        from.deserialize_str(Name)
-    }
-
-    struct Name;
-
-    impl Visitor<'_> for Name {
-        type Value = SmolStr;
-
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("a text")
-        }
-
-        fn visit_str<E: Error>(self, text: &str) -> Result<SmolStr, E> {
-            Ok(text.into())
-        }
-    }
-}

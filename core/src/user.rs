@@ -7,15 +7,13 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use crate::encoding::name;
-
 /// A name that is cheap to clone and ordered as text. Up to 23 bytes need no allocation: a login reads some thirty names on three
 /// nodes. The newtypes below keep the kinds of names apart.
 macro_rules! names {
     ($($(#[$doc:meta])* $name:ident;)*) => {$(
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-        pub struct $name(#[serde(with = "name")] SmolStr);
+        pub struct $name(SmolStr);
 
         impl $name {
             /// The name as text.

@@ -167,7 +167,7 @@ fn complete(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {
     audit.server = caller.server.as_str().into();
     audit.request_id = caller.request_id.as_str().into();
     if let Some(admin) = &caller.administrator {
-        audit.administrator = described(admin).into_boxed_str();
+        audit.administrator = described(admin).into();
     }
     audit.bounded()
 }

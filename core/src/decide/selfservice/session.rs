@@ -257,7 +257,7 @@ impl Request for SignOut {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let key = self.0.door.key(&self.0.secret);
         if let Some(session) = sessions::live(cx, &key) {
-            (cx.audit.user, cx.audit.realm) = (session.login.clone(), session.realm.as_str().into());
+            (cx.audit.user, cx.audit.realm) = ((*session.login).into(), session.realm.as_str().into());
             cx.view.delete(key);
         }
         cx.audit.success = true;
