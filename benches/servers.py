@@ -62,7 +62,10 @@ class Server:
 
     def load(self, clients: int, seconds: int, *more: str) -> dict[str, Any]:
         """The report of one run. A wrong verdict ends the benchmark."""
-        return json.loads(subprocess.run(self.command(clients, seconds, *more), stdout=subprocess.PIPE, check=True).stdout)
+        run = subprocess.run(self.command(clients, seconds, *more), stdout=subprocess.PIPE, text=True, check=False)
+        if run.returncode:
+            raise RuntimeError(f"the load ended with status {run.returncode}: {run.stdout}")
+        return json.loads(run.stdout)
 
 
 @dataclass

@@ -25,6 +25,12 @@ impl BenchToken {
         Self { login, hotp, next_counter: 0, unsettled: false, window: None }
     }
 
+    /// Whether the token has this OTP again within the window, by chance. The server then rightly accepts it once more.
+    fn has_again(&self, otp: &str, look_ahead: u64) -> bool {
+        let mut ahead = self.next_counter..=self.next_counter.saturating_add(look_ahead);
+        otp.parse().is_ok_and(|number: u32| ahead.any(|counter| self.hotp.number(counter) == number))
+    }
+
     /// An OTP that matches no counter in or just after the window.
     fn wrong(&mut self, random: u64, look_ahead: u64) -> u32 {
         let counter = self.next_counter;
@@ -104,6 +110,7 @@ impl Plan {
         let wanted = self.wanted();
         if wanted == Kind::Replay
             && let Some((token, otp)) = self.accepted.clone()
+            && self.tokens.get(token).is_some_and(|token| !token.has_again(&otp, self.look_ahead))
         {
             return Some(Step { kind: Kind::Replay, token, otp });
         }
@@ -266,6 +273,15 @@ mod tests {
         check(&mut plan, Kind::Replay, "359152", REFUSED, Count::Good);
         check(&mut plan, Kind::Fresh, "969429", REFUSED, Count::Unexpected);
         check(&mut plan, Kind::Fresh, "338314", ACCEPTED, Count::Good);
+    }
+
+    /// By oathtool, the counters 2386 and 2394 of this seed have the same OTP.
+    #[test]
+    fn an_otp_that_comes_again_within_the_window_is_not_sent_as_a_replay() {
+        let mut plan = plan(Mode::Replay);
+        plan.tokens[0].next_counter = 2386;
+        check(&mut plan, Kind::Fresh, "709847", ACCEPTED, Count::Good);
+        assert_eq!(plan.next().unwrap().kind, Kind::Fresh);
     }
 
     #[test]
