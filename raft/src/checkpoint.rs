@@ -10,7 +10,7 @@ use std::{
     fmt,
     ops::ControlFlow,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
@@ -27,6 +27,7 @@ use tonic::Status;
 use crate::{
     batch::{Command, CommandReply, encode_command},
     election::{reached, server_metrics},
+    lock::locked,
     proposer::{Fate, Proposer},
     sessions::CommitError,
     state::{DIGEST_FORM, State, StateDigest},
@@ -92,13 +93,13 @@ impl fmt::Debug for Pin {
 
 impl Pin {
     pub(crate) fn leave(&self, index: u64, state: State) {
-        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = Some((index, state));
+        *locked(&self.state) = Some((index, state));
         self.left.notify_one();
     }
 
     pub(crate) async fn take(&self) -> (u64, State) {
         loop {
-            if let Some(pinned) = self.state.lock().unwrap_or_else(PoisonError::into_inner).take() {
+            if let Some(pinned) = locked(&self.state).take() {
                 return pinned;
             }
             self.left.notified().await;
@@ -155,7 +156,7 @@ impl Checkpoints {
 
     /// The members whose state differed from this node's at the last comparison.
     pub(crate) fn diverged(&self) -> Vec<NodeId> {
-        let compared = self.compared.lock().unwrap_or_else(PoisonError::into_inner);
+        let compared = locked(&self.compared);
         compared.iter().filter(|(_, compared)| !compared.equal).map(|(node, _)| *node).collect()
     }
 
@@ -182,7 +183,7 @@ impl Checkpoints {
             own.iter().rev().take_while(|own| own.index >= from).find_map(pair)?
         };
         let compared = Compared { theirs, equal: own.digest == theirs.digest };
-        let known = self.compared.lock().unwrap_or_else(PoisonError::into_inner).insert(node, compared);
+        let known = locked(&self.compared).insert(node, compared);
         let is_new = known.is_none_or(|known| known.theirs != theirs);
         if is_new && compared.equal {
             tracing::debug!(node, raft.index = own.index, "the states are equal");
@@ -202,11 +203,11 @@ impl Checkpoints {
 
     /// Forgets nodes that are no longer members.
     fn keep(&self, members: &BTreeSet<NodeId>) {
-        self.compared.lock().unwrap_or_else(PoisonError::into_inner).retain(|node, _| members.contains(node));
+        locked(&self.compared).retain(|node, _| members.contains(node));
     }
 
     fn is_compared(&self, node: NodeId, index: u64) -> bool {
-        let compared = self.compared.lock().unwrap_or_else(PoisonError::into_inner);
+        let compared = locked(&self.compared);
         compared.get(&node).is_some_and(|compared| compared.theirs.index >= index)
     }
 }
@@ -375,7 +376,7 @@ impl Comparison {
             }
             tokio::time::sleep(ASK_AGAIN).await;
         }
-        let compared = self.checkpoints.compared.lock().unwrap_or_else(PoisonError::into_inner);
+        let compared = locked(&self.checkpoints.compared);
         let mut states =
             vec![ComparedState { node: self.node, checkpoint: self.checkpoints.newest(), equal: true }];
         states.extend(self.others().into_keys().map(|node| {

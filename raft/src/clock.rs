@@ -12,7 +12,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     sync::{
-        Mutex, MutexGuard, PoisonError,
+        Mutex, MutexGuard,
         atomic::{AtomicI64, Ordering},
     },
     time::{SystemTime, UNIX_EPOCH},
@@ -22,6 +22,7 @@ use rustix::time::{ClockId, clock_gettime};
 use tessera_core::time::UnixMillis;
 use tokio::sync::watch;
 
+use crate::lock::locked;
 use crate::{fault, type_config::NodeId};
 
 /// Readings of the leader's time that are compared; the one with the shortest round trip counts.
@@ -248,7 +249,7 @@ impl Clock {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.known)
     }
 }
 

@@ -14,7 +14,7 @@ use std::{
     fmt,
     net::SocketAddr,
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError, atomic::Ordering},
+    sync::{Arc, Mutex, atomic::Ordering},
     time::Duration,
 };
 
@@ -39,6 +39,7 @@ use crate::{
     history::{History, HistoryReader},
     identity::OwnIdentity,
     level::FIRST_LEVEL,
+    lock::locked,
     log_store::LogReader,
     membership::Membership,
     sessions::Sessions,
@@ -129,7 +130,7 @@ impl OwnRuntime {
     }
 
     fn take(&self) -> Option<Runtime> {
-        self.runtime.lock().unwrap_or_else(PoisonError::into_inner).take()
+        locked(&self.runtime).take()
     }
 }
 

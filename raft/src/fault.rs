@@ -87,11 +87,12 @@ mod watched {
     use std::{
         env, fs,
         path::PathBuf,
-        sync::{Arc, LazyLock, Mutex, PoisonError, Weak},
+        sync::{Arc, LazyLock, Mutex, Weak},
         time::Duration,
     };
 
     use super::Faults;
+    use crate::lock::locked;
 
     /// How often the file is read.
     const INTERVAL: Duration = Duration::from_millis(20);
@@ -100,9 +101,7 @@ mod watched {
         LazyLock::new(|| watch(env::var_os("TESSERA_TEST_FAULTS")?.into()));
 
     pub(super) fn current() -> Faults {
-        WATCHED
-            .as_ref()
-            .map_or_else(Faults::default, |faults| *faults.lock().unwrap_or_else(PoisonError::into_inner))
+        WATCHED.as_ref().map_or_else(Faults::default, |faults| *locked(faults))
     }
 
     fn watch(file: PathBuf) -> Option<Arc<Mutex<Faults>>> {
@@ -111,7 +110,7 @@ mod watched {
         let watched: Weak<Mutex<Faults>> = Arc::downgrade(&faults);
         let follow = move || {
             while let Some(faults) = watched.upgrade() {
-                *faults.lock().unwrap_or_else(PoisonError::into_inner) = read();
+                *locked(&faults) = read();
                 super::pause(INTERVAL);
             }
         };

@@ -13,7 +13,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex,
         atomic::{AtomicU64, Ordering},
         mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel},
     },
@@ -25,6 +25,7 @@ use sha2::{Digest, Sha256};
 use tessera_core::audit::HistoryRow;
 use thiserror::Error;
 
+use crate::lock::locked;
 use crate::{apart::apart, codec, priority};
 
 mod block;
@@ -364,7 +365,7 @@ impl HistoryReader {
     /// The last row removed; number 0 if none ever was.
     #[must_use]
     pub fn anchor(&self) -> HistoryHead {
-        *self.counters.anchor.lock().unwrap_or_else(PoisonError::into_inner)
+        *locked(&self.counters.anchor)
     }
 
     /// Number and hash of the stored row with the highest number; the anchor if there is none.

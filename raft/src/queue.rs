@@ -4,8 +4,9 @@
 //! was about to decide the next request, and sends each command in a message of its own. Here the first writer rings only when
 //! its thread has nothing else to do, which on an idle node is at once.
 
+use crate::lock::locked;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
@@ -31,7 +32,7 @@ struct Shared<T> {
 
 impl<T> Shared<T> {
     fn items(&self) -> MutexGuard<'_, Items<T>> {
-        self.items.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.items)
     }
 }
 

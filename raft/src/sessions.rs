@@ -13,7 +13,7 @@
 
 use std::{
     collections::BTreeSet,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 
@@ -23,6 +23,7 @@ use tokio::time::Instant;
 
 use crate::{
     batch::{Command, CommandReply, encode_command},
+    lock::locked,
     proposer::{Fate, Proposer},
     type_config::NodeId,
 };
@@ -78,7 +79,7 @@ impl Session {
 
     /// The next number; `None` when the oldest open one is too far behind.
     fn next(self: &Arc<Self>) -> Option<Number> {
-        let mut numbers = self.numbers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut numbers = locked(&self.numbers);
         let number = numbers.last.saturating_add(1);
         if numbers.open.first().is_some_and(|oldest| number - oldest >= SPAN_MAX) {
             return None;
@@ -89,14 +90,14 @@ impl Session {
     }
 
     fn acked_below(&self) -> u64 {
-        let numbers = self.numbers.lock().unwrap_or_else(PoisonError::into_inner);
+        let numbers = locked(&self.numbers);
         numbers.open.first().copied().unwrap_or_else(|| numbers.last.saturating_add(1))
     }
 }
 
 impl Drop for Number {
     fn drop(&mut self) {
-        self.session.numbers.lock().unwrap_or_else(PoisonError::into_inner).open.remove(&self.number);
+        locked(&self.session.numbers).open.remove(&self.number);
     }
 }
 
@@ -190,7 +191,7 @@ impl Sessions {
         match self.proposer.propose(bytes, deadline).await {
             Fate::Reply { reply: CommandReply::Session(id), .. } => {
                 let session = Arc::new(Session::new(id));
-                *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Some(session.clone());
+                *locked(&self.current) = Some(session.clone());
                 Ok(session)
             }
             Fate::Busy => Err(CommitError::Busy),
@@ -200,7 +201,7 @@ impl Sessions {
     }
 
     fn usable(&self, unusable: Option<&Arc<Session>>) -> Option<Arc<Session>> {
-        let current = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        let current = locked(&self.current).clone()?;
         if unusable.is_some_and(|unusable| Arc::ptr_eq(unusable, &current)) { None } else { Some(current) }
     }
 }

@@ -5,7 +5,7 @@
 
 use std::io;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -24,6 +24,7 @@ use crate::checkpoint::Pin;
 use crate::fault;
 use crate::history::ChainedRow;
 use crate::level;
+use crate::lock::locked;
 use crate::log_store;
 use crate::priority;
 use crate::reason::reason;
@@ -85,7 +86,7 @@ impl Published {
     /// The newest snapshot of this node.
     #[must_use]
     pub fn snapshot(&self) -> Option<SnapshotFile> {
-        self.snapshot.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        locked(&self.snapshot).clone()
     }
 
     pub(crate) const fn snapshot_counters(&self) -> &SnapshotCounters {
@@ -103,7 +104,7 @@ impl Published {
     }
 
     fn set_snapshot(&self, file: SnapshotFile) {
-        *self.snapshot.lock().unwrap_or_else(PoisonError::into_inner) = Some(file);
+        *locked(&self.snapshot) = Some(file);
     }
 }
 

@@ -1,15 +1,12 @@
 //! Coming into a cluster: making one, presenting oneself to one, and orders to other members.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tessera_core::secret::SecretText;
 use tokio::{sync::mpsc, time::timeout};
 
 use super::{ClusterError, JoinRequest, Member, Store, Unique};
+use crate::lock::locked;
 use crate::{
     election::server_metrics,
     identity::random,
@@ -132,7 +129,7 @@ impl Store {
     /// The nodes that present themselves here, for whoever decides about them; once.
     #[must_use]
     pub fn take_join_requests(&self) -> Option<mpsc::Receiver<JoinRequest>> {
-        self.inner.join_requests.lock().unwrap_or_else(PoisonError::into_inner).take()
+        locked(&self.inner.join_requests).take()
     }
 
     /// Gives the vote of a member to a learner in one step and removes the member for ever. Only on the leader, which

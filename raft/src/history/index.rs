@@ -15,7 +15,7 @@ use std::{
     ops::RangeInclusive,
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard,
         atomic::{AtomicBool, Ordering},
     },
 };
@@ -29,6 +29,7 @@ use tessera_core::{
 
 use super::{ChainHash, ChainedRow, HistoryError, HistoryReader, io_error};
 use crate::codec::{self, reader::Reader};
+use crate::lock::locked;
 
 /// Rows of a segment; their places in it, and so the numbers of its texts, fit 16 bits.
 pub(super) const SEGMENT_ROWS: u64 = if cfg!(test) { 64 } else { 1 << 16 };
@@ -226,7 +227,7 @@ impl Index {
     }
 
     fn lock(&self) -> MutexGuard<'_, Segments> {
-        self.segments.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.segments)
     }
 
     fn go_on(&self) -> Result<(), HistoryError> {

@@ -3,7 +3,6 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        PoisonError,
         atomic::Ordering,
         mpsc::{Receiver, RecvTimeoutError, TryRecvError, sync_channel},
     },
@@ -17,6 +16,7 @@ use super::{
     block::{key, put_blocks},
     chain, shielded,
 };
+use crate::lock::locked;
 
 /// Keys of removed rows deleted in one go; new rows do not wait long for it.
 const REMOVED_AT_ONCE: usize = 256;
@@ -245,7 +245,7 @@ impl Writer {
             Ok(())
         })?;
         let counters = &self.reader.counters;
-        *counters.anchor.lock().unwrap_or_else(PoisonError::into_inner) = anchor;
+        *locked(&counters.anchor) = anchor;
         self.remove_below = anchor.number.saturating_add(1);
         if self.tail.number <= anchor.number {
             self.tail = anchor;

@@ -5,7 +5,7 @@ use std::{
     fs::File,
     future::Future,
     io::{self, Read},
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, Mutex, OnceLock},
     time::Duration,
 };
 
@@ -30,6 +30,7 @@ use super::{
     replicate::{Line, Lines, Replied},
     required,
 };
+use crate::lock::locked;
 use crate::{
     batcher::Backlog,
     clock::{Clock, counted},
@@ -135,7 +136,7 @@ impl Peers {
 
     /// Makes vote requests say that the leader with this vote has handed over to this node; `None` ends that.
     pub(crate) fn set_handed_over_by(&self, former: Option<Vote>) {
-        *self.handed_over_by.lock().unwrap_or_else(PoisonError::into_inner) = former;
+        *locked(&self.handed_over_by) = former;
     }
 
     /// Whether this node, as a leader, holds back entries and heartbeats; pending ones wait until it resumes.
@@ -149,7 +150,7 @@ impl Peers {
     }
 
     fn handed_over_by(&self) -> Option<Vote> {
-        *self.handed_over_by.lock().unwrap_or_else(PoisonError::into_inner)
+        *locked(&self.handed_over_by)
     }
 
     /// Logs that a node refuses this one: openraft would only say that it cannot be reached.
@@ -157,7 +158,7 @@ impl Peers {
         if status.code() != Code::FailedPrecondition {
             return;
         }
-        let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut refusals = locked(&self.refusals);
         if refusals.get(&target).is_none_or(|known| known != status.message()) {
             tracing::error!(node = target, reason = status.message(), "a node refuses to work with this one");
             refusals.insert(target, status.message().to_owned());
@@ -166,7 +167,7 @@ impl Peers {
 
     /// The connections to a node, opened with the first message. Must be called on the runtime of Raft.
     fn channels(&self, target: NodeId, address: &str) -> Result<PeerChannels, tonic::transport::Error> {
-        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut channels = locked(&self.channels);
         if let Some((known, peer)) = channels.get(&target)
             && known == address
         {

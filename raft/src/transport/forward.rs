@@ -6,7 +6,7 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -22,6 +22,7 @@ use super::{
     client::Peers,
     proto::{self, forward_reply::Reply, forward_request::Request},
 };
+use crate::lock::locked;
 use crate::queue::{Refused, Writer, queue};
 use crate::type_config::{NodeId, NodeInfo};
 
@@ -75,7 +76,7 @@ impl Link {
         let id = self.next.fetch_add(1, Ordering::Relaxed);
         let (sender, answer) = oneshot::channel();
         {
-            let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut pending = locked(&self.pending);
             let Some(pending) = pending.as_mut() else { return Answer::NotLeader };
             pending.insert(id, sender);
         }
@@ -90,16 +91,16 @@ impl Link {
     }
 
     fn take(&self, id: u64) -> Option<oneshot::Sender<Answer>> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner).as_mut()?.remove(&id)
+        locked(&self.pending).as_mut()?.remove(&id)
     }
 
     /// Dropping the pending requests answers them all with `Unknown`.
     fn close(&self) {
-        drop(self.pending.lock().unwrap_or_else(PoisonError::into_inner).take());
+        drop(locked(&self.pending).take());
     }
 
     fn is_closed(&self) -> bool {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner).is_none()
+        locked(&self.pending).is_none()
     }
 
     async fn read(self: Arc<Self>, mut replies: Streaming<proto::ForwardReplies>) {

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     pin::Pin,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex},
 };
 
 use arc_swap::ArcSwap;
@@ -31,6 +31,7 @@ use super::{
     },
     replicate, required,
 };
+use crate::lock::locked;
 use crate::{
     barrier::ReadIndexes,
     batcher::Batcher,
@@ -143,7 +144,7 @@ impl Service {
         let refused = || Status::unauthenticated("the certificate is not one of a node of this cluster");
         let certificates = request.peer_certs().ok_or_else(refused)?;
         let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(refused)?;
-        let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut senders = locked(&self.senders);
         if let Some(sender) = senders.get(certificate.as_ref()) {
             return sender.ok_or_else(refused);
         }
@@ -238,7 +239,7 @@ impl Service {
 
     /// Logs that a node is refused, once per reason.
     fn note(&self, sender: NodeId, status: &Status) {
-        let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut refused = locked(&self.refused);
         if refused.get(&sender).is_none_or(|known| known != status.message()) {
             tracing::error!(node = sender, reason = status.message(), "a node is refused");
             refused.insert(sender, status.message().to_owned());

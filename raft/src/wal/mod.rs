@@ -10,7 +10,7 @@ use std::{
     io,
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex,
         atomic::{AtomicBool, AtomicU64, Ordering},
         mpsc::{SyncSender, sync_channel},
     },
@@ -40,6 +40,7 @@ pub use self::{
     segment::HeaderFault,
 };
 use crate::histogram::{self, Distribution, Histogram};
+use crate::lock::locked;
 use crate::type_config::{ClusterId, NodeId};
 
 /// Size at which a segment is full, in bytes.
@@ -185,7 +186,7 @@ struct Shared {
 
 impl Shared {
     fn committed(&self) -> Option<LogPosition> {
-        *self.committed.lock().unwrap_or_else(PoisonError::into_inner)
+        *locked(&self.committed)
     }
 }
 
@@ -250,7 +251,7 @@ impl Wal {
         };
         sync_dir(&config.dir).map_err(|source| io_error("sync", &config.dir, source))?;
         let shared = Arc::new(Shared::default());
-        *shared.committed.lock().unwrap_or_else(PoisonError::into_inner) = position.committed;
+        *locked(&shared.committed) = position.committed;
         let segments = u64::try_from(recovered.sealed.len()).unwrap_or(u64::MAX).saturating_add(1);
         shared.metrics.segments.store(segments, Ordering::Relaxed);
         let (requests, receiver) = sync_channel(QUEUE);
@@ -294,7 +295,7 @@ impl Wal {
 
     /// Notes a committed position; it is written together with the next request.
     pub fn set_committed(&self, position: LogPosition) {
-        *self.shared.committed.lock().unwrap_or_else(PoisonError::into_inner) = Some(position);
+        *locked(&self.shared.committed) = Some(position);
     }
 
     /// The last committed position noted.

@@ -1,0 +1,365 @@
+
+use super::*;
+use crate::decide::sample::{add_policy, add_token, root};
+use crate::record::{AutoResync, InfoValue};
+use crate::test_state::TestState;
+use crate::user::UserId;
+
+/// A1 and A2 belong to alice, B1 to bob, C1 to carol, E1 to a deleted user, N1 and N2 to nobody.
+fn state() -> TestState {
+    let mut state = TestState::with_users();
+    let mut add = |serial: &str, owner: Option<(&str, &str)>, realms: &[&str], description: &str| {
+        add_token(&mut state, serial, owner, realms);
+        state.change_token(serial, |token| token.description = description.into());
+    };
+    add("N1", None, &[], "Spare");
+    add("A1", Some(("staff", "u1")), &["corp"], "phone");
+    add("A2", Some(("staff", "u1")), &["corp", "lab"], "KEY");
+    add("B1", Some(("staff", "u2")), &["corp"], "key ring");
+    add("C1", Some(("guests", "u3")), &["lab"], "");
+    add("E1", Some(("staff", "gone")), &["corp"], "old");
+    add("N2", None, &["lab"], "spare 2");
+    state.change_token("B1", |token| token.active = false);
+    state
+}
+
+fn serials(page: &TokenPage) -> Vec<&str> {
+    page.rows.iter().map(|row| row.serial.as_str()).collect()
+}
+
+#[track_caller]
+fn check(request: &Show, expected: &[&str]) {
+    let mut state = state();
+    let request = Show { sort_by: Some("TokenSerialnumber".into()), ..request.clone() };
+    let page = state.run(&request).unwrap();
+    assert_eq!(serials(&page), expected, "{request:?}");
+    assert_eq!((page.pages, page.page), (1, 1));
+    assert_eq!((page.page_size, page.tokens), (expected.len() as u64, expected.len() as u64));
+}
+
+const ALL: [&str; 7] = ["A1", "A2", "B1", "C1", "E1", "N1", "N2"];
+
+#[test]
+fn tokens_are_filtered_by_serial() {
+    let table: [(&str, &[&str]); 6] = [
+        ("", &ALL),
+        ("A1", &["A1"]),
+        ("a1", &[]),
+        ("A*", &["A1", "A2"]),
+        ("*1", &["A1", "B1", "C1", "E1", "N1"]),
+        ("X", &[]),
+    ];
+    for (serial, expected) in table {
+        check(&Show { serial: Some(serial.into()), ..Show::default() }, expected);
+    }
+}
+
+#[test]
+fn tokens_are_filtered_by_owner() {
+    let table: [(&str, &str, &[&str]); 19] = [
+        ("alice", "", &["A1", "A2"]),
+        ("alice", "corp", &["A1", "A2"]),
+        ("alice", "lab", &[]),
+        ("carol@lab", "", &["C1"]),
+        ("carol", "lab", &["C1"]),
+        ("carol", "*", &["C1"]),
+        ("carol@lab", "*", &["C1"]),
+        ("nobody@lab", "*", &[]),
+        ("nobody", "", &[]),
+        ("*", "", &["A1", "A2", "B1", "C1", "E1"]),
+        ("A*", "", &["A1", "A2"]),
+        ("*o*", "", &["B1", "C1", "E1"]),
+        ("*o*", "lab", &["C1"]),
+        ("/:no user info:/", "", &["E1"]),
+        ("/:no user*", "", &["E1"]),
+        ("/:no user:/", "", &["N1", "N2"]),
+        ("/:none:/", "", &["N1", "N2"]),
+        ("''", "", &["N1", "N2"]),
+        ("\"\"", "", &["N1", "N2"]),
+    ];
+    for (user, realm, expected) in table {
+        let user = UserParams { user: user.into(), realm: Some(realm.into()), res_conf: None };
+        check(&Show { user, ..Show::default() }, expected);
+    }
+}
+
+/// A login that several users have belongs to nobody in a list of all realms; in one realm that is an error.
+#[test]
+fn an_ambiguous_login_is_left_out_of_all_realms() {
+    let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
+    let mut state = state();
+    state.add_realm("corp", &["staff", "guests"]);
+    state.add_user("guests", "bob", "u9");
+    state.add_user("staff", one, "u10");
+    state.add_user("staff", two, "u11");
+    state.delete(Key::Realm("lab".into()));
+    let mut show = |user: &str, realm: &str| {
+        let user = UserParams { user: user.into(), realm: Some(realm.into()), res_conf: None };
+        state.run(&Show { user, ..Show::default() })
+    };
+    for login in ["bob", one, two] {
+        assert_eq!(show(login, "*").map(|page| page.tokens), Ok(0), "{login}");
+        assert!(matches!(show(login, "corp"), Err(Refusal::AmbiguousUser(_))), "{login}");
+    }
+    assert_eq!(show("alice", "*").map(|page| page.tokens), Ok(2));
+}
+
+#[test]
+fn tokens_are_filtered_by_realm() {
+    let table: [(&str, &str, &[&str]); 11] = [
+        ("", "corp", &["A1", "A2", "B1", "E1"]),
+        ("LAB", "corp", &["A2", "C1", "N2"]),
+        ("lab", "", &["A2", "C1", "N2"]),
+        ("l*", "", &["A2", "C1", "N2"]),
+        ("?orp", "", &["A1", "A2", "B1", "E1"]),
+        ("*", "", &ALL),
+        ("corp, lab", "", &["A1", "A2", "B1", "C1", "E1", "N2"]),
+        ("/:no realm:/", "", &["N1"]),
+        ("''", "", &["N1"]),
+        ("lab,/:no realm:/", "", &["A2", "C1", "N1", "N2"]),
+        ("nowhere", "", &[]),
+    ];
+    for (view_realm, realm, expected) in table {
+        let user = UserParams { realm: Some(realm.into()), ..UserParams::default() };
+        check(&Show { user, view_realm: Some(view_realm.into()), ..Show::default() }, expected);
+    }
+}
+
+#[test]
+fn tokens_are_filtered_by_text_and_state() {
+    let active = ["A1", "A2", "C1", "E1", "N1", "N2"];
+    let table: [(&str, &[&str]); 15] = [
+        ("key", &["A2", "B1"]),
+        ("SPARE", &["N1", "N2"]),
+        ("n2", &["N2"]),
+        ("IdResolver.guests", &["C1"]),
+        ("u1", &["A1", "A2"]),
+        ("hmac", &ALL),
+        ("nothing", &[]),
+        ("/:active:/", &active),
+        ("/:enabled:/", &active),
+        ("/:token is active:/", &active),
+        ("/:token is enabled:/", &active),
+        ("/:inactive:/", &["B1"]),
+        ("/:disabled:/", &["B1"]),
+        ("/:token is inactive:/", &["B1"]),
+        ("/:token is disabled:/", &["B1"]),
+    ];
+    for (filter, expected) in table {
+        check(&Show { filter: Some(filter.into()), ..Show::default() }, expected);
+    }
+}
+
+#[test]
+fn tokens_are_sorted_by_linotps_columns() {
+    let mut state = state();
+    for (serial, count) in [("A1", 5), ("A2", 9), ("B1", 7)] {
+        state.change_usage(serial, |usage| {
+            usage.next_counter = count;
+            usage.fail_count = 10 - u32::try_from(count).unwrap();
+            usage.last_match_at = Some(UnixMillis(count));
+            usage.last_success_at = Some(UnixMillis(10 - count));
+        });
+        state.change_token(serial, |token| token.created_at = UnixMillis(count));
+    }
+    let table: [(&str, &[&str]); 13] = [
+        ("TokenDesc", &["C1", "A2", "N1", "B1", "E1", "A1", "N2"]),
+        ("TokenId", &["N1", "A1", "A2", "B1", "C1", "E1", "N2"]),
+        ("TokenType", &["N1", "A1", "A2", "B1", "C1", "E1", "N2"]),
+        ("TokenSerialnumber", &ALL),
+        ("IdResolver", &["N1", "A1", "A2", "B1", "C1", "E1", "N2"]),
+        ("IdResClass", &["N1", "N2", "C1", "A1", "A2", "B1", "E1"]),
+        ("Userid", &["N1", "N2", "E1", "A1", "A2", "B1", "C1"]),
+        ("FailCount", &["N1", "C1", "E1", "N2", "A2", "B1", "A1"]),
+        ("Count", &["N1", "C1", "E1", "N2", "A1", "B1", "A2"]),
+        ("Isactive", &["B1", "N1", "A1", "A2", "C1", "E1", "N2"]),
+        ("CreationDate", &["A1", "B1", "A2", "N1", "C1", "E1", "N2"]),
+        ("LastAuthMatch", &["N1", "C1", "E1", "N2", "A1", "B1", "A2"]),
+        ("LastAuthSuccess", &["N1", "C1", "E1", "N2", "A2", "B1", "A1"]),
+    ];
+    for (column, expected) in table {
+        let request = Show { sort_by: Some(column.into()), ..Show::default() };
+        assert_eq!(serials(&state.run(&request).unwrap()), expected, "{column}");
+        let reversed: Vec<&str> = expected.iter().rev().copied().collect();
+        let request = Show { descending: true, ..request };
+        assert_eq!(serials(&state.run(&request).unwrap()), reversed, "{column} desc");
+    }
+    let by_default = state.run(&Show::default()).unwrap();
+    assert_eq!(serials(&by_default), table[0].1);
+    let unknown = Show { sort_by: Some("Seed".into()), ..Show::default() };
+    assert!(matches!(state.run(&unknown), Err(Refusal::InvalidParameter { .. })));
+}
+
+#[test]
+fn pages_are_cut_and_counted() {
+    let table = [
+        ("1", "3", Some((3, 3, 1, 3))),
+        ("3", "3", Some((3, 3, 3, 1))),
+        ("4", "3", None),
+        ("0", "3", Some((3, 3, 1, 3))),
+        ("-1", "3", Some((3, 3, 1, 3))),
+        ("x", "3", Some((3, 3, 1, 3))),
+        ("1", "", Some((1, 50, 1, 7))),
+        ("1", "x", Some((1, 20, 1, 7))),
+        ("1", "0", Some((1, 20, 1, 7))),
+        ("2", "", None),
+        ("99999999999999999999", "3", Some((3, 3, 1, 3))),
+    ];
+    for (page, size, expected) in table {
+        let request = Show { page: Some(page.into()), page_size: Some(size.into()), ..Show::default() };
+        let reply = state().run(&request);
+        let shown = reply.as_ref().map(|page| (page.pages, page.page_size, page.page, page.rows.len()));
+        assert_eq!(shown.ok(), expected, "page {page} size {size}");
+    }
+    let mut state = state();
+    state.set("pagesize", "2");
+    let request = Show { page: Some("2".into()), ..Show::default() };
+    let page = state.run(&request).unwrap();
+    assert_eq!((page.pages, page.page_size, page.tokens, page.page), (4, 2, 7, 2));
+    let unpaged = Show { page_size: Some("1".into()), ..Show::default() };
+    assert_eq!(state.run(&unpaged).unwrap().rows.len(), 7);
+    let mut empty = TestState::new();
+    let page = empty.run(&Show { page: Some("1".into()), ..Show::default() }).unwrap();
+    assert_eq!((page.pages, page.tokens, page.page, page.rows.len()), (0, 0, 1, 0));
+    assert!(empty.run(&request).is_err());
+    let page = empty.run(&Show::default()).unwrap();
+    assert_eq!((page.pages, page.page_size, page.page), (1, 0, 1));
+}
+
+#[test]
+fn rows_name_the_owner() {
+    let mut state = state();
+    let fields = vec!["userid".to_owned(), "shoesize".to_owned()];
+    let mut one = |serial: &str| {
+        let request = Show { serial: Some(serial.into()), user_fields: fields.clone(), ..Show::default() };
+        state.run(&request).unwrap().rows.remove(0)
+    };
+    let known = one("A1");
+    assert_eq!((known.user.username.as_str(), known.user.user_id.as_str()), ("alice", "u1"));
+    assert_eq!(known.user.fields, [("userid".into(), "u1".into()), ("shoesize".into(), String::new())]);
+    assert_eq!((known.token_type, known.id), ("HMAC", one("N1").id + 1));
+    let gone = one("E1");
+    assert_eq!(gone.user.username, "/:no user info:/");
+    assert_eq!((gone.user.user_id.as_str(), gone.user.description.as_str()), ("/:no user info:/", ""));
+    let unassigned = one("N1");
+    assert_eq!((unassigned.owner, unassigned.user.username.as_str()), (None, ""));
+}
+
+/// A realm the administrator may not see does not narrow the list.
+#[test]
+fn a_realm_out_of_sight_is_passed_over_or_refused() {
+    let mut state = state();
+    state.caller.administrator = Some(root());
+    add_policy(&mut state, "p", "admin", "enable", "lab");
+    let mut shown = |view_realm: &str, strict: bool| {
+        let view_realm = Some(view_realm.to_owned());
+        let sort_by = Some("TokenSerialnumber".to_owned());
+        let page = state.run(&Show { view_realm, sort_by, strict, ..Show::default() })?;
+        Ok(serials(&page).join(" "))
+    };
+    for (realm, strict, expected) in [
+        ("lab", false, Some("A2 C1 N2")),
+        ("corp", false, Some("A2 C1 N2")),
+        ("corp,lab", true, Some("A2 C1 N2")),
+        ("nowhere", false, Some("")),
+        ("corp", true, None),
+        ("nowhere", true, None),
+        ("no*", true, None),
+        ("''", true, Some("")),
+    ] {
+        let found: Result<String, Refusal> = shown(realm, strict);
+        assert_eq!(found.ok().as_deref(), expected, "{realm} {strict}");
+    }
+}
+
+#[test]
+fn owners_are_chosen_by_id_and_resolver() {
+    for (owner_id, resolver_name, expected) in [
+        (Some("u1"), None, vec!["A1", "A2"]),
+        (None, Some("guests"), vec!["C1"]),
+        (Some("u1"), Some("guests"), vec![]),
+    ] {
+        let (owner_id, resolver_name) = (owner_id.map(str::to_owned), resolver_name.map(str::to_owned));
+        check(&Show { owner_id, resolver_name, ..Show::default() }, &expected);
+    }
+}
+
+#[test]
+fn owners_are_asked_for_the_rows_of_the_page_only() {
+    let mut state = state();
+    let request = Show {
+        sort_by: Some("TokenSerialnumber".into()),
+        page: Some("1".into()),
+        page_size: Some("2".into()),
+        ..Show::default()
+    };
+    state.run(&request).unwrap();
+    assert_eq!(state.asked.len(), 1);
+    let Some(Question::UsersById { user_ids, .. }) = state.asked.first() else { panic!("{:?}", state.asked) };
+    assert_eq!(*user_ids, [UserId::from("u1")]);
+}
+
+#[test]
+fn many_owners_cost_one_question_per_resolver() {
+    let mut state = TestState::with_users();
+    for number in 0..200 {
+        let id = format!("id{number}");
+        state.add_user("staff", &format!("user{number}"), &id);
+        add_token(&mut state, &format!("S{number:03}"), Some(("staff", &id)), &["corp"]);
+    }
+    let page = state.run(&Show::default()).unwrap();
+    assert_eq!(page.rows.len(), 200);
+    assert_eq!(page.rows[150].user.username, "user150");
+    assert_eq!(state.asked.len(), 1);
+}
+
+/// The text is what Python's `json.dumps(info, indent=0)` prints.
+#[test]
+fn token_information_joins_definition_and_usage() {
+    let mut state = state();
+    assert_eq!(state.run(&Show::default()).unwrap().rows[0].info.text(), "");
+    state.change_token("A1", |token| {
+        for (key, value) in [
+            ("hashlib", InfoValue::Text("sha256".into())),
+            ("note", InfoValue::Text("a\"b\\ä😀\n".into())),
+            ("scope", InfoValue::Json("{\"path\": [\"validate\"]}".into())),
+            ("validity_period_end", InfoValue::Text("31/12/26 23:59".into())),
+        ] {
+            token.info.insert(key.into(), value);
+        }
+    });
+    state.change_usage("A1", |usage| {
+        usage.count_auth = Some(2);
+        usage.time_shift = -30;
+        usage.auto_resync = Some(AutoResync { counter: 9, due_at: Some(100) });
+    });
+    let request = Show { serial: Some("A1".into()), ..Show::default() };
+    let row = state.run(&request).unwrap().rows.remove(0);
+    let expected = "{\n\"count_auth\": 2,\n\"dueDate\": 100,\n\"hashlib\": \"sha256\",\n\
+                        \"note\": \"a\\\"b\\\\\\u00e4\\ud83d\\ude00\\n\",\n\"otp1c\": 9,\n\
+                        \"scope\": {\"path\": [\"validate\"]},\n\"timeShift\": -30,\n\
+                        \"validity_period_end\": \"31/12/26 23:59\"\n}";
+    assert_eq!(row.info.text(), expected);
+    let object = row.info.object();
+    assert_eq!(object["validity_period_end"], "2026-12-31T23:59:00");
+    assert_eq!(object["scope"]["path"][0], "validate");
+    assert_eq!(object["count_auth"], 2);
+}
+
+#[test]
+fn totp_tokens_always_show_their_time_shift() {
+    let mut state = state();
+    state.change_token("N1", |token| token.token_type = crate::record::TokenType::Totp);
+    let request = Show { serial: Some("N1".into()), ..Show::default() };
+    let row = state.run(&request).unwrap().rows.remove(0);
+    assert_eq!((row.token_type, row.info.text().as_str()), ("TOTP", "{\n\"timeShift\": 0\n}"));
+}
+
+#[test]
+fn the_audit_row_says_what_was_listed() {
+    let mut state = state();
+    let request = Show { view_realm: Some("lab".into()), filter: Some("key".into()), ..Show::default() };
+    state.run(&request).unwrap();
+    assert_eq!(&*state.last_audit().info, "realm: lab, filter: key");
+    assert!(state.last_audit().success);
+}

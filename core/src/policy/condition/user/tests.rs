@@ -1,0 +1,246 @@
+
+use super::*;
+use crate::policy::sample::{People, identity};
+
+#[track_caller]
+fn check(text: &str, who: &Identity<'_>, expected: Option<Class>) {
+    let condition = UserCondition::parse(text).unwrap_or_else(|error| panic!("{text}: {error}"));
+    let class = condition.class(who, &mut People::of_the_reference()).unwrap();
+    assert_eq!(class, expected, "{text} on {}", who.login);
+}
+
+const EXACT: Option<Class> = Some(Class::Exact);
+const PATTERN: Option<Class> = Some(Class::Pattern);
+const WILDCARD: Option<Class> = Some(Class::Wildcard);
+
+#[test]
+fn users_match_by_login_pattern_realm_resolver_or_attribute() {
+    let hans = identity("hans", "r1", "res1");
+    for (text, expected) in [
+        ("*", WILDCARD),
+        ("hans", EXACT),
+        ("*, hans", EXACT),
+        ("hans, *", EXACT),
+        ("Hans", None),
+        ("han*", PATTERN),
+        ("h.*", PATTERN),
+        ("h.ns", PATTERN),
+        ("hans$", PATTERN),
+        ("*, han*", PATTERN),
+        ("hans@r1", EXACT),
+        ("hans@R1", PATTERN),
+        ("*@r1", PATTERN),
+        ("*@r.*", PATTERN),
+        ("*@.*", PATTERN),
+        ("*@*", PATTERN),
+        ("*@r2", None),
+        ("-hans", None),
+        ("*, -hans", None),
+        ("-hans, *", None),
+        ("hans, !*@r1", None),
+        ("!*@r2, *", WILDCARD),
+        ("hans.res1:", EXACT),
+        ("res1:", PATTERN),
+        ("*.res1:", PATTERN),
+        ("res2:", None),
+        ("nores:", None),
+        ("#mobile", PATTERN),
+        ("#email", PATTERN),
+        ("#fax", None),
+        ("#department == sales", PATTERN),
+        (r"*@r1#mobile ~= ^\+49", PATTERN),
+        ("*@r1#fax != 5", PATTERN),
+        ("*@r1#mobile == 5", None),
+        ("*, !#mobile ~= 170", None),
+        ("", None),
+        (" , ,", None),
+    ] {
+        check(text, &hans, expected);
+    }
+    let without_resolver = Identity { resolver: None, ..hans };
+    check("hans.res1:", &without_resolver, PATTERN);
+}
+
+#[test]
+fn the_text_alone_tells_how_many_can_match() {
+    for (text, expected) in [
+        ("*", Extent::Everybody),
+        ("hans, *", Extent::Everybody),
+        ("*, !hans", Extent::Some),
+        ("hans", Extent::Logins(1)),
+        ("hans, eva, !max", Extent::Logins(2)),
+        ("h*", Extent::Some),
+        ("hans.maier", Extent::Some),
+        ("*@r1", Extent::Some),
+        ("res1:", Extent::Some),
+        ("#mobile", Extent::Some),
+        ("", Extent::Logins(0)),
+    ] {
+        assert_eq!(UserCondition::parse(text).unwrap().extent(), expected, "{text}");
+    }
+}
+
+#[test]
+fn rules_without_vector_hold() {
+    let hans = identity("hans", "r1", "res1");
+    for (text, expected) in [
+        ("- hans, *", WILDCARD),
+        ("res1:#mobile", PATTERN),
+        ("hans.res1:#mobile ~= 170", PATTERN),
+        ("eva.res1:#mobile", None),
+        ("res2:#mobile", None),
+        ("eva#mobile", None),
+        ("eva#fax != 5", None),
+        ("#email ~= .*", None),
+        ("#mobile == +49 170 1234", PATTERN),
+        ("#department != sales", None),
+        ("Res1:", None),
+        ("hans@*", PATTERN),
+        ("HANS@r1", None),
+    ] {
+        check(text, &hans, expected);
+    }
+    let mail = identity("a@b.c", "r1", "res1");
+    check("a@b.c@r1", &mail, EXACT);
+    check("*", &mail, WILDCARD);
+    let odd = identity("a+b", "r1", "res1");
+    check("a+b", &odd, EXACT);
+    let nobody = Identity::default();
+    check("*", &nobody, WILDCARD);
+    check("*@.*", &nobody, None);
+    check("#mobile", &nobody, None);
+}
+
+/// What looks like a login with a realm may be a login.
+#[test]
+fn logins_may_be_addresses() {
+    let entry = UserEntry::new("1".into(), "a@b.c".to_owned(), std::collections::BTreeMap::new());
+    let mail = Identity { entry: Some(&entry), ..identity("a@b.c", "r1", "res1") };
+    for (text, expected) in [
+        ("a@b.c", EXACT),
+        ("*, !a@b.c", None),
+        ("*, -a@b.c", None),
+        ("*, !a@b.c@r1", None),
+        ("a@b.c.res1:", EXACT),
+        ("*, !a@b.c.res1:", None),
+        ("a@b.c#fax != 5", PATTERN),
+        ("A@b.c", None),
+        ("*, !A@b.c", WILDCARD),
+        ("a@b", None),
+        ("*, !a@b", WILDCARD),
+        ("*, !a@b.c@r2", WILDCARD),
+        ("*, !a@b.c.res2:", WILDCARD),
+        ("*, !*@b.c", WILDCARD),
+    ] {
+        check(text, &mail, expected);
+        let condition = UserCondition::parse(text).unwrap();
+        assert!(!condition.rules_out(&mail) || expected.is_none(), "{text}");
+    }
+    let folded = Identity { login: "A@B.c", folded: Some("a@b.c"), ..mail };
+    check("*, !a@B.C", &folded, None);
+    check("a@B.C", &folded, EXACT);
+    // The login and the realm still count.
+    check("*, !a@b.c", &identity("a", "b.c", "res1"), None);
+    check("*, !a@b.c", &identity("a", "r1", "res1"), WILDCARD);
+}
+
+/// A directory finds HANS as `hans` too: policies then apply to the user however they spell the login.
+#[test]
+fn case_counts_only_where_the_user_store_counts_it() {
+    let entry = UserEntry::new("1".into(), "HANS".to_owned(), std::collections::BTreeMap::new());
+    let exact = Identity { entry: Some(&entry), ..identity("HANS", "r1", "res1") };
+    let folded = Identity { folded: Some("hans"), ..exact };
+    for (text, with_case, without) in [
+        ("HANS", EXACT, EXACT),
+        ("hans", None, EXACT),
+        ("Hans@r1", None, EXACT),
+        ("hans.res1:", None, EXACT),
+        ("h*", None, PATTERN),
+        ("h.ns", None, PATTERN),
+        ("*, !hans", WILDCARD, None),
+        ("*, !h.*@r1", WILDCARD, None),
+        ("eva", None, None),
+    ] {
+        check(text, &exact, with_case);
+        check(text, &folded, without);
+        let condition = UserCondition::parse(text).unwrap();
+        assert!(!condition.rules_out(&folded) || without.is_none(), "{text}");
+    }
+}
+
+/// `ü` is U+00FC, or U+0075 and U+0308 (Unicode Standard Annex 15), in policies as in user stores.
+#[test]
+fn accents_may_be_written_in_two_ways() {
+    let (one, two) = ("M\u{fc}ller", "Mu\u{308}ller");
+    for (written, stored) in [(one, one), (one, two), (two, one), (two, two)] {
+        let mut entry = UserEntry::new("1".into(), one.to_owned(), std::collections::BTreeMap::new());
+        entry.several.insert("surname".to_owned(), vec![stored.to_owned()]);
+        let who = Identity { entry: Some(&entry), ..identity(one, "r1", "res1") };
+        check(written, &who, EXACT);
+        check(&format!("#surname == {written}"), &who, PATTERN);
+        check(&format!("#surname ~= ^{written}$"), &who, PATTERN);
+        check(&format!("#surname != {written}"), &who, None);
+    }
+}
+
+/// Somebody in two groups, as reported by a directory.
+#[test]
+fn any_of_several_values_counts() {
+    let mut entry = UserEntry::new("1".into(), "hans".to_owned(), std::collections::BTreeMap::new());
+    let groups = ["CN=Staff,OU=Groups,DC=example", "CN=VPN\\, old,OU=Groups,DC=example"];
+    entry.several.insert("memberOf".to_owned(), groups.map(str::to_owned).into());
+    let exactly = |text| (text, PATTERN, PATTERN);
+    let folded = |text| (text, None, PATTERN);
+    for (text, where_case_counts, where_it_does_not) in [
+        exactly("#memberOf"),
+        exactly("#memberOf == CN=Staff,OU=Groups,DC=example"),
+        exactly("#memberOf == CN=VPN\\, old,OU=Groups,DC=example"),
+        exactly("eva, #memberOf == CN=Staff,OU=Groups,DC=example, max"),
+        exactly("#memberOf ~= ^CN=Staff,"),
+        exactly("#memberOf != CN=Admins,OU=Groups,DC=example"),
+        folded("#memberOf == cn=staff, ou=groups, dc=example"),
+        folded("#memberOf == cn=vpn\\2c old,ou=groups,dc=example"),
+        folded("#memberOf ~= cn=vpn"),
+        ("#memberOf != cn=staff,ou=groups,dc=example", PATTERN, None),
+        ("*, !#memberOf == CN=Staff,OU=Groups,DC=example", None, None),
+        ("*, !#memberOf == cn=staff,ou=groups,dc=example", WILDCARD, None),
+        ("#memberOf == CN=Staff", None, None),
+        ("#memberOf == CN=Admins,OU=Groups,DC=example", None, None),
+        ("#groups", None, None),
+    ] {
+        let condition = UserCondition::parse(text).unwrap();
+        for (ignores_case, expected) in [(false, where_case_counts), (true, where_it_does_not)] {
+            let entry = UserEntry { ignores_case, ..entry.clone() };
+            let hans = Identity { entry: Some(&entry), ..identity("hans", "r1", "res1") };
+            let class = condition.class(&hans, &mut People::nobody()).unwrap();
+            assert_eq!(class, expected, "{text}, {ignores_case}");
+        }
+    }
+}
+
+#[test]
+fn commas_inside_of_names_separate_nothing() {
+    let group = "#memberOf == cn=a,ou=b, dc=c";
+    for (list, expected) in [
+        ("", &[][..]),
+        (" , ,", &[]),
+        ("a,b", &["a", "b"]),
+        (group, &[group]),
+        ("x, -#memberOf == cn=a,ou=b, dc=c ,y,", &["x", "-#memberOf == cn=a,ou=b, dc=c", "y"]),
+        ("#m ~= cn=a\\, b,ou=c, d", &["#m ~= cn=a\\, b,ou=c", "d"]),
+        ("#m == a, b=c", &["#m == a", "b=c"]),
+        ("#m, b=c", &["#m", "b=c"]),
+        ("#m == x=1, #n == y=2, z=3", &["#m == x=1", "#n == y=2, z=3"]),
+    ] {
+        assert_eq!(conditions(list), expected, "{list}");
+    }
+    let condition = UserCondition::parse("hans, #b == 1, *@r1#a ~= cn=a,ou=b, !#b").unwrap();
+    assert_eq!(condition.attributes().collect::<Vec<_>>(), ["b", "a", "b"]);
+}
+
+#[test]
+fn what_has_no_meaning_is_refused() {
+    for text in ["han[s", "a@(", "res1:x", "a:b:", ":", "#", "# == 5", "#a == 1 != 2", "#a ~= ("] {
+        assert!(UserCondition::parse(text).is_err(), "{text}");
+    }
+}
