@@ -23,8 +23,10 @@ pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
 )]
 pub struct TooMany(pub usize);
 
-/// Lines of a file, without comments and empty rows. A user may have several, in columns that are not read.
-const LINES_MAX: usize = 200_000;
+/// Rows of a file that are kept while it is read: all but empty ones, and comments of a passwd file.
+const ROWS_MAX: usize = 200_000;
+/// Fields of all those rows, without the empty ones at their ends.
+const FIELDS_MAX: usize = 20 * ROWS_MAX;
 
 /// The stored form of users, before it is sealed.
 ///
@@ -148,9 +150,10 @@ impl Default for FileForm {
 /// Why a file cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
-    /// Refused unread: a line takes a kilobyte while the file is read.
+    /// Not read to its end: a row takes a kilobyte meanwhile.
     #[error(
-        "the file has more than {LINES_MAX} lines, far more than a managed resolver holds: use a database for so many"
+        "the file has more than {ROWS_MAX} rows or {FIELDS_MAX} fields, far more than a managed resolver holds: \
+         use a database for so many"
     )]
     TooLong,
     /// A field that users do not have.
@@ -215,14 +218,10 @@ pub enum FileError {
 /// [`FileError`]; nothing in the file is usable then.
 pub fn parse(text: &str, form: &FileForm) -> Result<Vec<ManagedUser>, FileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let is_filled = |line: &&str| !line.starts_with('#') && line.contains(char::is_alphanumeric);
-    if text.split(['\n', '\r']).filter(is_filled).nth(LINES_MAX).is_some() {
-        return Err(FileError::TooLong);
-    }
     let mut users = Vec::new();
     let (mut ids, mut logins) = (BTreeSet::new(), BTreeSet::new());
     let rows = match form {
-        FileForm::Passwd => passwd_rows(text),
+        FileForm::Passwd => passwd_rows(text)?,
         FileForm::Csv { delimiter, quote, skip_header, columns } => {
             let rows = csv_rows(text, delimiter.unwrap_or_else(|| table::delimiter(text)), *quote)?;
             csv_users(rows, *skip_header, columns.as_ref())?
@@ -247,7 +246,7 @@ fn csv_users(
     skip_header: bool,
     given: Option<&BTreeMap<String, usize>>,
 ) -> Result<Vec<(usize, ManagedUser)>, FileError> {
-    rows.retain(|(_, row)| has_text(row) && !is_separator(row));
+    rows.retain(|(_, row)| !is_separator(row));
     let named = if given.is_none() { header(&rows)? } else { None };
     let (columns, before) = match (given, named) {
         (Some(given), _) => (given.clone(), usize::from(skip_header)),
@@ -269,18 +268,13 @@ fn csv_users(
     Ok(users)
 }
 
-fn has_text(row: &[String]) -> bool {
-    row.iter().any(|field| !field.trim().is_empty())
-}
-
 fn usual_columns() -> Columns {
     COLUMNS.iter().enumerate().map(|(column, field)| ((*field).to_owned(), column)).collect()
 }
 
 /// `sep=;`, which may have been split at the separator it names.
 fn is_separator(row: &[String]) -> bool {
-    matches!(row, [first, rest @ ..] if rest.iter().all(String::is_empty)
-        && (table::separator(first.trim()).is_some() || first.trim().eq_ignore_ascii_case("sep=")))
+    matches!(row, [only] if table::separator(only.trim()).is_some() || only.trim().eq_ignore_ascii_case("sep="))
 }
 
 /// The row with the column names, and the column of each field. Titles, which fill one column, may precede it.
@@ -342,9 +336,43 @@ fn from_row(
     Ok(user)
 }
 
+/// The rows of a CSV file while it is read. A spreadsheet may save a million empty rows and thousands of empty columns, which
+/// take no memory here.
+#[derive(Default)]
+struct Rows {
+    full: Vec<(usize, Vec<String>)>,
+    last: Vec<String>,
+    /// Blank fields behind those of `last`.
+    blanks: usize,
+    fields: usize,
+}
+
+impl Rows {
+    fn end_field(&mut self, field: String) -> Result<(), FileError> {
+        if field.trim().is_empty() {
+            self.blanks += 1;
+            return Ok(());
+        }
+        let blanks = std::mem::take(&mut self.blanks);
+        self.fields += blanks + 1;
+        if self.fields > FIELDS_MAX || self.full.len() >= ROWS_MAX {
+            return Err(FileError::TooLong);
+        }
+        self.last.extend(std::iter::repeat_n(String::new(), blanks).chain([field]));
+        Ok(())
+    }
+
+    fn end_row(&mut self, line: usize) {
+        self.blanks = 0;
+        if !self.last.is_empty() {
+            self.full.push((line, std::mem::take(&mut self.last)));
+        }
+    }
+}
+
 /// The rows of a CSV file (RFC 4180) with the lines they begin on. Lines end as on Unix, Windows or old Macs.
 fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<String>)>, FileError> {
-    let (mut rows, mut row, mut field) = (Vec::new(), Vec::new(), String::new());
+    let (mut rows, mut field) = (Rows::default(), String::new());
     let (mut line, mut begin, mut quoted) = (1_usize, 1_usize, None);
     let mut characters = text.chars().peekable();
     while let Some(character) = characters.next() {
@@ -362,11 +390,10 @@ fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<
             field.clear();
             quoted = Some(line);
         } else if character == delimiter {
-            row.push(std::mem::take(&mut field));
+            rows.end_field(std::mem::take(&mut field))?;
         } else if ends_line {
-            row.push(std::mem::take(&mut field));
-            // A spreadsheet may save a million empty rows.
-            rows.extend(Some((begin, std::mem::take(&mut row))).filter(|(_, row)| has_text(row)));
+            rows.end_field(std::mem::take(&mut field))?;
+            rows.end_row(begin);
             begin = line;
         } else if character != '\r' {
             field.push(character);
@@ -375,18 +402,16 @@ fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<
     if let Some(line) = quoted {
         return Err(FileError::OpenQuote(line));
     }
-    if !field.is_empty() || !row.is_empty() {
-        row.push(field);
-        rows.push((begin, row));
-    }
-    Ok(rows)
+    rows.end_field(field)?;
+    rows.end_row(begin);
+    Ok(rows.full)
 }
 
 /// The GECOS field has LinOTP's order: full name, room, mobile, phone, e-mail.
-fn passwd_rows(text: &str) -> Vec<(usize, ManagedUser)> {
+fn passwd_rows(text: &str) -> Result<Vec<(usize, ManagedUser)>, FileError> {
     let lines = text.lines().flat_map(|line| line.split('\r')).enumerate();
     let lines = lines.filter(|(_, line)| !line.trim_start().starts_with('#'));
-    lines
+    let rows: Vec<_> = lines
         .map(|(index, line)| {
             let mut fields = line.trim().split(':');
             let mut next = || fields.next().unwrap_or_default().to_owned();
@@ -402,7 +427,9 @@ fn passwd_rows(text: &str) -> Vec<(usize, ManagedUser)> {
             (index + 1, user)
         })
         .filter(|(_, user)| !user.userid.is_empty() && !user.username.is_empty())
-        .collect()
+        .take(ROWS_MAX + 1)
+        .collect();
+    if rows.len() > ROWS_MAX { Err(FileError::TooLong) } else { Ok(rows) }
 }
 
 /// What an import does, as ids with logins. The names are LinOTP's: `updated` users are those that stay as they are.
@@ -444,11 +471,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_of_too_many_lines_is_refused_and_empty_rows_do_not_count() {
-        let many = "a:x:1:1:::\n".repeat(LINES_MAX + 1);
-        assert!(matches!(parse(&many, &FileForm::Passwd), Err(FileError::TooLong)));
-        let one = format!("alice,1\r\n{}", ",\r\n".repeat(LINES_MAX + 1));
-        assert_eq!(parse(&one, &FileForm::default()).unwrap().len(), 1);
+    fn a_file_that_would_fill_the_memory_is_refused_whatever_is_in_it() {
+        let (csv, rows) = (FileForm::default(), ROWS_MAX + 1);
+        for (text, form) in [
+            ("a:x:1:1:::\n".repeat(rows), &FileForm::Passwd),
+            ("-::-\n".repeat(rows), &FileForm::Passwd),
+            ("a,1\n".repeat(rows), &csv),
+            ("#\n".repeat(rows), &csv),
+            ("-\n".repeat(rows), &csv),
+            (format!("alice,1{}x", ",".repeat(FIELDS_MAX)), &csv),
+        ] {
+            assert_eq!(parse(&text, form), Err(FileError::TooLong), "{:?}", &text[..12]);
+        }
+    }
+
+    #[test]
+    fn empty_rows_and_columns_do_not_count() {
+        let saved = format!("alice,1{0}\r\n", ",".repeat(30))
+            + &format!("{}\r\n", ",".repeat(31)).repeat(ROWS_MAX + 1);
+        assert_eq!(parse(&saved, &FileForm::default()).unwrap().len(), 1);
+        let commented = format!("{}alice:x:1:1:::", "#\n\n".repeat(ROWS_MAX + 1));
+        assert_eq!(parse(&commented, &FileForm::Passwd).unwrap().len(), 1);
     }
 
     fn user(fields: [&str; 8]) -> ManagedUser {

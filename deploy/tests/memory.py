@@ -284,9 +284,9 @@ POST /userservice/verify
 POST /admin/testresolver              name=people
 POST /admin/loadtokens                type=oathcsv&dryrun=true  <tokens.csv
 POST /admin/loadtokens                type=oathcsv&strict=false  <tokens.csv
-POST /tools/import_users              resolver=new&dryrun=true&format=passwd  <users
-POST /tools/import_users              resolver=new&format=passwd  <some
-POST /tools/migrate_resolver          from=people&to=new
+POST /tools/import_users              resolver=imported&dryrun=true&format=passwd  <users
+POST /tools/import_users              resolver=imported&format=passwd  <some
+POST /tools/migrate_resolver          from=people&to=imported
 POST /tools/setPassword               old_password=x&new_password=long+enough
 POST /cluster/snapshot
 POST /cluster/backup
@@ -306,7 +306,7 @@ POST /system/importPolicy             file=x
 POST /system/setProvider              type=sms&name=x
 POST /system/delProvider              type=sms&name=x
 POST /system/setDefaultProvider       type=sms&name=x
-POST /system/setResolver              name=new&type=passwdresolver&fileName=/none
+POST /system/setResolver              name=other&type=passwdresolver&fileName=/none
 POST /system/setRealm                 realm=x&resolvers=none
 POST /system/setDefaultRealm          realm=people
 POST /system/setSupport               license=x
