@@ -1,14 +1,14 @@
 //! How every request passes through this crate: read it, identify the caller, run it on the node, render the result. Handlers
 //! see a [`Call`] and know nothing of cookies, statuses and metrics.
 
-use std::future::{Future, poll_fn};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::future::Future;
+use std::net::IpAddr;
 use std::pin::{Pin, pin};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use axum::body::{Body, HttpBody as _};
-use axum::extract::{ConnectInfo, FromRequestParts as _, RawPathParams};
+use axum::extract::{FromRequestParts as _, RawPathParams};
 use axum::response::{IntoResponse, Response};
 use http::header::{ALLOW, CONTENT_TYPE, EXPECT, HeaderMap, HeaderName};
 use http::request::Parts;
@@ -21,6 +21,7 @@ use tessera_core::decide::rejected::Rejected;
 use tessera_core::decide::rights::selection::{ChangesTokens, InParts, Selection};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
+use tessera_node::telemetry::{Served, request_span};
 use tessera_node::{Node, Pinned, RunError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tracing::Instrument as _;
@@ -94,6 +95,8 @@ pub(crate) struct Call {
     pub(crate) shared: Arc<Shared>,
     pub(crate) params: Params,
     pub(crate) headers: HeaderMap,
+    /// The other end of the connection, which may be a proxy.
+    pub(crate) peer: IpAddr,
     pub(crate) caller: Caller,
     /// The session, on calls of administrators.
     pub(crate) session: Option<Session>,
@@ -180,7 +183,7 @@ impl Call {
             }
             Ok(replies)
         };
-        let ended = tokio::spawn(running.in_current_span()).await;
+        let ended = tokio::spawn(running.instrument(request_span())).await;
         ended.unwrap_or(Err(Failure::Run(RunError::Unavailable)))
     }
 
@@ -250,33 +253,39 @@ pub(crate) fn user_of(params: &Params) -> UserParams {
 
 /// What an endpoint does with a call.
 pub(crate) type Handler =
-    Arc<dyn Fn(Call) -> Pin<Box<dyn Future<Output = Result<Reply, Failure>> + Send>> + Send + Sync>;
+    Box<dyn Fn(Call) -> Pin<Box<dyn Future<Output = Result<Reply, Failure>> + Send>> + Send + Sync>;
 
-/// Serves one request of an endpoint.
-pub(crate) async fn serve(
-    shared: Arc<Shared>,
-    endpoint: Arc<Endpoint>,
-    handler: Handler,
-    request: Request<Body>,
-) -> Response {
+/// All that it takes to serve an endpoint.
+pub(crate) struct Route {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) endpoint: Endpoint,
+    pub(crate) handler: Handler,
+}
+
+/// Serves one request, which came over a connection from `peer`.
+pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body>) -> Response {
+    let Route { shared, endpoint, .. } = &*route;
     let id = RequestId::of(request.headers());
-    if !endpoint.methods.allow(request.method()) {
-        let reply = other_method(endpoint.methods, request.method());
-        return reply.secured(shared.settings.https).header(request_id::HEADER, id.header()).into_response();
-    }
-    // At the highest level, so that every log line of the request carries the id. The node's log of text knows these two fields.
-    let span = tracing::error_span!("request", request.id = id.0.as_str(), endpoint = endpoint.metrics.path);
     let header = id.header();
+    let reply = if endpoint.methods.allow(request.method()) {
+        let served = Served { id: id.0.clone(), endpoint: endpoint.metrics.path };
+        served.by(pin!(answer_in_time(&route, peer, request, id))).await
+    } else {
+        other_method(endpoint.methods, request.method())
+    };
+    reply.secured(shared.settings.https).header(request_id::HEADER, header).into_response()
+}
+
+async fn answer_in_time(route: &Route, peer: IpAddr, request: Request<Body>, id: RequestId) -> Reply {
+    let Route { shared, endpoint, .. } = route;
     let visit = endpoint.is_page.then(|| Visit::of(&request, &id));
     let (begin, _open) = (Instant::now(), shared.metrics.open());
     let limit = endpoint.takes.time_max(shared.settings.request_timeout);
     let patience = Arc::<Patience>::default();
-    let arrived = (request, id, visit.clone().unwrap_or_default());
-    let mut answered = pin!(answer(&shared, &endpoint, &handler, arrived, &patience));
-    // `Instrument` would copy the span and enter it once more at the end.
-    let answered = pin!(poll_fn(|cx| span.in_scope(|| answered.as_mut().poll(cx))));
-    let reply = patience.wait(limit, answered).await.unwrap_or_else(|limit| {
-        tracing::warn!(parent: &span, limit_ms = limit.as_millis(), "the request took too long");
+    let arrived = (request, peer, id, visit.clone().unwrap_or_default());
+    let answered = pin!(answer(route, arrived, &patience));
+    let reply = patience.wait(begin.into(), limit, answered).await.unwrap_or_else(|limit| {
+        tracing::warn!(limit_ms = limit.as_millis(), "the request took too long");
         shared.metrics.turned_away(Limit::Time);
         Reply::unavailable()
     });
@@ -287,12 +296,11 @@ pub(crate) async fn serve(
     let duration = begin.elapsed();
     endpoint.metrics.observe(reply.ending, duration);
     tracing::debug!(
-        parent: &span,
         status = reply.status.as_u16(),
         duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX),
         "request answered"
     );
-    reply.secured(shared.settings.https).header(request_id::HEADER, header).into_response()
+    reply
 }
 
 /// The reply to a method the endpoint does not support.
@@ -306,10 +314,8 @@ fn other_method(methods: Methods, method: &Method) -> Reply {
 }
 
 async fn answer(
-    shared: &Arc<Shared>,
-    endpoint: &Endpoint,
-    handler: &Handler,
-    (request, id, visit): (Request<Body>, RequestId, Visit),
+    Route { shared, endpoint, handler }: &Route,
+    (request, peer, id, visit): (Request<Body>, IpAddr, RequestId, Visit),
     patience: &Arc<Patience>,
 ) -> Reply {
     let access = endpoint.access;
@@ -326,12 +332,12 @@ async fn answer(
         Err(page) => return page,
     };
     let configuration = shared.node.configuration();
-    let caller = caller(shared, &configuration, &parts, &params, id);
+    let caller = caller(shared, &configuration, (peer, &parts), &params, id);
     let httperror = params.control().httperror.clone();
     let Ok(repeat_key) = repeat_key(&parts) else {
         return plain_page(StatusCode::BAD_REQUEST, UNUSABLE_REPEAT_KEY);
     };
-    let mut concerned = guard::concerned(shared, &configuration, endpoint, &parts, &caller, &params);
+    let mut concerned = guard::concerned(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
     if let Some(page) = guard::turned_away(shared, &concerned) {
         return page;
     }
@@ -340,6 +346,7 @@ async fn answer(
         shared: shared.clone(),
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
         params,
+        peer,
         caller,
         headers: HeaderMap::new(),
         session: None,
@@ -416,7 +423,7 @@ async fn read(
 
 /// The path elements named by the route, or an error page if they are not text.
 async fn path_elements(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(String, String)>, Reply> {
-    if !endpoint.metrics.path.contains('{') {
+    if !endpoint.has_pattern {
         return Ok(Vec::new());
     }
     match RawPathParams::from_request_parts(parts, &()).await {
@@ -486,13 +493,9 @@ fn repeat_key(parts: &Parts) -> Result<Option<String>, ()> {
 pub(crate) fn client(
     shared: &Shared,
     configuration: &Configuration,
-    parts: &Parts,
+    (peer, parts): (IpAddr, &Parts),
     parameter: Option<&str>,
 ) -> IpAddr {
-    let peer = match parts.extensions.get::<ConnectInfo<SocketAddr>>() {
-        Some(ConnectInfo(address)) => address.ip(),
-        None => IpAddr::V4(Ipv4Addr::UNSPECIFIED),
-    };
     let evidence = Evidence {
         peer,
         headers: &parts.headers,
@@ -506,13 +509,13 @@ pub(crate) fn client(
 fn caller(
     shared: &Shared,
     configuration: &Configuration,
-    parts: &Parts,
+    (peer, parts): (IpAddr, &Parts),
     params: &Params,
     id: RequestId,
 ) -> Caller {
     let parameter = params.control().client.as_deref().filter(|_| shared.settings.client_from_parameter);
     Caller {
-        client: written(client(shared, configuration, parts, parameter)),
+        client: written(client(shared, configuration, (peer, parts), parameter)),
         server: shared.node.name().to_owned(),
         action: parts.uri.path().trim_start_matches('/').to_owned(),
         administrator: None,

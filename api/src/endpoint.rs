@@ -99,6 +99,8 @@ pub(crate) struct Endpoint {
     pub(crate) guarded: bool,
     /// Whether people see the reply: failures are pages as well, and forms always carry the CSRF value.
     pub(crate) is_page: bool,
+    /// Whether the path has elements such as `{serial}`.
+    pub(crate) has_pattern: bool,
     pub(crate) metrics: EndpointMetrics,
 }
 

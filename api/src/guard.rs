@@ -2,6 +2,7 @@
 //! has shown whom it is about.
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -25,7 +26,7 @@ pub(crate) fn concerned(
     shared: &Shared,
     configuration: &Configuration,
     endpoint: &Endpoint,
-    parts: &Parts,
+    (peer, parts): (IpAddr, &Parts),
     caller: &Caller,
     params: &Params,
 ) -> Vec<Who> {
@@ -42,7 +43,7 @@ pub(crate) fn concerned(
     let named = of(&caller.client);
     if named.is_empty() && params.control().client.is_some() {
         // An address named in a parameter exempts nobody from the limits.
-        return of(&client(shared, configuration, parts, None).to_string());
+        return of(&client(shared, configuration, (peer, parts), None).to_string());
     }
     named
 }

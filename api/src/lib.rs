@@ -18,6 +18,7 @@ mod consistency;
 mod crowd;
 mod describe;
 mod desk;
+mod dispatch;
 mod endpoint;
 pub mod error;
 mod gettoken;
@@ -57,6 +58,7 @@ use tokio::sync::Semaphore;
 
 pub use auth::client::{InvalidNetwork, Network};
 pub use call::FILE_BYTES_MAX;
+pub use dispatch::Routes;
 pub use limits::Limits;
 pub use radius::Radius;
 pub use server::{Pem, Serving, Tls, TlsError, serve, serve_behind};
@@ -81,7 +83,7 @@ pub struct Api {
 ///
 /// # Errors
 /// If two metrics have the same name, which a test rules out.
-pub fn router(api: Api) -> Result<axum::Router, prometheus::Error> {
+pub fn router(api: Api) -> Result<Routes, prometheus::Error> {
     services(api).map(|(router, _)| router)
 }
 
@@ -89,7 +91,7 @@ pub fn router(api: Api) -> Result<axum::Router, prometheus::Error> {
 ///
 /// # Errors
 /// As [`router`].
-pub fn services(api: Api) -> Result<(axum::Router, Radius), prometheus::Error> {
+pub fn services(api: Api) -> Result<(Routes, Radius), prometheus::Error> {
     let memory = memory_max();
     let imports = if memory < MEMORY_FOR_IMPORTS { 1 } else { IMPORTS_MAX };
     let shared = call::Shared {

@@ -20,10 +20,10 @@ impl Patience {
     /// The reply, or the time after which nobody waits for it any longer.
     pub(crate) async fn wait<T>(
         &self,
+        begin: Instant,
         limit: Duration,
         mut answered: Pin<&mut impl Future<Output = T>>,
     ) -> Result<T, Duration> {
-        let begin = Instant::now();
         let mut whole = limit;
         loop {
             if let Ok(reply) = timeout_at(begin + whole, answered.as_mut()).await {
@@ -52,14 +52,14 @@ mod tests {
     #[tokio::test]
     async fn a_request_has_its_limit_and_the_time_that_a_person_needs() {
         let patience = Patience::default();
-        assert_eq!(patience.wait(LIMIT, pin!(pending::<()>())).await, Err(LIMIT));
+        assert_eq!(patience.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT));
         let asks = async {
             patience.grant(LIMIT * 10_000);
             sleep(LIMIT * 3).await;
         };
-        assert_eq!(patience.wait(LIMIT, pin!(asks)).await, Ok(()));
+        assert_eq!(patience.wait(Instant::now(), LIMIT, pin!(asks)).await, Ok(()));
         let patience = Patience::default();
         patience.grant(LIMIT);
-        assert_eq!(patience.wait(LIMIT, pin!(pending::<()>())).await, Err(LIMIT * 2));
+        assert_eq!(patience.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT * 2));
     }
 }

@@ -26,11 +26,12 @@ use crate::admin::{
 use crate::admins;
 use crate::api_v2;
 use crate::audit::{auditlog, key, search, trail};
-use crate::call::{Call, Handler, Shared, serve};
+use crate::call::{Call, Handler, Route, Shared};
 use crate::cluster::{backup, keys, remove, snapshot, status, token, transfer};
 use crate::consistency;
 use crate::describe::{Content, Doc};
 use crate::desk;
+use crate::dispatch::{Routes, routed};
 use crate::endpoint::{Access, Endpoint, Methods, Takes};
 use crate::error::Failure;
 use crate::gettoken::{getmultiotp, getotp};
@@ -69,7 +70,7 @@ const fn local(action: &'static Action<bool>) -> Access {
 }
 
 /// Every endpoint: path, methods, who may call it, handler, description.
-pub(crate) fn routes(shared: &Arc<Shared>) -> Router {
+pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
     use Access::{Open, Watcher};
     use Methods::{Any, Get, Post};
 
@@ -451,19 +452,20 @@ where
     H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
     F: Future<Output = Result<Reply, Failure>> + Send + 'static,
 {
-    Arc::new(move |call| Box::pin(handler(call)))
+    Box::new(move |call| Box::pin(handler(call)))
 }
 
 /// A route table under construction.
 struct Table {
     shared: Arc<Shared>,
     router: Router,
+    routes: Vec<Arc<Route>>,
     lines: Vec<Line>,
 }
 
 impl Table {
     fn new(shared: &Arc<Shared>) -> Self {
-        Self { shared: shared.clone(), router: Router::new(), lines: Vec::new() }
+        Self { shared: shared.clone(), router: Router::new(), routes: Vec::new(), lines: Vec::new() }
     }
 
     fn add<H, F>(
@@ -539,12 +541,11 @@ impl Table {
             return self;
         }
         let metrics = self.shared.metrics.endpoint(path);
-        let guarded = limits::guards(path);
-        let endpoint = Arc::new(Endpoint { methods, access, takes, doc, guarded, is_page, metrics });
-        let shared = self.shared.clone();
-        let service = service_fn(move |request: Request<Body>| {
-            serve(shared.clone(), endpoint.clone(), handler.clone(), request).map(Ok::<_, Infallible>)
-        });
+        let (guarded, has_pattern) = (limits::guards(path), path.contains('{'));
+        let endpoint = Endpoint { methods, access, takes, doc, guarded, is_page, has_pattern, metrics };
+        let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
+        self.routes.push(route.clone());
+        let service = service_fn(move |request| routed(route.clone(), request).map(Ok::<_, Infallible>));
         self.router = self.router.route(path, any_service(service));
         if let Some(bare) = path.strip_suffix('/').filter(|bare| !bare.is_empty()) {
             self.router = self.router.route(bare, any(async |uri: Uri| to_collection(&uri)));
@@ -555,19 +556,20 @@ impl Table {
         self
     }
 
-    fn finish(self) -> Router {
+    fn finish(self) -> Routes {
         // Set once: there is one table.
         let _ = self.shared.description.set(openapi::document(&self.lines));
         let unknown = Arc::new(self.shared.metrics.endpoint("unknown"));
         let https = self.shared.settings.https;
-        self.router.fallback(move |request: Request<Body>| {
+        let router = self.router.fallback(move |request: Request<Body>| {
             let (unknown, id) = (unknown.clone(), RequestId::of(request.headers()));
             async move {
                 unknown.observe(Ending::Refused, Duration::ZERO);
                 let page = plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL.");
                 page.secured(https).header(request_id::HEADER, id.header()).into_response()
             }
-        })
+        });
+        Routes::new(self.routes, router)
     }
 }
 

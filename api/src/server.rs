@@ -11,8 +11,6 @@ use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use axum::Router;
-use axum::extract::ConnectInfo;
 use futures::future::{Either, select};
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use http::header::{CONNECTION, HeaderValue};
@@ -30,10 +28,10 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
-use tower::ServiceExt as _;
 
 use crate::auth::client::Network;
 use crate::crowd::{Activity, Crowd};
+use crate::dispatch::Routes;
 use crate::proxy_protocol::{self, Origin};
 
 /// How long a TLS handshake may take, and a proxy's header before it.
@@ -182,10 +180,10 @@ pub enum Serving {
 pub async fn serve(
     listener: TcpListener,
     tls: Option<Tls>,
-    router: Router,
+    routes: Routes,
     serving: watch::Receiver<Serving>,
 ) {
-    serve_behind(&[], DRAIN_TIMEOUT, listener, tls, router, serving).await;
+    serve_behind(&[], DRAIN_TIMEOUT, listener, tls, routes, serving).await;
 }
 
 /// As [`serve`], but connections of these proxies start with a PROXY protocol header, and open requests have this long to
@@ -195,14 +193,14 @@ pub async fn serve_behind(
     drain_timeout: Duration,
     listener: TcpListener,
     tls: Option<Tls>,
-    router: Router,
+    routes: Routes,
     serving: watch::Receiver<Serving>,
 ) {
     let (close, closing) = watch::channel(false);
     let crowd = Crowd::of_this_process();
     let mut connections = JoinSet::new();
     let start = |connections: &mut JoinSet<()>, (stream, peer, place): Accepted| {
-        let (tls, router) = (tls.clone(), router.clone());
+        let (tls, routes) = (tls.clone(), routes.clone());
         let phase = Phase {
             serving: serving.clone(),
             closing: closing.clone(),
@@ -212,7 +210,7 @@ pub async fn serve_behind(
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
             if let Some((stream, peer)) = client(stream, peer, proxied).await {
-                connection(stream, peer, tls, router, phase).await;
+                connection(stream, peer, tls, routes, phase).await;
             }
             drop(place);
         });
@@ -319,36 +317,34 @@ async fn client(mut stream: TcpStream, peer: SocketAddr, proxied: bool) -> Optio
     }
 }
 
-async fn connection(stream: TcpStream, peer: SocketAddr, tls: Option<Tls>, router: Router, phase: Phase) {
+async fn connection(stream: TcpStream, peer: SocketAddr, tls: Option<Tls>, routes: Routes, phase: Phase) {
     // Replies are small and written at once; waiting for more would only delay them.
     if stream.set_nodelay(true).is_err() {
         return;
     }
     match tls {
-        None => http(stream, peer, router, phase).await,
+        None => http(stream, peer, routes, phase).await,
         Some(tls) => match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.acceptor.accept(stream)).await {
-            Ok(Ok(stream)) => http(stream, peer, router, phase).await,
+            Ok(Ok(stream)) => http(stream, peer, routes, phase).await,
             Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
             Err(_) => tracing::debug!("TLS handshake timed out"),
         },
     }
 }
 
-async fn http<S>(stream: S, peer: SocketAddr, router: Router, phase: Phase)
+async fn http<S>(stream: S, peer: SocketAddr, routes: Routes, phase: Phase)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let Phase { serving, mut closing, crowd, head_timeout } = phase;
-    let activity = Arc::new(Activity::new());
-    let used = activity.clone();
-    let service = service_fn(move |mut request: http::Request<Incoming>| {
-        request.extensions_mut().insert(ConnectInfo(peer));
-        let reply = router.clone().oneshot(request.map(axum::body::Body::new));
-        let (serving, used) = (serving.clone(), used.clone());
+    let activity = Activity::new();
+    let (activity, serving) = (&activity, &serving);
+    let service = service_fn(|request: http::Request<Incoming>| {
+        activity.request_began();
+        let reply = routes.answer(peer, request.map(axum::body::Body::new));
         async move {
-            used.request_began();
-            let mut reply = reply.await?;
-            used.request_ended();
+            let mut reply = reply.await;
+            activity.request_ended();
             if *serving.borrow() != Serving::Normal {
                 reply.headers_mut().insert(CONNECTION, CLOSE);
             }
@@ -369,7 +365,7 @@ where
         tokio::select! {
             _ = closing.wait_for(|close| *close) => true,
             // The last reply of a connection that was used may still be on the way.
-            () = crowd.wants_place_of(&activity) => activity.was_used(),
+            () = crowd.wants_place_of(activity) => activity.was_used(),
             () = activity.silent_for(head_timeout) => activity.was_used(),
         }
     }]);
@@ -400,10 +396,10 @@ mod tests {
         let (_serve, serving) = watch::channel(Serving::Normal);
         let (_close, closing) = watch::channel(false);
         let phase = Phase { serving, closing, crowd: Crowd::of_this_process(), head_timeout: LIMIT };
-        let router = Router::new().fallback(async || sleep(LIMIT * 2).await);
+        let routes = axum::Router::new().fallback(async || sleep(LIMIT * 2).await).into();
         let (mut client, stream) = duplex(4096);
         client.write_all(sent.as_bytes()).await.unwrap();
-        tokio::spawn(http(stream, ([127, 0, 0, 1], 1).into(), router, phase));
+        tokio::spawn(http(stream, ([127, 0, 0, 1], 1).into(), routes, phase));
         let mut read = String::new();
         timeout(Duration::from_secs(60), client.read_to_string(&mut read)).await.unwrap().unwrap();
         read

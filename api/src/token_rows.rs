@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use tessera_core::decide::tokens::show::{Listing, LongPage, NextRows, Rows, Show, TokenPage, TokenRow};
 use tessera_node::Pinned;
+use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
 use crate::call::Call;
@@ -47,7 +48,7 @@ impl Call {
             Rows::All(rows) => rows.into(),
             Rows::Later(page) => {
                 let (sender, rows) = batches();
-                tokio::spawn(make(page, pinned.without_users(), sender).in_current_span());
+                tokio::spawn(make(page, pinned.without_users(), sender).instrument(request_span()));
                 TokenRows { is_long: true, rows: Box::new(rows) }
             }
         }))

@@ -11,26 +11,24 @@
 )]
 
 use std::fmt::Write as _;
-use std::net::TcpListener;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::body::Body;
 use hdrhistogram::Histogram;
 use http::header::{CONTENT_TYPE, COOKIE, SET_COOKIE};
 use http::{Request, Response, StatusCode};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
-use tessera_api::{Api, ApiSettings, router};
+use tessera_api::{Api, ApiSettings, Routes, router};
 use tessera_core::record::{Key, Record, TokenV1, UsageV1};
 use tessera_core::state::StateRead as _;
 use tessera_core::txn::{Outcome, Txn};
 use tessera_core::user::{Owner, RealmName, ResolverSpec, Serial, UserId};
 use tessera_node::keys::ClusterKeys;
 use tessera_node::{Node, NodeConfig, tls};
-use tower::ServiceExt as _;
 
 /// As in the server: allocating and freeing memory is part of the cost of a list.
 #[global_allocator]
@@ -96,17 +94,19 @@ async fn start(folder: &Path) -> Vec<Node> {
     nodes
 }
 
+const PEER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 4711);
+
 /// An administrator at one node.
 struct Admin {
-    router: Router,
+    router: Routes,
     cookies: String,
     csrf: String,
 }
 
 impl Admin {
-    async fn login(router: Router) -> Self {
+    async fn login(router: Routes) -> Self {
         let request = form("/admin/login").body(Body::from(format!("username=admin&password={PASSWORD}")));
-        let reply = router.clone().oneshot(request.unwrap()).await.unwrap();
+        let reply = router.answer(PEER, request.unwrap()).await;
         let cookies: Vec<String> = reply
             .headers()
             .get_all(SET_COOKIE)
@@ -119,13 +119,13 @@ impl Admin {
 
     async fn set(&self, path: &str, parameters: &str) {
         let request = form(path).header(COOKIE, &self.cookies).header("X-CSRF-TOKEN", &self.csrf);
-        let reply = self.router.clone().oneshot(request.body(Body::from(parameters.to_owned())).unwrap());
-        assert_eq!(value(reply.await.unwrap()).await, true, "{path}");
+        let reply = self.router.answer(PEER, request.body(Body::from(parameters.to_owned())).unwrap());
+        assert_eq!(value(reply.await).await, true, "{path}");
     }
 
     async fn show(&self, query: &str) -> Value {
         let request = Request::get(format!("/admin/show?{query}")).header(COOKIE, &self.cookies);
-        value(self.router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap()).await
+        value(self.router.answer(PEER, request.body(Body::empty()).unwrap()).await).await
     }
 }
 

@@ -7,7 +7,7 @@
 mod job;
 
 use std::collections::BTreeSet;
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::Poll;
@@ -33,12 +33,14 @@ use tessera_core::txn::{Outcome, Revision, Txn};
 use tessera_core::user::TransactionId;
 use tessera_raft::apart::apart;
 use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
+use tracing::Span;
 
 use self::job::Job;
 use crate::entropy::{self, NoEntropy};
 use crate::keyring::NodeKeys;
 use crate::lane::Lanes;
 use crate::metrics::NodeMetrics;
+use crate::telemetry::request_span;
 use crate::turns::{LongLists, Turns};
 
 /// How often a decision is repeated because the state had changed meanwhile.
@@ -145,7 +147,15 @@ pub(crate) trait Outside: Sync {
 
 impl Outside for tessera_connectors::Connectors {
     async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        Self::answer(self, question, keyring).await
+        // These are asked by tasks of their own.
+        let is_apart = matches!(question, Question::AskServer { .. } | Question::ValidateYubico { .. });
+        let span = is_apart.then(request_span);
+        let mut answer = pin!(Self::answer(self, question, keyring));
+        poll_fn(|cx| {
+            let _entered = span.as_ref().map(Span::enter);
+            answer.as_mut().poll(cx)
+        })
+        .await
     }
 
     async fn deliver(&self, message: &Outgoing, keyring: &Keyring) -> bool {

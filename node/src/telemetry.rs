@@ -1,6 +1,6 @@
 //! The log of a node: to standard error, as text or JSON.
 
-mod fields;
+mod request;
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -11,6 +11,8 @@ use tracing::level_filters::LevelFilter;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::util::TryInitError;
 
+use self::request::WithRequest;
+pub use self::request::{Served, request_span};
 use crate::config::{LogFormat, LogSection};
 use crate::node::Node;
 
@@ -52,13 +54,14 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     match log.format {
         LogFormat::Text => {
-            let lines = lines.fmt_fields(fields::Fields).with_filter_reloading();
+            let lines = lines.map_event_format(WithRequest).with_filter_reloading();
             let handle = lines.reload_handle();
             lines.finish().try_init()?;
             keep(move |filter| handle.reload(filter).is_ok());
         }
         LogFormat::Json => {
-            let lines = lines.json().flatten_event(true).with_span_list(false).with_filter_reloading();
+            let lines = lines.json().flatten_event(true).with_span_list(false);
+            let lines = lines.map_event_format(WithRequest).with_filter_reloading();
             let handle = lines.reload_handle();
             lines.finish().try_init()?;
             keep(move |filter| handle.reload(filter).is_ok());

@@ -18,6 +18,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::typed::spellings;
 use tessera_node::Turns;
 use tessera_node::audit::{SearchError, SearchResult, Trail, TrailRow};
+use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
 use crate::call::Call;
@@ -116,7 +117,7 @@ impl Form {
                 let _until_then = turns;
                 self.send(trail, numbers, sender).await;
             };
-            tokio::spawn(send.in_current_span());
+            tokio::spawn(send.instrument(request_span()));
             return Ok(Reply::streamed(content_type, pieces));
         }
         let rows = trail.rows(numbers).await.map_err(unreadable)?;

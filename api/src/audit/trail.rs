@@ -7,6 +7,7 @@ use http::HeaderValue;
 use serde_json::json;
 use tessera_core::decide::admins::audit::ViewAudit;
 use tessera_node::audit::Trail;
+use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
 use crate::call::Call;
@@ -29,7 +30,7 @@ pub(crate) async fn trail(call: Call) -> Result<Reply, Failure> {
     let trail = call.shared.node.trail().await?;
     call.run(ViewAudit::default()).await?;
     let (sender, pieces) = Pieces::channel();
-    tokio::spawn(send(trail, from, sender).in_current_span());
+    tokio::spawn(send(trail, from, sender).instrument(request_span()));
     Ok(Reply::streamed(LINES, pieces))
 }
 

@@ -1,8 +1,5 @@
 //! Admits administrators by the session in their cookies or by an API key.
 
-use std::net::SocketAddr;
-
-use axum::extract::ConnectInfo;
 use http::header::{AUTHORIZATION, HeaderMap, SET_COOKIE};
 use http::request::Parts;
 use http::{Method, StatusCode};
@@ -146,11 +143,10 @@ fn admit_watcher(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<
         let state = call.shared.node.store().view();
         return admit_key(call, endpoint, &*state, key);
     }
-    let client = call::client(&call.shared, &call.shared.node.configuration(), parts, None);
+    let client = call::client(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);
     // With these headers from an untrusted sender, the address is that of a proxy, and anybody may be behind it.
     let forwarded = parts.headers.contains_key("x-forwarded-for") || parts.headers.contains_key("forwarded");
-    let peer = parts.extensions.get::<ConnectInfo<SocketAddr>>().map(|peer| peer.0.ip().to_canonical());
-    let is_known = !forwarded || Some(client) != peer;
+    let is_known = !forwarded || client != call.peer.to_canonical();
     let clients = &call.shared.settings.metrics_clients;
     let allowed = is_known && clients.iter().any(|network| network.contains(client));
     if allowed { Ok(()) } else { Err(Denied::NoWatcher) }
@@ -197,8 +193,8 @@ pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) ->
 /// A session that has just learnt its credential is written at once, or it would learn it anew on every call and survive a new
 /// password.
 pub(crate) fn refresh(shared: &Shared, session: Option<&Session>, reply: Reply) -> Reply {
-    let (lifetime, now) = (shared.settings.lifetime(), shared.node.store().now());
     let Some(session) = session else { return reply };
+    let (lifetime, now) = (shared.settings.lifetime(), shared.node.store().now());
     let is_due = session.renews && session.claims.due(now, lifetime);
     if !(is_due || session.is_outdated) || reply.headers.contains_key(SET_COOKIE) {
         return reply;

@@ -10,6 +10,7 @@ use std::time::Duration;
 use axum::body::HttpBody;
 use bytes::Bytes;
 use hyper::body::Frame;
+use tessera_node::telemetry::request_span;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
@@ -72,7 +73,7 @@ impl Pieces {
                 Err(error) => tracing::error!(%error, "a list could not be sent as a whole"),
             }
         };
-        tokio::spawn(pass_on.in_current_span());
+        tokio::spawn(pass_on.instrument(request_span()));
         body
     }
 }

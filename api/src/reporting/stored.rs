@@ -10,6 +10,7 @@ use tessera_core::decide::tokens::show::ROWS_MAX;
 use tessera_core::decision::Refusal;
 use tessera_node::Turns;
 use tessera_node::audit::{SearchError, Trail};
+use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
 use crate::call::Call;
@@ -87,7 +88,7 @@ impl Reports {
             }
             sender.finish().await;
         };
-        tokio::spawn(read.in_current_span());
+        tokio::spawn(read.instrument(request_span()));
         Ok(Box::new(rows))
     }
 }

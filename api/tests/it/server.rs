@@ -3,17 +3,14 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::body::{Body, Bytes};
-use axum::extract::ConnectInfo;
 use http::header::{CONTENT_TYPE, COOKIE, SET_COOKIE};
 use http::{HeaderMap, Method, Request, StatusCode};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
-use tessera_api::{Api, ApiSettings, router};
+use tessera_api::{Api, ApiSettings, Routes, router};
 use tessera_node::keys::ClusterKeys;
 use tessera_node::{Node, NodeConfig, tls};
-use tower::ServiceExt as _;
 
 pub(crate) const ADMIN: &str = "admin";
 pub(crate) const PASSWORD: &str = "correct horse";
@@ -26,7 +23,7 @@ const START_LIMIT: Duration = Duration::from_secs(30);
 
 /// A node that runs until this is dropped.
 pub(crate) struct Server {
-    pub(crate) router: Router,
+    pub(crate) router: Routes,
     pub(crate) node: Node,
     pub(crate) folder: tempfile::TempDir,
 }
@@ -182,10 +179,9 @@ impl Server {
     }
 
     /// A request that comes from this address.
-    pub(crate) async fn send_from(&self, client: Ipv4Addr, mut request: Request<Body>) -> Answer {
+    pub(crate) async fn send_from(&self, client: Ipv4Addr, request: Request<Body>) -> Answer {
         let peer = SocketAddr::from((client, 4711));
-        request.extensions_mut().insert(ConnectInfo(peer));
-        let (parts, body) = self.router.clone().oneshot(request).await.unwrap().into_parts();
+        let (parts, body) = self.router.answer(peer, request).await.into_parts();
         let body = body.collect().await.unwrap().to_bytes();
         Answer { status: parts.status, headers: parts.headers, body }
     }

@@ -165,7 +165,7 @@ async fn clients_of_a_socket_for_both_families_keep_their_addresses() {
     let port = listener.local_addr().unwrap().port();
     let told = get(|ConnectInfo(peer): ConnectInfo<SocketAddr>| async move { format!("{{{}}}", peer.ip()) });
     let (phase, phases) = watch::channel(Serving::Normal);
-    let serving = tokio::spawn(serve(listener, None, Router::new().route("/", told), phases));
+    let serving = tokio::spawn(serve(listener, None, Router::new().route("/", told).into(), phases));
     for (address, expected) in [("127.0.0.1", "{127.0.0.1}"), ("::1", "{::1}")] {
         // There may be no IPv6 address although the kernel supports IPv6.
         let Ok(mut stream) = TcpStream::connect((address, port)).await else { continue };
@@ -189,7 +189,7 @@ async fn open_requests_are_waited_for_as_long_as_they_may_take() {
             "{}"
         });
         let (phase, phases) = watch::channel(Serving::Normal);
-        let router = Router::new().route("/", slow);
+        let router = Router::new().route("/", slow).into();
         let serving = tokio::spawn(async move {
             serve_behind(&[], patience, listener, None, router, phases).await;
         });

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
+use tessera_node::telemetry::request_span;
 use tessera_web::frame::Place;
 use tessera_web::manage::deletion::{Deletion, NUMBER_FROM};
 use tracing::Instrument as _;
@@ -56,7 +57,9 @@ pub(super) async fn answer(call: Call, action: &str) -> Result<Reply, Failure> {
         };
         stream::iter(serials).map(each).buffer_unordered(TOGETHER).try_collect::<()>().await
     };
-    tokio::spawn(running.in_current_span()).await.map_err(|_| Failure::Run(RunError::Unavailable))??;
+    tokio::spawn(running.instrument(request_span()))
+        .await
+        .map_err(|_| Failure::Run(RunError::Unavailable))??;
     Ok(Outcome { what: &what, about: "", count }.back_to(&back))
 }
 
