@@ -3,12 +3,14 @@
 //! Whatever a decision looks at through a [`View`] becomes a precondition of its transaction, absence included. Nobody
 //! writes preconditions by hand, so none can be forgotten.
 
-use crate::state::{Slot, StateRead};
-use std::collections::BTreeMap;
+mod few;
+
 use std::sync::Arc;
 
+use self::few::Few;
 use crate::configuration::Configuration;
 use crate::record::{IndexKey, Key, Record, TokenV1, UsageV1};
+use crate::state::{Slot, StateRead};
 use crate::txn::{Dependency, Expectation, Revision};
 use crate::user::Serial;
 
@@ -30,13 +32,13 @@ pub struct View<'a> {
     /// The revision of the configuration, once that was read. A login does so dozens of times, so it is kept apart.
     configuration_read: Option<Revision>,
     /// What else was read: its revision, and the record if it is one. Nothing is looked up twice.
-    reads: BTreeMap<Dependency, (Revision, Option<Slot>)>,
-    writes: BTreeMap<Key, Option<Record>>,
+    reads: Few<Dependency, (Revision, Option<Slot>)>,
+    writes: Few<Key, Option<Record>>,
 }
 
 impl std::fmt::Debug for View<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "View({} reads, {} writes)", self.reads.len(), self.writes.len())
+        write!(f, "View({} reads, {} writes)", self.reads.iter().count(), self.writes.iter().count())
     }
 }
 
@@ -44,13 +46,7 @@ impl<'a> View<'a> {
     /// A view of a pinned state. `configuration` must have been loaded from the same state.
     #[must_use]
     pub fn new(state: &'a dyn StateRead, configuration: Arc<Configuration>) -> Self {
-        Self {
-            state,
-            configuration,
-            configuration_read: None,
-            reads: BTreeMap::new(),
-            writes: BTreeMap::new(),
-        }
+        Self { state, configuration, configuration_read: None, reads: Few::new(), writes: Few::new() }
     }
 
     /// The compiled configuration; the decision depends on it from now on.
@@ -74,11 +70,14 @@ impl<'a> View<'a> {
 
     /// The record as the state holds it, with its revision and creation number; ignores own writes.
     pub fn read(&mut self, key: &Key) -> Option<Slot> {
-        let read = self.reads.entry(Dependency::Record(key.clone())).or_insert_with(|| {
-            let slot = self.state.record(key);
-            (slot.as_ref().map_or(Revision(0), |slot| slot.revision), slot)
-        });
-        read.1.clone()
+        let dependency = Dependency::Record(key.clone());
+        if let Some((_, slot)) = self.reads.get(&dependency) {
+            return slot.clone();
+        }
+        let slot = self.state.record(key);
+        let revision = slot.as_ref().map_or(Revision(0), |slot| slot.revision);
+        self.reads.insert(dependency, (revision, slot.clone()));
+        slot
     }
 
     /// The members of an index as the state holds it; ignores own writes.
@@ -158,7 +157,7 @@ impl<'a> View<'a> {
 
     /// Forgets the writes made so far; what was read stays a precondition.
     pub(crate) fn discard_writes(&mut self) {
-        self.writes.clear();
+        self.writes = Few::new();
     }
 
     /// Everything read, as preconditions, and everything to be written.
@@ -167,8 +166,8 @@ impl<'a> View<'a> {
         if let Some(revision) = self.configuration_read {
             self.reads.insert(Dependency::Index(IndexKey::Configuration), (revision, None));
         }
-        let expects =
-            self.reads.into_iter().map(|(dependency, (revision, _))| Expectation { dependency, revision });
-        (expects.collect(), self.writes.into_iter().collect())
+        let reads = self.reads.into_list().into_iter();
+        let expects = reads.map(|(dependency, (revision, _))| Expectation { dependency, revision });
+        (expects.collect(), self.writes.into_list())
     }
 }

@@ -411,7 +411,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
     ) -> Result<Decision<()>, RunError> {
         let configuration = self.configuration_of(state);
         let keyring = self.keys.of(state);
-        let entropy = entropy::bytes().map_err(|error| RunError::Defect(error.into()))?;
+        let entropy = entropy::of_decision().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
         let patience = if job.slow { self.answer_patience.max(SLOW_PATIENCE) } else { self.answer_patience };
         let (mut under_way, mut open) = (None, Vec::new());

@@ -72,6 +72,23 @@ impl PagedMap {
         }
     }
 
+    /// The same to be changed in place. The way there is no longer shared with other versions, even if there is no value.
+    pub(crate) fn get_mut(&mut self, key: &[u8]) -> Option<&mut [u8]> {
+        let mut node = &mut self.root;
+        loop {
+            match node {
+                Node::Branch(branch) => {
+                    let at = branch.place(key);
+                    node = Arc::make_mut(branch).children.get_mut(at)?;
+                }
+                Node::Page(page) => {
+                    let value = page::value(page, key)?;
+                    return Arc::make_mut(page).get_mut(value);
+                }
+            }
+        }
+    }
+
     /// The entries from a key on, in order.
     pub(crate) fn from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Entry<'a>> + use<'a> {
         let (page, behind) = Pages::from(&self.root, key);

@@ -85,6 +85,12 @@ fn slot(bytes: &[u8]) -> Slot {
     Slot { revision, created, record }
 }
 
+fn encoded(revision: Revision, created: u64, record: &Record) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(256);
+    held(codec::write_plain(&(revision, created, record), &mut bytes));
+    bytes
+}
+
 fn key(ordered: &[u8]) -> Key {
     held(Key::from_ordered(ordered).ok_or("a key cannot be read"))
 }
@@ -178,7 +184,9 @@ impl Records {
             is.map(|at| self.expiries.insert((at, key.clone())));
         }
         match new {
-            Some(Slot { revision, created, record }) => self.put(&place, *revision, *created, record),
+            Some(Slot { revision, created, record }) => {
+                self.slots.insert(&place, &encoded(*revision, *created, record));
+            }
             None => self.slots.remove(&place),
         }
     }
@@ -190,16 +198,15 @@ impl Records {
             return false;
         }
         let place = ordered(key);
-        let old = self.slots.get(&place).and_then(|slot| Reader::new(slot).next().ok());
-        let Some((Revision(_), created, Beginning::Usage)) = old else { return false };
-        self.put(&place, revision, created, record);
+        let Some(old) = self.slots.get_mut(&place) else { return false };
+        let Ok((Revision(_), created, Beginning::Usage)) = Reader::new(old).next() else { return false };
+        let new = encoded(revision, created, record);
+        if new.len() == old.len() {
+            old.copy_from_slice(&new);
+        } else {
+            self.slots.insert(&place, &new);
+        }
         true
-    }
-
-    fn put(&mut self, place: &[u8], revision: Revision, created: u64, record: &Record) {
-        let mut bytes = Vec::with_capacity(256);
-        held(codec::write_plain(&(revision, created, record), &mut bytes));
-        self.slots.insert(place, &bytes);
     }
 
     /// Takes over a record as written by [`Encoded::write`]. Its indexes follow with [`Self::restore_index`].

@@ -1,4 +1,3 @@
-
 use super::*;
 use crate::decide::sample::{add_policy, add_token, root};
 use crate::record::{AutoResync, InfoValue};

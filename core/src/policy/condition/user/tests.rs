@@ -1,4 +1,3 @@
-
 use super::*;
 use crate::policy::sample::{People, identity};
 

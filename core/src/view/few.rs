@@ -1,0 +1,72 @@
+//! An ordered map for what a decision reads and writes: nearly always a few entries, now and then thousands.
+
+use std::collections::BTreeMap;
+
+/// The most entries in the list.
+const FEW: usize = 16;
+
+/// A sorted list while the entries are few, because a tree begins with kilobytes and is slow to take apart.
+pub(super) struct Few<K, V> {
+    /// Empty once there is a tree.
+    list: Vec<(K, V)>,
+    tree: Option<BTreeMap<K, V>>,
+}
+
+impl<K: Ord, V> Few<K, V> {
+    pub(super) const fn new() -> Self {
+        Self { list: Vec::new(), tree: None }
+    }
+
+    pub(super) fn get(&self, key: &K) -> Option<&V> {
+        match &self.tree {
+            Some(tree) => tree.get(key),
+            None => self.list.iter().find(|(known, _)| known == key).map(|(_, value)| value),
+        }
+    }
+
+    /// Puts a value under a key, in place of a former one.
+    pub(super) fn insert(&mut self, key: K, value: V) {
+        if self.tree.is_some() || self.list.len() == FEW {
+            self.tree.get_or_insert_with(|| self.list.drain(..).collect()).insert(key, value);
+            return;
+        }
+        let place = self.list.partition_point(|(known, _)| *known < key);
+        match self.list.get_mut(place).filter(|(known, _)| *known == key) {
+            Some((_, former)) => *former = value,
+            None => self.list.insert(place, (key, value)),
+        }
+    }
+
+    /// The entries in the order of their keys.
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
+        self.list.iter().map(|(key, value)| (key, value)).chain(self.tree.iter().flatten())
+    }
+
+    /// The same as a list.
+    pub(super) fn into_list(self) -> Vec<(K, V)> {
+        self.tree.map_or(self.list, Vec::from_iter)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_holds_what_a_tree_holds_at_every_size() {
+        for count in 0..4 * FEW {
+            let (mut few, mut tree) = (Few::new(), BTreeMap::new());
+            for step in 0..count {
+                // Out of order, and keys come again while they are few and later.
+                let key = step * step * 7 % 47 + step / 5;
+                for value in [step, step + 100] {
+                    few.insert(key, value);
+                    tree.insert(key, value);
+                }
+            }
+            assert!((0..100).all(|key| few.get(&key) == tree.get(&key)), "{count}");
+            assert!(few.iter().eq(&tree), "{count}");
+            assert_eq!(few.into_list(), Vec::from_iter(tree));
+        }
+    }
+}
