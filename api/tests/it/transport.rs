@@ -1,5 +1,6 @@
 //! Methods, paths, bodies and connections.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -84,6 +85,31 @@ async fn connections_are_kept_until_the_server_stops() {
     let mut rest = Vec::new();
     assert_eq!(stream.read_to_end(&mut rest).await.unwrap(), 0);
     assert!(TcpStream::connect(address).await.is_err());
+}
+
+/// RFC 9110 section 9.3.2. Only HEAD passes through the router here.
+#[tokio::test(flavor = "multi_thread")]
+async fn head_and_get_are_answered_with_the_same_fields() {
+    let server = Server::start().await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let (_phase, phases) = watch::channel(Serving::Normal);
+    tokio::spawn(serve(listener, None, server.router.clone(), phases));
+    let ask = async |method: &str, path: &str| {
+        let request =
+            format!("{method} {path} HTTP/1.1\r\nHost: a\r\nX-Request-Id: 7\r\nConnection: close\r\n\r\n");
+        let (mut stream, mut reply) = (TcpStream::connect(address).await.unwrap(), String::new());
+        stream.write_all(request.as_bytes()).await.unwrap();
+        stream.read_to_string(&mut reply).await.unwrap();
+        let (head, body) = reply.split_once("\r\n\r\n").unwrap();
+        let fields = head.lines().filter(|line| !line.starts_with("date:")).map(str::to_owned);
+        (fields.collect::<BTreeSet<_>>(), body.len())
+    };
+    for path in ["/validate/ok", "/validate/check?user=a&pass=b", "/", "/admin/show", "/admin/init"] {
+        let (fields, length) = ask("GET", path).await;
+        assert!(fields.contains(&format!("content-length: {length}")), "{path}: {fields:?}");
+        assert_eq!(ask("HEAD", path).await, (fields, 0), "{path}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
