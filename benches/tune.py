@@ -22,16 +22,18 @@ TARGET = RELEASE.parent
 PROGRAM = TARGET / "tuned/tessera"
 COUNTS = TARGET / "tuned/counts"
 TOKENS = 10_000
+# Moves the cold parts of hot functions away, and orders the rest for few lines of the cache.
+PACKED = ("-Cllvm-args=-enable-split-machine-functions", "-Cllvm-args=-enable-ext-tsp-block-placement")
 
 
 def rustc(what: str) -> str:
     return subprocess.run(["rustc", "--print", what], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 
 
-def build(option: str) -> Path:
+def build(*options: str) -> Path:
     # With a target named, the flags leave build scripts and macros alone.
     host = rustc("host-tuple")
-    flags = [*os.environ.get("RUSTFLAGS", "").split(), option]
+    flags = [*os.environ.get("RUSTFLAGS", "").split(), *options]
     command = ["cargo", "build", "--locked", "--package=tessera", "--profile=tuned", f"--target={host}"]
     subprocess.run(
         command, env=os.environ | {"CARGO_ENCODED_RUSTFLAGS": "\x1f".join(flags)}, cwd=Path(__file__).parent, check=True
@@ -69,7 +71,7 @@ def main() -> None:
         train(counting, Path(folder), wish.port)
     merged = COUNTS / "all.profdata"
     subprocess.run([profdata, "merge", f"--output={merged}", *COUNTS.glob("*.profraw")], check=True)
-    shutil.copy(build(f"-Cprofile-use={merged}"), PROGRAM)
+    shutil.copy(build(f"-Cprofile-use={merged}", *PACKED), PROGRAM)
     print(PROGRAM)
 
 
