@@ -3,8 +3,6 @@
 //! They are a thirtieth of the program. Left where they fall they lie on far more pages than a processor keeps the addresses of,
 //! and it mostly waits for instructions.
 
-#![expect(clippy::print_stdout, reason = "this is how cargo is told")]
-
 use std::path::PathBuf;
 use std::{env, fs, io};
 

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -12,6 +12,7 @@ use crate::dev::{Dev, PASSWORD, PATIENCE, free_ports, is_ready, json};
 use crate::support::tessera;
 
 const ID: &str = "gateway-7.42";
+const GIVEN_UP: &str = "a server does not answer";
 
 /// Two lines of a node that was started with this format: the request's own task writes the first, and the task that asks a
 /// silent server the second.
@@ -25,14 +26,14 @@ fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
         assert!(begin.elapsed() < PATIENCE, "{}", fs::read_to_string(log).unwrap());
         std::thread::park_timeout(Duration::from_millis(20));
     }
-    for _ in 0..5 {
+    while begin.elapsed() < PATIENCE && !fs::read_to_string(log).unwrap().contains(GIVEN_UP) {
         let mut node = TcpStream::connect(format!("127.0.0.1:{http}")).unwrap();
         write!(node, "GET /validate/check?serial=FAR&pass=1123456 HTTP/1.0\r\nX-Request-Id: {ID}\r\n\r\n")
             .unwrap();
         node.read_to_end(&mut Vec::new()).unwrap();
     }
     let lines = fs::read_to_string(log).unwrap();
-    ["request answered", "a server does not answer"].map(|text| {
+    ["request answered", GIVEN_UP].map(|text| {
         let line = lines.lines().find(|line| line.contains(ID) && line.contains(text));
         line.unwrap_or_else(|| panic!("{lines}")).to_owned()
     })
@@ -43,12 +44,16 @@ fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
 fn lines_name_their_request_in_both_formats() {
     let place = tempfile::tempdir().unwrap();
     let (folder, log) = (place.path().join("cluster"), place.path().join("log"));
-    let first = free_ports(3);
+    let first = free_ports(2);
     let (http, cluster) = (first.to_string(), (first + 1).to_string());
-    let mut dev = Dev::start(&folder, &["--no-demo", "--http-port", &http, "--cluster-port", &cluster]);
+    let mut dev = Dev::start(
+        &folder,
+        &["--no-demo", "--admin-password", PASSWORD, "--http-port", &http, "--cluster-port", &cluster],
+    );
     dev.ready();
-    let (url, silent) =
-        (format!("http://127.0.0.1:{http}"), format!("remote.server=http://127.0.0.1:{}", first + 2));
+    let never_accepting = TcpListener::bind("127.0.0.1:0").unwrap();
+    let silent = format!("remote.server=http://{}", never_accepting.local_addr().unwrap());
+    let url = format!("http://127.0.0.1:{http}");
     json(&["login", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], place.path());
     let remote =
         ["token", "init", "--type=remote", "--serial=FAR", "--pin=1", "--json", "--param=remote.serial=X"];
