@@ -23,7 +23,7 @@ fn is_wanted() -> bool {
     text("PROFILE") == "release"
         && text("TARGET") == "x86_64-unknown-linux-gnu"
         && text("RUSTC_LINKER").is_empty()
-        && !text("CARGO_ENCODED_RUSTFLAGS").contains("link")
+        && !["link-arg", "linker"].iter().any(|flag| text("CARGO_ENCODED_RUSTFLAGS").contains(flag))
 }
 
 /// Each function has a section of its own, and another for its jump tables. `.text.hot.*` is what a compiler with a profile has
