@@ -87,6 +87,12 @@ impl<'a> View<'a> {
         members
     }
 
+    /// Makes an index a precondition without listing its members, which may be a million.
+    pub(crate) fn depend_on(&mut self, index: IndexKey) {
+        let revision = self.state.index_revision(&index);
+        self.reads.insert(Dependency::Index(index), (revision, None));
+    }
+
     /// A token's definition.
     pub fn token(&mut self, serial: &Serial) -> Option<Arc<TokenV1>> {
         match self.get(&Key::Token(serial.clone())) {

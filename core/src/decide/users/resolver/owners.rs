@@ -42,30 +42,29 @@ pub(super) fn move_tokens(
     // A token that is assigned meanwhile enters a realm of the resolver, so this decision is made again.
     let configuration = cx.view.configuration();
     for (name, _) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(from)) {
-        cx.view.index(&IndexKey::TokensInRealm(name.clone()));
+        cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
     }
-    let mut owned: Vec<(Serial, UserId)> = Vec::new();
+    let (mut moving, mut of) = (Vec::<(Serial, UserId)>::new(), 0);
     cx.view.unrecorded().tokens("", &mut |serial, _, token, _| {
         if let Some(owner) = token.owner.filter(|owner| owner.resolver == *from.as_str()) {
-            owned.push((serial.into(), owner.user_id.as_str().into()));
+            of += 1;
+            let id = UserId::from(owner.user_id.as_str());
+            moving.extend(ids.map_or(Some(&id), |ids| ids.get(&id)).map(|id| (serial.into(), id.clone())));
         }
-        ControlFlow::Continue(())
+        if moving.len() > TOKENS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
-    let mut moved = Moved { tokens: 0, of: owned.len() };
-    for (serial, id) in owned {
-        let Some(id) = ids.map_or(Some(&id), |ids| ids.get(&id)) else { continue };
-        if moved.tokens == TOKENS_MAX {
-            let text =
-                format!("more than {TOKENS_MAX} tokens would get a new owner at once: that is too many");
-            return Err(Refusal::Other(text).into());
-        }
+    if moving.len() > TOKENS_MAX {
+        let text = format!("more than {TOKENS_MAX} tokens would get a new owner at once: that is too many");
+        return Err(Refusal::Other(text).into());
+    }
+    let moved = Moved { tokens: moving.len(), of };
+    for (serial, id) in moving {
         change_token(cx, &serial, |token| {
             if let Some(owner) = token.owner.as_mut().filter(|owner| owner.resolver == *from) {
                 owner.resolver = to.clone();
                 owner.user_id = id.clone();
             }
         });
-        moved.tokens += 1;
     }
     Ok(moved)
 }
