@@ -192,18 +192,22 @@ def openvpn(nodes, host):
         f"chroot {host.root} openvpn --dev null --ca /ca.pem --cert /{nodes.pem.name} --key /{nodes.key.name} --verb 3 --ping 1"
     )
     (host.root / "etc/pam.d/openvpn").write_text("@include tessera\naccount required pam_permit.so\n")
-    server = "--tls-server --dh none --local 127.0.0.1 --reneg-sec 2 --plugin openvpn-plugin-auth-pam.so openvpn --log /vpn.log"
-    client = "--tls-client --pull --nobind --remote 127.0.0.1 --auth-user-pass /prompted --log /client.log"
+    server = "--tls-server --dh none --local 127.0.0.1 --plugin openvpn-plugin-auth-pam.so openvpn --log /vpn.log"
+    # The client asks for the renewals. The server would not wait until the client has its options, and the tunnel would hang.
+    client = "--tls-client --pull --reneg-sec 2 --nobind --remote 127.0.0.1 --auth-user-pass /prompted --log /client.log"
     log = host.root / "vpn.log"
     log.touch()
     ends = [subprocess.Popen(f"{both} {end}".split()) for end in (server, client)]
     try:
         wait_for("three renewals", lambda: log.read_text().count("authentication succeeded") > 3)
+        said = log.read_text()
+        assert "failed" not in said and said.count("Initialization Sequence Completed") == 1, "the tunnel did not stay up"
+        nodes.tessera("policy", "delete", "tunnel")
+        wait_for("the code to count as used", lambda: "verification failed" in log.read_text())
     except AssertionError as error:
-        error.add_note("\n".join(file.read_text()[-3000:] for file in (host.root / "client.log", log)))
+        # The end of the output is what a log of CI shows, so the cause comes last.
+        tails = [file.read_text()[-3000:] for file in (host.root / "client.log", log)]
+        error.add_note("\n".join([*tails, f"OpenVPN: {error}"]))
         raise
-    assert "failed" not in log.read_text() and log.read_text().count("Initialization Sequence Completed") == 1, log.read_text()
-    nodes.tessera("policy", "delete", "tunnel")
-    wait_for("the code to count as used", lambda: "verification failed" in log.read_text())
     for end in ends:
         end.kill()
