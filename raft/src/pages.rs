@@ -7,12 +7,14 @@
 //! The tree is our own because every login searches and changes it: general persistent maps allocate to find the page of a key,
 //! and count a reference to every key of a branch that they copy.
 
+mod borders;
 mod page;
 
 use std::hint::black_box;
 use std::sync::Arc;
 use std::{iter, slice};
 
+use self::borders::Borders;
 pub(crate) use self::page::Entry;
 use self::page::{Border, Entries, PAGE_BYTES, Page};
 
@@ -50,8 +52,7 @@ impl Default for Node {
 #[derive(Clone, Debug)]
 struct Branch {
     /// One between each two children. They change far less often than these.
-    #[expect(clippy::rc_buffer, reason = "grows in place while one version alone has it")]
-    borders: Arc<Vec<Border>>,
+    borders: Arc<Borders>,
     children: Vec<Node>,
 }
 
@@ -123,7 +124,7 @@ impl PagedMap {
 
 impl Node {
     fn branch(borders: Vec<Border>, children: Vec<Self>) -> Self {
-        Self::Branch(Arc::new(Branch { borders: Arc::new(borders), children }))
+        Self::Branch(Arc::new(Branch { borders: Arc::new(Borders::new(borders)), children }))
     }
 
     /// Says whether the key is new, and returns what follows this node if it had to be divided.
@@ -187,20 +188,19 @@ impl Node {
 impl Branch {
     /// The position of the child that a key belongs to.
     fn place(&self, key: &[u8]) -> usize {
-        self.borders.partition_point(|border| **border <= *key)
+        self.borders.up_to(key)
     }
 
     /// Adds a child behind another one. Returns the second half of this branch if that has made it too large.
     fn add_behind(&mut self, at: usize, border: Border, child: Node) -> Option<(Border, Node)> {
-        let borders = Arc::make_mut(&mut self.borders);
-        borders.insert(at, border);
         self.children.insert(at + 1, child);
-        if self.children.len() <= CHILDREN_MAX {
-            return None;
-        }
         let half = self.children.len() / 2;
-        let next = Node::branch(borders.split_off(half), self.children.split_off(half));
-        Some((borders.pop()?, next))
+        let children = (self.children.len() > CHILDREN_MAX).then(|| self.children.split_off(half));
+        Arc::make_mut(&mut self.borders).change(|borders| {
+            borders.insert(at, border);
+            let next = children.map(|children| Node::branch(borders.split_off(half), children))?;
+            Some((borders.pop()?, next))
+        })
     }
 
     /// Joins a child with the next one, if both fit into one. Says whether it did.
@@ -211,7 +211,7 @@ impl Branch {
         };
         let Some(joined) = child.joined(border, next) else { return false };
         self.children.splice(at..at + 2, [joined]);
-        Arc::make_mut(&mut self.borders).remove(at);
+        Arc::make_mut(&mut self.borders).change(|borders| borders.remove(at));
         true
     }
 }
