@@ -4,6 +4,8 @@
 //! no clock, cannot fail, and depends on nothing but the state and the command, so all nodes reach the same state. The
 //! maps are persistent: a clone is a pinned version and costs nothing.
 
+use std::sync::Arc;
+
 use imbl::OrdMap;
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::{ScanStep, Slot, StateRead, TokenStep};
@@ -22,24 +24,7 @@ pub(crate) use digest::DIGEST_FORM;
 pub use digest::StateDigest;
 pub(crate) use records::Encoded;
 use records::Records;
-
-/// Number of outcomes a session remembers at most.
-const OUTCOMES_MAX: usize = 4096;
-
-/// A node's session: which of its transactions were applied, and with what outcome.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Session {
-    /// The node.
-    pub node: u64,
-    /// The random value the node drew when it opened the session.
-    pub incarnation: [u8; 16],
-    /// Transactions below this number are settled and forgotten.
-    pub floor: u64,
-    /// Outcomes of the remembered transactions.
-    pub outcomes: OrdMap<u64, Outcome>,
-    /// Replicated time of the last transaction.
-    pub last_used: UnixMillis,
-}
+pub use session::Session;
 
 /// The replicated state at one log position.
 #[derive(Clone, Debug, Default)]
@@ -134,7 +119,7 @@ impl State {
         }
         self.counters.sessions = self.counters.sessions.saturating_add(1);
         let last_used = self.counters.time;
-        let session = Session { node, incarnation, floor: 0, outcomes: OrdMap::new(), last_used };
+        let session = Session { node, incarnation, floor: 0, outcomes: Arc::default(), last_used };
         self.sessions.insert(self.counters.sessions, session);
         self.counters.sessions
     }
@@ -143,7 +128,7 @@ impl State {
         match self.sessions.get(&id.session) {
             None => return Outcome::UnknownSession,
             Some(session) => {
-                if let Some(first) = session.outcomes.get(&id.sequence).filter(|_| !fault::drops_replies()) {
+                if let Some(first) = session.outcome(id.sequence).filter(|_| !fault::drops_replies()) {
                     return Outcome::Duplicate(Box::new(first.clone()));
                 }
                 if id.sequence < session.floor {
@@ -326,24 +311,6 @@ fn take_rows(txn: &mut Txn) -> Vec<Vec<u8>> {
     txn.history.drain(..).map(|row| codec::encode_plain(&row).unwrap_or_default()).collect()
 }
 
-impl Session {
-    fn remember(&mut self, sequence: u64, outcome: Outcome, acked_below: u64, time: UnixMillis) {
-        self.outcomes.insert(sequence, outcome);
-        self.last_used = time;
-        // Forgets what the node no longer awaits, and what exceeds the limit: that cannot be retried safely.
-        let floor = self.floor.max(acked_below);
-        while let Some((oldest, _)) = self.outcomes.get_min() {
-            let oldest = *oldest;
-            if oldest >= floor && self.outcomes.len() <= OUTCOMES_MAX {
-                break;
-            }
-            self.outcomes.remove(&oldest);
-            self.floor = self.floor.max(oldest.saturating_add(1));
-        }
-        self.floor = self.floor.max(floor);
-    }
-}
-
 impl StateRead for State {
     fn record(&self, key: &Key) -> Option<Slot> {
         self.records.get(key)
@@ -380,5 +347,6 @@ impl StateRead for State {
 
 mod digest;
 mod records;
+mod session;
 #[cfg(test)]
 pub(crate) mod tests;

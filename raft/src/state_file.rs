@@ -3,7 +3,8 @@
 //! Index members and expiries are not stored, because they follow from the records. The revisions of the indexes are,
 //! because transactions in the log compare them.
 
-use imbl::OrdMap;
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::Slot;
@@ -89,13 +90,12 @@ pub(crate) fn store(
         push(INDEX_REVISIONS, codec::encode_plain(&head))?;
     }
     for (id, session) in state.sessions() {
-        let outcomes = session.outcomes.iter().map(|(sequence, outcome)| (*sequence, outcome.clone()));
         let session = SessionV1 {
             id: *id,
             node: session.node,
             incarnation: session.incarnation,
             floor: session.floor,
-            outcomes: outcomes.collect(),
+            outcomes: session.outcomes.iter().cloned().collect(),
             last_used: session.last_used,
         };
         push(SESSIONS, codec::encode_plain(&session))?;
@@ -158,7 +158,7 @@ fn add(state: &mut State, section: u8, bytes: &[u8]) -> Result<(), codec::CodecE
                 node: stored.node,
                 incarnation: stored.incarnation,
                 floor: stored.floor,
-                outcomes: stored.outcomes.into_iter().collect::<OrdMap<_, _>>(),
+                outcomes: Arc::new(stored.outcomes.into()),
                 last_used: stored.last_used,
             };
             state.restore_session(stored.id, session);

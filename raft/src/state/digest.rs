@@ -66,8 +66,8 @@ impl State {
         for (id, session) in &self.sessions {
             let head = (id, session.node, session.incarnation, session.floor, session.last_used);
             parts.add(|to| codec::write_plain(&(head, count(session.outcomes.len())), to))?;
-            for outcome in &session.outcomes {
-                parts.add(|to| codec::write_plain(&outcome, to))?;
+            for outcome in &*session.outcomes {
+                parts.add(|to| codec::write_plain(outcome, to))?;
             }
         }
         let Counters { revision, created, sessions, time } = self.counters;

@@ -12,6 +12,7 @@ use tessera_core::record::{
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::user::Owner;
 
+use super::session::OUTCOMES_MAX;
 use super::*;
 
 fn token(owner: Option<u8>, realm: u8) -> Record {
