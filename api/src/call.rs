@@ -374,26 +374,27 @@ async fn answer(
     call.headers = parts.headers;
     let session = call.session.clone();
     let audit = Audit::of(&call, endpoint);
-    let reply = match handled(call, endpoint, handler).await {
+    let handled = match permit(&mut call, endpoint).await {
+        Ok(()) => handler(call).await,
+        Err(failure) => Err(failure),
+    };
+    let reply = match handled {
         Ok(reply) => reply,
-        Err(failure) if endpoint.is_page => match Box::pin(audit.refused(shared, failure)).await {
-            Ok((refusal, ..)) => fault::refused(&visit, &refusal),
-            Err(reply) => reply,
-        },
+        Err(failure) if endpoint.is_page => Box::pin(audit.failed_page(shared, failure, &visit)).await,
         Err(failure) => Box::pin(audit.failed(shared, failure, errors)).await,
     };
     let reply = guard::settle(shared, concerned, &findings, reply.ending).unwrap_or(reply);
     admission::refresh(shared, session.as_ref(), reply)
 }
 
-/// Runs the handler if the caller may use it.
-async fn handled(mut call: Call, endpoint: &Endpoint, handler: &Handler) -> Result<Reply, Failure> {
-    admission::permit(&call, call.access).await?;
+/// Makes a call ready for its handler, if the caller may use that.
+async fn permit(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
+    admission::permit(call, call.access).await?;
     if call.access.needs_session() && call.params.is_damaged() {
         return Err(Failure::Unread(invalid("request", "its text is not valid UTF-8")));
     }
     call.params.describe(endpoint.doc);
-    handler(call).await
+    Ok(())
 }
 
 /// The parameters of a request and the room they take, or an error page if they cannot be read.
@@ -565,7 +566,15 @@ impl Audit {
         }
     }
 
-    /// The reply to a failure.
+    /// The reply to a failure of a page.
+    async fn failed_page(self, shared: &Shared, failure: Failure, visit: &Visit) -> Reply {
+        match self.refused(shared, failure).await {
+            Ok((refusal, ..)) => fault::refused(visit, &refusal),
+            Err(reply) => reply,
+        }
+    }
+
+    /// The reply to a failure of a call.
     async fn failed(self, shared: &Shared, failure: Failure, errors: HttpErrors<'_>) -> Reply {
         let (refusal, id, status) = match self.refused(shared, failure).await {
             Ok(refused) => refused,

@@ -9,6 +9,7 @@ use axum::extract::ConnectInfo;
 use axum::response::Response;
 use futures::future::BoxFuture;
 use http::{Method, Request};
+use tessera_node::in_place;
 use tower::ServiceExt as _;
 
 use crate::call::{Route, serve};
@@ -47,7 +48,7 @@ impl Routes {
     #[must_use]
     pub fn answer(&self, peer: SocketAddr, mut request: Request<Body>) -> BoxFuture<'static, Response> {
         if let Some(route) = self.plain(&request) {
-            return Box::pin(serve(route.clone(), peer.ip(), request));
+            return in_place(|| serve(route.clone(), peer.ip(), request));
         }
         request.extensions_mut().insert(ConnectInfo(peer));
         let reply = self.0.router.clone().oneshot(request);

@@ -452,7 +452,7 @@ where
     H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
     F: Future<Output = Result<Reply, Failure>> + Send + 'static,
 {
-    Box::new(move |call| Box::pin(handler(call)))
+    Box::new(move |call| tessera_node::in_place(|| handler(call)))
 }
 
 /// A route table under construction.

@@ -16,6 +16,7 @@ pub mod config;
 mod confirmation;
 pub mod entropy;
 pub mod file;
+mod heap;
 mod import;
 mod import_users;
 mod keyring;
@@ -43,6 +44,7 @@ mod vitals;
 
 pub use autopilot::{Condition, Members, Refused};
 pub use config::NodeConfig;
+pub use heap::in_place;
 pub use import::{ImportJob, ImportStopped, Report, TokenFile};
 pub use import_users::{HashError, PasswordForm, check_passwords, has_password};
 pub use metrics::NodeMetrics;

@@ -125,7 +125,8 @@ pub(crate) async fn permit(call: &Call, access: Access) -> Result<(), Failure> {
     let (Access::Admin(Right::To(action)) | Access::AdminLocal(Right::To(action))) = access else {
         return Ok(());
     };
-    call.shared.node.permits(Permission(action), &call.caller).await?.map_err(Failure::Unread)
+    // On the heap, so that logins do not carry room for it.
+    Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unread)
 }
 
 fn admit_key(call: &mut Call, endpoint: &Endpoint, state: &dyn StateRead, key: &str) -> Result<(), Denied> {
