@@ -10,7 +10,7 @@ use crate::decide::directory::{resolver_ref, search_in};
 use crate::decide::rights::{require, require_system};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
-use crate::facts::ResolverRef;
+use crate::facts::{LongList, ResolverRef};
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::IndexKey;
@@ -136,6 +136,8 @@ impl Request for MigrateResolver {
         if from.spec == to.spec {
             return Err(Refusal::Other("the two resolvers are the same".to_owned()).into());
         }
+        // One at a time: it holds the users of two stores, and thousands of tokens.
+        cx.wait_turn(LongList::Tokens, None)?;
         let ids = compare_ids(cx, &from, &to)?;
         let Moved { tokens, of } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
         cx.note(&format!("{tokens} tokens of {of} migrated from {} to {}", from_view.name, to_view.name));

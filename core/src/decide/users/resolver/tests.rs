@@ -11,7 +11,7 @@ use crate::resolver_name::parse_spec;
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::facts::{Answer, Question, ResolverTest};
+use crate::facts::{Answer, LongList, Question, ResolverTest};
 use crate::managed::{Differences, ManagedUser};
 use crate::record::{IndexKey, Record};
 use crate::secret::Purpose;
@@ -439,8 +439,10 @@ fn a_migration_moves_the_tokens_of_logins_both_resolvers_know() {
         let some = |text: &str| Some(text.to_owned());
         MigrateResolver { from: some(from), to: some(to) }
     };
+    state.turns.clear();
     let Migrated { tokens, of, .. } = state.run(&migrate("staff", "guests")).unwrap();
     assert_eq!((tokens, of), (1, 2));
+    assert_eq!(state.turns, [LongList::Tokens, LongList::Users]);
     assert_eq!(state.token("T1").owner, Some(owner_of("guests", "g1")));
     assert_eq!(state.token("T2").owner, Some(owner_of("staff", "u2")));
     for (from, to) in [("staff", "missing"), ("", "guests"), ("staff", "staff")] {
