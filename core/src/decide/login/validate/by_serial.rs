@@ -33,7 +33,7 @@ pub(super) fn by_serial(cx: &mut Context<'_>, wanted: &str) -> Vec<Serial> {
     match owners.as_slice() {
         [Some(owner)] => {
             // A token that is added meanwhile may match as well.
-            cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
+            cx.view.depend_on(IndexKey::TokensOfOwner(owner.clone()));
             serials
         }
         [None] if serials.len() == 1 => serials,
