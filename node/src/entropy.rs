@@ -16,7 +16,7 @@ thread_local! {
 #[error("the operating system gave no random bytes")]
 pub struct NoEntropy;
 
-/// Fresh random bytes, by a system call of their own, so that a key is never in a buffer before it is made.
+/// Fresh random bytes, by a system call of their own: for the keys of the cluster and of backups.
 ///
 /// # Errors
 /// [`NoEntropy`] when the operating system refuses.
@@ -27,6 +27,9 @@ pub fn bytes<const N: usize>() -> Result<[u8; N], NoEntropy> {
 }
 
 /// The random bytes of one decision. Every login needs some, so they are drawn for several at once; what is handed out is wiped here.
+///
+/// Seeds of new tokens come from these too. So a dump of a node's memory tells those of its next few decisions, as well as the
+/// cluster key, which opens all seeds.
 pub(crate) fn of_decision() -> Result<[u8; 32], NoEntropy> {
     DRAWN.with_borrow_mut(|drawn| {
         if drawn.is_empty() {
