@@ -15,6 +15,7 @@ use tessera_api::{BODY_BYTES_MAX, Serving, serve, serve_behind};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
+use tokio::task::JoinHandle;
 
 use crate::server::{Server, request};
 
@@ -56,6 +57,13 @@ async fn bodies_are_checked() {
     assert_eq!(largest.value(), false);
 }
 
+/// Serves on a port of its own, until the phase is changed or dropped.
+async fn listen(server: &Server) -> (SocketAddr, watch::Sender<Serving>, JoinHandle<()>) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let (address, (phase, phases)) = (listener.local_addr().unwrap(), watch::channel(Serving::Normal));
+    (address, phase, tokio::spawn(serve(listener, None, server.router.clone(), phases)))
+}
+
 async fn exchange(stream: &mut TcpStream, text: &str) -> String {
     stream.write_all(text.as_bytes()).await.unwrap();
     let mut reply = Vec::new();
@@ -71,10 +79,7 @@ async fn exchange(stream: &mut TcpStream, text: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn connections_are_kept_until_the_server_stops() {
     let server = Server::start().await;
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let (phase, phases) = watch::channel(Serving::Normal);
-    let serving = tokio::spawn(serve(listener, None, server.router.clone(), phases));
+    let (address, phase, serving) = listen(&server).await;
     let mut stream = TcpStream::connect(address).await.unwrap();
     for _ in 0..2 {
         let reply = exchange(&mut stream, "GET /validate/ok HTTP/1.1\r\nHost: localhost\r\n\r\n").await;
@@ -91,10 +96,7 @@ async fn connections_are_kept_until_the_server_stops() {
 #[tokio::test(flavor = "multi_thread")]
 async fn head_and_get_are_answered_with_the_same_fields() {
     let server = Server::start().await;
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let (_phase, phases) = watch::channel(Serving::Normal);
-    tokio::spawn(serve(listener, None, server.router.clone(), phases));
+    let (address, _phase, _serving) = listen(&server).await;
     let ask = async |method: &str, path: &str| {
         let request =
             format!("{method} {path} HTTP/1.1\r\nHost: a\r\nX-Request-Id: 7\r\nConnection: close\r\n\r\n");
@@ -115,10 +117,7 @@ async fn head_and_get_are_answered_with_the_same_fields() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_head_that_cannot_be_read_is_answered_with_the_reason() {
     let server = Server::start().await;
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let (_phase, phases) = watch::channel(Serving::Normal);
-    tokio::spawn(serve(listener, None, server.router.clone(), phases));
+    let (address, _phase, _serving) = listen(&server).await;
     let more = |headers| "X-More: 1\r\n".repeat(headers);
     for (headers, status) in [(more(100), "200"), (more(101), "431"), ("no colon\r\n".to_owned(), "400")] {
         let request = format!("GET /validate/ok HTTP/1.0\r\n{headers}\r\n");
@@ -134,10 +133,7 @@ async fn a_head_that_cannot_be_read_is_answered_with_the_reason() {
 async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
     const REQUEST: &str = "GET /validate/ok HTTP/1.1\r\nHost: localhost\r\n\r\n";
     let server = Server::start().await;
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let (phase, phases) = watch::channel(Serving::Normal);
-    let serving = tokio::spawn(serve(listener, None, server.router.clone(), phases));
+    let (address, phase, serving) = listen(&server).await;
     let mut kept = TcpStream::connect(address).await.unwrap();
     let mut silent = TcpStream::connect(address).await.unwrap();
     let reply = exchange(&mut kept, REQUEST).await;
@@ -163,10 +159,7 @@ async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_body_of_ten_megabytes_gets_its_answer() {
     let server = Server::start().await;
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let (_phase, phases) = watch::channel(Serving::Normal);
-    let _serving = tokio::spawn(serve(listener, None, server.router.clone(), phases));
+    let (address, _phase, _serving) = listen(&server).await;
     let head = "POST /validate/check HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10000000\r\n";
 
     let mut sender = TcpStream::connect(address).await.unwrap();
