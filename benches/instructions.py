@@ -78,6 +78,8 @@ def record(program: Path, folder: Path, port: int) -> int:
     with cluster(program, folder, port, 1) as node:
         config = json.loads((folder / "nodes/cluster.json").read_text())["nodes"][0]["config"]
     counting = ["--tool=callgrind", "--separate-threads=yes", "--compress-strings=no", "--compress-pos=no"]
+    # Without fair turns a thread at one of sled's spin locks may keep the holder from running for minutes.
+    counting.append("--fair-sched=yes")
     command = ["valgrind", *counting, f"--callgrind-out-file={folder / 'dump'}", program, "server", "--config", config]
     with running(command, folder / "valgrind.log") as valgrind:
         wait_for("the node", lambda: valgrind.poll() is not None or answers(f"{node.urls[0]}/readyz"))
