@@ -35,7 +35,7 @@ use crate::{
     checkpoint::{self, Comparison},
     clock::Clock,
     config::{StoreConfig, Timing},
-    election::{Heard, reached, server_metrics},
+    election::{Heard, is_running, reached, server_metrics},
     history::{History, HistoryReader},
     identity::OwnIdentity,
     level::FIRST_LEVEL,
@@ -292,10 +292,10 @@ impl Store {
         DiskSpace::of(&self.inner.data_dir).ok()
     }
 
-    /// Whether Raft is running. It stops for good when the disk fails.
+    /// Whether Raft is running. It stops for good when the disk fails, or after a panic.
     #[must_use]
     pub fn is_running(&self) -> bool {
-        self.inner.raft.metrics().borrow().running_state.is_ok()
+        is_running(&self.inner.raft)
     }
 
     /// This node's status, without asking anybody.
@@ -319,7 +319,7 @@ impl Store {
             members: members.nodes().map(|(id, info)| (*id, member(info))).collect(),
             joint: members.get_joint_config().len() > 1,
             quorum: leads_with_quorum(&inner.raft, limit).unwrap_or(in_touch),
-            running: metrics.running_state.is_ok(),
+            running: self.is_running(),
             checkpoint: inner.comparison.checkpoints.newest(),
             diverged_from: inner.comparison.checkpoints.diverged(),
             supported_level: inner.format_level,

@@ -271,8 +271,10 @@ pub(crate) async fn fall_silent(raft: Raft<TypeConfig>, peers: Arc<Peers>, timin
     }
 }
 
-fn is_running(raft: &Raft<TypeConfig>) -> bool {
-    raft.server_metrics().borrow().state != ServerState::Shutdown
+/// Whether Raft's core runs. One that has panicked leaves its last metrics as they were, and only closes their channel.
+pub(crate) fn is_running(raft: &Raft<TypeConfig>) -> bool {
+    let metrics = raft.metrics();
+    metrics.has_changed().is_ok() && metrics.borrow().running_state.is_ok()
 }
 
 fn jitter() -> Duration {

@@ -8,6 +8,17 @@
 
 use std::{io, time::Duration};
 
+/// A step of an entry; each is taken by a task or thread of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    /// Raft's core adds it to the log.
+    Append,
+    /// It is written to the disk.
+    Write,
+    /// It changes the state.
+    Apply,
+}
+
 /// What is wrong at the moment. The default is nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Faults {
@@ -27,6 +38,8 @@ struct Faults {
     snapshot: u64,
     /// Log entries kept behind a snapshot; 0 for as many as configured.
     keep_entries: u64,
+    /// Where there is a panic.
+    panic: Option<Step>,
 }
 
 /// Whether to plant the defect that lets an OTP be accepted twice.
@@ -51,9 +64,15 @@ pub(crate) fn clock_step_ms() -> i64 {
 
 /// A slow disk, or a full one.
 pub(crate) fn before_write() -> io::Result<()> {
+    take(Step::Write);
     let faults = current();
     pause(Duration::from_millis(faults.sync_delay_ms));
     if faults.disk_full { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
+}
+
+/// Panics if that is wanted at this step, as a broken assertion in a library would.
+pub(crate) fn take(step: Step) {
+    assert!(current().panic != Some(step), "a panic on demand: {step:?}");
 }
 
 /// A snapshot is due when this differs from what it was.
@@ -91,7 +110,7 @@ mod watched {
         time::Duration,
     };
 
-    use super::Faults;
+    use super::{Faults, Step};
     use crate::lock::locked;
 
     /// How often the file is read.
@@ -134,6 +153,9 @@ mod watched {
                 "disk-full" => faults.disk_full = true,
                 "snapshot" => faults.snapshot = positive,
                 "keep-entries" => faults.keep_entries = positive,
+                "panic-in-append" => faults.panic = Some(Step::Append),
+                "panic-in-write" => faults.panic = Some(Step::Write),
+                "panic-in-apply" => faults.panic = Some(Step::Apply),
                 _ => {}
             }
         }

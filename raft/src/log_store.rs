@@ -26,6 +26,7 @@ use tokio::sync::oneshot;
 
 use crate::{
     codec::{self, CodecError, Kind, MembershipV1},
+    fault::{self, Step},
     lock::locked,
     type_config::{Entry, LogId, Membership, NodeId, Payload, StorageError, TypeConfig, Vote},
     wal::{
@@ -350,6 +351,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
+        fault::take(Step::Append);
         let (mut records, mut ahead) = (Vec::new(), None);
         {
             let mut cache = locked(&self.reader.cache);

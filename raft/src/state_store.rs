@@ -21,7 +21,7 @@ use tokio::sync::{oneshot, watch};
 use crate::apart::by_size;
 use crate::batch::{Batch, Command, CommandReply, Received};
 use crate::checkpoint::Pin;
-use crate::fault;
+use crate::fault::{self, Step};
 use crate::history::ChainedRow;
 use crate::level;
 use crate::lock::locked;
@@ -165,6 +165,7 @@ impl StateStore {
     }
 
     fn apply_entries(&mut self, entries: Vec<Entry>) -> Result<Vec<BatchReply>, Box<StorageError>> {
+        fault::take(Step::Apply);
         let mut replies = Vec::new();
         let mut rows = Vec::new();
         for entry in entries {

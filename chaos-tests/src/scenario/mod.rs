@@ -14,6 +14,7 @@ pub mod membership;
 pub mod messages;
 pub mod mixed;
 pub mod no_majority;
+pub mod panicked;
 pub mod phones;
 pub mod planted;
 pub mod rolled_back;

@@ -1,8 +1,8 @@
 //! Nodes are killed, or asked to stop.
 
 use tessera_chaos_tests::scenario::{
-    all_killed, insistent, killed_while_writing, leader_gap, messages, no_majority, rolling_restart,
-    sent_ahead,
+    all_killed, insistent, killed_while_writing, leader_gap, messages, no_majority, panicked,
+    rolling_restart, sent_ahead,
 };
 
 #[test]
@@ -23,6 +23,11 @@ fn a_node_killed_while_it_writes_opens_again() -> Result<(), crate::Failure> {
 #[test]
 fn a_leader_that_has_sent_more_than_it_wrote_does_not_lead_on() -> Result<(), crate::Failure> {
     crate::check(sent_ahead::run())
+}
+
+#[test]
+fn a_node_ends_when_its_replication_has_panicked() -> Result<(), crate::Failure> {
+    crate::check(panicked::run())
 }
 
 #[test]

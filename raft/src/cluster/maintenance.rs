@@ -14,7 +14,7 @@ use crate::{
     checkpoint::{self, Comparison},
     clock::{Clock, counted},
     config::{SnapshotPolicy, StoreConfig},
-    election::{reached, server_metrics},
+    election::{is_running, reached, server_metrics},
     fault,
     level::TIME_LEVEL,
     log_store::LogReader,
@@ -168,7 +168,7 @@ async fn make_snapshots(
     let mut asked = fault::snapshot_number();
     loop {
         ticks.tick().await;
-        if raft.metrics().borrow().running_state.is_err() {
+        if !is_running(&raft) {
             return;
         }
         let snapshot = raft.metrics().borrow().snapshot.map(|id| id.index);
@@ -207,7 +207,7 @@ async fn make_checkpoints(
     loop {
         ticks.tick().await;
         if server_metrics(&comparison.raft).state != ServerState::Leader {
-            if comparison.raft.metrics().borrow().running_state.is_err() {
+            if !is_running(&comparison.raft) {
                 return;
             }
             continue;
@@ -238,7 +238,7 @@ async fn expire_sessions(
     loop {
         ticks.tick().await;
         if server_metrics(&raft).state != ServerState::Leader {
-            if raft.metrics().borrow().running_state.is_err() {
+            if !is_running(&raft) {
                 return;
             }
             continue;
