@@ -334,11 +334,13 @@ fn first_word(line: &str) -> String {
     line.split_whitespace().next().unwrap_or_default().to_owned()
 }
 
-/// The end of a text file, with its name.
+/// The end of a log with its name, and after it the first panic, which may be long before the end.
 fn tail(path: &Path) -> String {
     let text = fs::read(path).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     let lines: Vec<&str> = text.lines().collect();
     let last = lines.get(lines.len().saturating_sub(40)..).unwrap_or_default().join("\n");
-    format!("--- {}\n{last}\n", path.display())
+    let panic = lines.iter().skip_while(|line| !line.contains(" panicked at ")).take(2);
+    let panic: String = panic.flat_map(|line| [*line, "\n"]).collect();
+    format!("--- {}\n{last}\n{panic}", path.display())
 }

@@ -26,8 +26,8 @@ const REQUESTS_BEFORE: usize = 200;
 /// waits for the log.
 const REPORTED_EARLY: &str = "report-before-flush-ms 200";
 
-/// Nothing is lost if a node that had written the acknowledged entries is elected; this many kills avoid that.
-const KILLS_MAX: usize = 8;
+/// Nothing is lost if a node that had written the acknowledged entries is elected, as after every second kill or so.
+const KILLS_MAX: usize = 20;
 
 /// How often the leader's answers are lost.
 const ROUNDS: usize = 6;
@@ -121,15 +121,18 @@ pub async fn skipped_revision_check(planted: Planted) -> Result<Figures> {
 
 /// Entries are reported durable before they are: all nodes are killed at the same instant under load.
 ///
+/// Only a majority comes back. The third node may have written and applied what the others have lost; Raft has no way on from
+/// there, and the node would stop. Of two nodes, the one that is elected has all that the other has.
+///
 /// # Errors
 /// If the defect is not found, or something is found without it.
 pub async fn reported_before_flush(planted: Planted) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        let sites = cluster.sites().await?;
+        let mut sites = cluster.sites().await?;
         let (mut lost, mut kills) = (0, 0);
         while lost == 0 && kills < KILLS_MAX && (kills == 0 || planted == Planted::Yes) {
             kills += 1;
-            lost = kill_all_under_load(cluster, &sites, &format!("{kills}"), choices).await?;
+            lost = kill_all_under_load(cluster, &mut sites, &format!("{kills}"), choices).await?;
         }
         let listing = sites.first().context("there are no nodes")?.tokens().await?;
         let mut found = Found::of(&cluster.history().record(), &listing, figures);
@@ -142,10 +145,11 @@ pub async fn reported_before_flush(planted: Planted) -> Result<Figures> {
     scenario::run_with("reported_before_flush", 3, &options, body).await
 }
 
-/// Returns how much of what was acknowledged before the kill is lost. Then every OTP is sent again.
+/// Returns how much of what was acknowledged before the kill is lost. Then every OTP is sent again. `sites` are those of the
+/// running nodes, before and after.
 async fn kill_all_under_load(
     cluster: &mut Cluster,
-    sites: &[Site],
+    sites: &mut Vec<Site>,
     name: &str,
     choices: &mut Choices,
 ) -> Result<usize> {
@@ -159,10 +163,11 @@ async fn kill_all_under_load(
         clients.enrolments(&format!("NEW-{name}-{admin}-"), choices.bits(), sites);
     }
     enough(&clients).await?;
-    cluster.kill(&cluster.ids()).await?;
+    cluster.kill(&cluster.running()).await?;
     clients.stop().await?;
     let before = cluster.history().record();
-    cluster.restart(&cluster.ids()).await?;
+    sites.truncate(cluster.ids().len() / 2 + 1);
+    cluster.restart(&sites.iter().filter_map(|site| site.node).collect::<Vec<_>>()).await?;
     let listed = || async { sites.first()?.tokens().await.ok() };
     let listing = wait::until("a list of tokens", START_LIMIT, listed).await?;
     load::send_again(sites, &users, &before, load::ALL, choices).await;
