@@ -420,7 +420,10 @@ impl<S: Replica, O: Outside> Runner<S, O> {
             let answers = &progress.answers;
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
             let mut decide = || decide_by(state, configuration.clone(), facts, job.terms, job.rules);
+            let began = job.lists.then(Instant::now);
             let step = if progress.turns.is_long() { apart(decide) } else { decide() };
+            // The limit is for waiting. A list that took longer to find would be thrown away when it is ready, every time.
+            progress.deadline += began.map_or(Duration::ZERO, |began| began.elapsed());
             let questions = match step {
                 Step::Done(decision) => return Ok(decision),
                 Step::Defect(defect) => return Err(defect.into()),

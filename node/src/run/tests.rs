@@ -244,6 +244,32 @@ async fn a_commit_has_the_time_of_its_request_and_a_little_more() {
     assert!(started.elapsed() >= runner.patience + COMMIT_GRACE);
 }
 
+/// Lists, and computes for a while to do so.
+struct Search(Duration);
+
+impl Request for Search {
+    type Reply = ();
+    const LISTS: bool = true;
+
+    fn decide(&self, _: &mut Context<'_>) -> Result<(), Stop> {
+        let began = Instant::now();
+        while let Some(rest) = self.0.checked_sub(began.elapsed()) {
+            std::thread::park_timeout(rest);
+        }
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn the_time_it_takes_to_find_a_list_is_not_taken_from_its_commit() {
+    let mut runner = runner(Script::new([]));
+    runner.patience = Duration::from_millis(30);
+    let (search, started) = (Search(COMMIT_GRACE * 2), Instant::now());
+    let result = runner.run(&search, Caller::default()).await;
+    assert!(matches!(result, Err(RunError::OutcomeUnknown)));
+    assert!(started.elapsed() >= search.0 + runner.patience + COMMIT_GRACE);
+}
+
 /// A cluster without a majority answers no commit and no barrier.
 #[tokio::test]
 async fn what_only_reads_is_answered_without_the_cluster() {
