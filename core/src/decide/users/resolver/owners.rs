@@ -76,6 +76,8 @@ pub(super) fn compare_ids(
     from: &ResolverRef,
     to: &ResolverRef,
 ) -> Result<NewIds, Stop> {
+    // One at a time: the request holds the users of two stores, and then thousands of tokens.
+    cx.wait_turn(LongList::Tokens, None)?;
     let mut all = Vec::new();
     for resolver in [from, to] {
         let Some(users) = search_in(cx, resolver, &[])? else {
@@ -136,8 +138,6 @@ impl Request for MigrateResolver {
         if from.spec == to.spec {
             return Err(Refusal::Other("the two resolvers are the same".to_owned()).into());
         }
-        // One at a time: it holds the users of two stores, and thousands of tokens.
-        cx.wait_turn(LongList::Tokens, None)?;
         let ids = compare_ids(cx, &from, &to)?;
         let Moved { tokens, of } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
         cx.note(&format!("{tokens} tokens of {of} migrated from {} to {}", from_view.name, to_view.name));

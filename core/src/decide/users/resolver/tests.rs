@@ -422,7 +422,9 @@ fn another_user_id_attribute_gives_the_tokens_their_owners_new_ids() {
     changed.parameters.insert("UIDTYPE".into(), Parameter::Plain("DN".into()));
     let new = ResolverRef { definition: Arc::new(changed), ..old };
     state.answers.push((search(new), users("new", &["alice"])));
+    state.turns.clear();
     state.run(&ldap("corp", "corp", &[("UIDTYPE", Some("DN"))])).unwrap();
+    assert_eq!(state.turns, [LongList::Tokens, LongList::Users]);
     let owner_now = |serial: &str| state.token(serial).owner.clone();
     assert_eq!(owner_now("T1"), Some(owner("new-alice")));
     assert_eq!(owner_now("T2"), Some(owner("old-gone")));
