@@ -108,6 +108,11 @@ impl Cache {
         self.entries.back().map(|entry| entry.log_id).or(self.purged)
     }
 
+    /// The vote that made this node the leader, while it is that.
+    fn won_by(&self, node: NodeId) -> Option<Vote> {
+        self.vote.filter(|vote| vote.committed && vote.leader_id.node_id == node)
+    }
+
     fn push(&mut self, entry: Entry) -> Result<(), LogStoreError> {
         let found = entry.log_id.index;
         match self.last() {
@@ -148,6 +153,7 @@ impl Cache {
 /// Reads the entries in memory.
 #[derive(Clone, Debug)]
 pub struct LogReader {
+    node: NodeId,
     cache: Arc<Mutex<Cache>>,
 }
 
@@ -188,7 +194,7 @@ impl LogStore {
             cache.bytes += size(&entry);
             cache.entries.push_back(entry);
         }
-        let reader = LogReader { cache: Arc::new(Mutex::new(cache)) };
+        let reader = LogReader { node, cache: Arc::new(Mutex::new(cache)) };
         Ok(Self { node, wal, reader, send_ahead: Box::new(drop) })
     }
 
@@ -198,7 +204,7 @@ impl LogStore {
 
     /// The request for an entry that is about to be appended, if it is a batch of this node as the leader.
     fn request_for(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
-        let vote = cache.vote.filter(|vote| vote.committed && vote.leader_id.node_id == self.node)?;
+        let vote = cache.won_by(self.node)?;
         let is_own_batch =
             entry.log_id.leader_id == vote.leader_id && matches!(entry.payload, EntryPayload::Normal(_));
         is_own_batch.then(|| AppendEntriesRequest {
@@ -251,6 +257,11 @@ impl LogReader {
     pub fn last_log_id(&self) -> Option<LogId> {
         locked(&self.cache).last()
     }
+
+    /// This node's vote, if it is later than that one. It is saved before a later leader changes the log.
+    pub(crate) fn vote_after(&self, former: Vote) -> Option<Vote> {
+        locked(&self.cache).vote.filter(|vote| *vote > former)
+    }
 }
 
 impl RaftLogReader<TypeConfig> for LogReader {
@@ -287,6 +298,10 @@ impl RaftLogReader<TypeConfig> for LogReader {
             found.push(entry.clone());
         }
         if found.first().is_none_or(|entry| entry.log_id.index != start) {
+            // A task that has outlived this node's leadership may ask for what is gone. An error would stop the node.
+            if cache.won_by(self.node).is_none() {
+                return Ok(Vec::new());
+            }
             let error = LogStoreError::Missing {
                 index: start,
                 first: cache.entries.front().map(|entry| entry.log_id.index),
@@ -478,7 +493,7 @@ mod tests {
             let payload = EntryPayload::Normal(Payload(vec![0; 1000 - ENTRY_OVERHEAD].into()));
             cache.push(Entry { log_id, payload }).unwrap();
         }
-        let log = LogReader { cache: Arc::new(Mutex::new(cache)) };
+        let log = LogReader { node: 1, cache: Arc::new(Mutex::new(cache)) };
         let table = [
             (10_000, 20, None),
             (9_999, 20, Some(11)),

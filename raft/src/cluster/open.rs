@@ -225,7 +225,8 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
     let peers = Arc::new(Peers::new(&config, cluster, disk.own.clone(), levels, clock.clone()));
     let sender = peers.clone();
     disk.log.send_ahead_by(Box::new(move |request| sender.send_ahead(request)));
-    let raft = Raft::new(config.node_id, raft_config(&config)?, Network(peers.clone()), disk.log, disk.state)
+    let network = Network { peers: peers.clone(), log: disk.reader.clone() };
+    let raft = Raft::new(config.node_id, raft_config(&config)?, network, disk.log, disk.state)
         .await
         .map_err(|error: Fatal<NodeId>| OpenError::Raft(error.to_string()))?;
     let (store, service) = assemble(

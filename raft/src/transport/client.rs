@@ -38,6 +38,7 @@ use crate::{
     election::reached,
     identity::OwnIdentity,
     level::Levels,
+    log_store::LogReader,
     status::Member,
     type_config::{ClusterId, LogId, NodeId, NodeInfo, TypeConfig, Vote},
 };
@@ -293,17 +294,21 @@ impl Peers {
 
 /// Hands openraft the connections of [`Peers`].
 #[derive(Clone, Debug)]
-pub(crate) struct Network(pub(crate) Arc<Peers>);
+pub(crate) struct Network {
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) log: LogReader,
+}
 
 impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Connection;
 
     async fn new_client(&mut self, target: NodeId, node: &NodeInfo) -> Connection {
-        let channels = self.0.channels(target, &node.raft_addr);
+        let channels = self.peers.channels(target, &node.raft_addr);
         if let Err(error) = &channels {
             tracing::error!(node = target, address = node.raft_addr, error = %error, "cannot use the address of a member");
         }
-        Connection { target, peers: self.0.clone(), channels: channels.ok(), line: Line::to(target) }
+        let Self { peers, log } = self.clone();
+        Connection { target, peers, log, channels: channels.ok(), line: Line::to(target) }
     }
 }
 
@@ -311,6 +316,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 pub(crate) struct Connection {
     target: NodeId,
     peers: Arc<Peers>,
+    log: LogReader,
     /// `None` when the address is invalid.
     channels: Option<PeerChannels>,
     line: Line,
@@ -342,6 +348,11 @@ impl RaftNetwork<TypeConfig> for Connection {
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
         self.peers.silence_ended().await;
+        // openraft does not stop a deposed leader's tasks. They may have read its successor's entries, and a member that is still
+        // in the old term would put those behind entries that the successor never had. This reply ends the task.
+        if let Some(later) = self.log.vote_after(rpc.vote) {
+            return Ok(AppendEntriesResponse::HigherVote(later));
+        }
         let request = convert::append_to_proto(self.peers.header(self.target), rpc);
         let client = &mut self.channels.as_mut().ok_or_else(unusable)?.raft;
         let more_follows = self.peers.backlog.get().is_some_and(Backlog::is_waiting);

@@ -180,7 +180,7 @@ fn a_leader_comes_back_as_a_candidate_whichever_version_wrote_or_reads_its_log()
 }
 
 #[test]
-fn a_read_for_a_follower_is_limited_in_bytes_and_never_empty() {
+fn a_read_for_a_follower_is_limited_in_bytes_and_never_empty_at_a_leader() {
     use openraft::storage::RaftLogStorageExt;
 
     let dir = tempfile::tempdir().unwrap();
@@ -196,7 +196,10 @@ fn a_read_for_a_follower_is_limited_in_bytes_and_never_empty() {
         assert_eq!(count(2).await, 1);
         assert_eq!(count(3).await, 1, "one that is too long is sent alone");
         assert_eq!(count(4).await, 1);
-        assert!(log.limited_get_log_entries(5, 6).await.is_err());
+        log.save_vote(&Vote::new_committed(4, 0)).await.unwrap();
+        assert!(log.limited_get_log_entries(5, 6).await.is_err(), "a leader has what it sends");
+        log.save_vote(&Vote::new(5, 2)).await.unwrap();
+        assert_eq!(log.limited_get_log_entries(5, 6).await.unwrap(), [], "a former one need not");
         assert!(log.blocking_append([normal(7, 1)]).await.is_err(), "a hole is refused");
     });
 }

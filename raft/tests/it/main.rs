@@ -11,6 +11,8 @@ mod cluster;
 #[cfg(test)]
 mod conformance;
 #[cfg(test)]
+mod deposed;
+#[cfg(test)]
 mod divergence;
 #[cfg(test)]
 mod durability;

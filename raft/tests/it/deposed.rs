@@ -1,0 +1,67 @@
+//! A former leader that still owes entries to a member.
+//!
+//! openraft's task for that member outlives the office. It tries once more when its pause is over, whatever has become of the log.
+
+use std::time::Duration;
+
+use crate::support::{Nodes, committed, counter, holds, set, short_log, until};
+
+/// After this long without an answer, the first pause of a whole second has just begun.
+const UNTIL_LONG_PAUSE: Duration = Duration::from_millis(1600);
+/// Longer than any pause.
+const PAST_THE_PAUSE: Duration = Duration::from_millis(1500);
+
+/// Who is who after the hand-over.
+struct Roles {
+    former: u64,
+    successor: u64,
+    away: u64,
+}
+
+/// Kills a follower, commits without it, and hands over to the third node while the leader pauses.
+async fn hand_over_with_entries_owed(nodes: &mut Nodes) -> Roles {
+    let (former, away) = (nodes.leader().await, nodes.a_follower().await);
+    committed(nodes.get(former).commit(set("t", 1)).await);
+    nodes.agreed().await;
+    nodes.kill(away).await;
+    let pause = tokio::time::sleep(UNTIL_LONG_PAUSE);
+    for value in 2..=10 {
+        committed(nodes.get(former).commit(set("t", value)).await);
+    }
+    pause.await;
+    let successor = nodes.a_follower().await;
+    nodes.hand_over(successor).await;
+    Roles { former, successor, away }
+}
+
+#[tokio::test]
+async fn a_former_leader_lives_on_when_the_entries_that_it_owed_are_gone() {
+    let mut nodes = Nodes::cluster(3, |config| config.snapshot = short_log()).await;
+    let roles = hand_over_with_entries_owed(&mut nodes).await;
+    let former = nodes.get(roles.former);
+    former.snapshot().await.unwrap();
+    until("there is a snapshot", || former.status().snapshot_index > 0).await;
+    holds("the former leader runs", PAST_THE_PAUSE, || former.is_running()).await;
+    committed(former.commit(set("t", 11)).await);
+    nodes.start(roles.away).await;
+    assert_eq!(counter(&*nodes.agreed().await, "t"), 11);
+}
+
+/// By then its log may hold entries of its successor, which would land behind other entries than they belong behind.
+#[tokio::test]
+async fn a_former_leader_sends_nothing_to_a_member_that_still_believes_in_it() {
+    let mut nodes = Nodes::cluster(3, |_| {}).await;
+    let leader = nodes.get(nodes.leader().await);
+    let term = leader.status().term;
+    let roles = hand_over_with_entries_owed(&mut nodes).await;
+    nodes.kill(roles.successor).await;
+    let back = nodes.start(roles.away).await;
+    until("the member hears of a later term", || {
+        let value = counter(&*back.view(), "t");
+        let is_later = back.status().term > term;
+        assert!(is_later || value <= 1, "it got entries in the former leader's term");
+        is_later
+    })
+    .await;
+    assert_eq!(counter(&*nodes.agreed().await, "t"), 10);
+}
