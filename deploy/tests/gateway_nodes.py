@@ -87,6 +87,9 @@ class Nodes:
         wait_for("the nodes", self.are_ready)
 
     def are_ready(self):
+        for process, address in zip(self.processes, NAMES.values(), strict=True):
+            log = self.folder / f"{address}.log"
+            assert process.poll() is None, f"{log.read_text()[-6000:]}\nthe node at {address} has ended"
         try:
             return all(urllib.request.urlopen(f"{url}/readyz", timeout=5, context=self.tls) for url in URLS)
         except OSError:
