@@ -13,6 +13,7 @@ use crate::{
     proposer::{Leader, leader_of},
     transport::forward::{Answer, Forwarder},
     type_config::TypeConfig,
+    vital,
 };
 
 /// Readers that may wait.
@@ -31,13 +32,13 @@ type Waiter = oneshot::Sender<Result<u64, NoReadIndex>>;
 pub(crate) struct ReadIndexes(mpsc::Sender<Waiter>);
 
 impl ReadIndexes {
-    /// Starts collecting; `round` fetches the read index. Must be called on the runtime of Raft.
-    fn start<F>(round: impl Fn() -> F + Send + 'static) -> Self
+    /// With the task that collects; `round` fetches the read index.
+    fn new<F>(round: impl Fn() -> F + Send + 'static) -> (Self, impl Future<Output = ()> + Send)
     where
         F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
     {
         let (sender, mut waiters) = mpsc::channel::<Waiter>(QUEUE);
-        tokio::spawn(async move {
+        let task = async move {
             let mut waiting = Vec::new();
             while waiters.recv_many(&mut waiting, QUEUE).await > 0 {
                 // Only readers that asked before the round began may use its result.
@@ -47,25 +48,33 @@ impl ReadIndexes {
                     let _ = waiter.send(index);
                 }
             }
-        });
-        Self(sender)
+        };
+        (Self(sender), task)
+    }
+
+    /// Starts collecting. Must be called on the runtime of Raft.
+    fn start<F>(raft: &Raft<TypeConfig>, round: impl Fn(Raft<TypeConfig>) -> F + Send + 'static) -> Self
+    where
+        F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
+    {
+        let asked = raft.clone();
+        let (indexes, task) = Self::new(move || round(asked.clone()));
+        vital::spawn(raft, task);
+        indexes
     }
 
     /// Read indexes from this node as the leader; refused when it is not.
-    pub(crate) fn of_leader(raft: Raft<TypeConfig>) -> Self {
-        Self::start(move || {
-            let raft = raft.clone();
-            async move {
-                let (index, _) = raft.get_read_log_id().await.map_err(|_| NoReadIndex)?;
-                Ok(index.map_or(0, |id| id.index))
-            }
+    pub(crate) fn of_leader(raft: &Raft<TypeConfig>) -> Self {
+        Self::start(raft, async |raft| {
+            let (index, _) = raft.get_read_log_id().await.map_err(|_| NoReadIndex)?;
+            Ok(index.map_or(0, |id| id.index))
         })
     }
 
     /// Read indexes from whoever leads.
-    pub(crate) fn of_cluster(raft: Raft<TypeConfig>, here: Self, forwarder: Arc<Forwarder>) -> Self {
-        Self::start(move || {
-            let (raft, here, forwarder) = (raft.clone(), here.clone(), forwarder.clone());
+    pub(crate) fn of_cluster(raft: &Raft<TypeConfig>, here: Self, forwarder: Arc<Forwarder>) -> Self {
+        Self::start(raft, move |raft| {
+            let (here, forwarder) = (here.clone(), forwarder.clone());
             async move {
                 match leader_of(&server_metrics(&raft)) {
                     Leader::Here => here.index().await,
@@ -105,7 +114,7 @@ mod tests {
         let rounds = Arc::new(AtomicU64::new(0));
         let gate = Arc::new(Semaphore::new(0));
         let (counted, opened) = (rounds.clone(), gate.clone());
-        let reads = ReadIndexes::start(move || {
+        let (reads, task) = ReadIndexes::new(move || {
             let (rounds, gate) = (counted.clone(), opened.clone());
             async move {
                 let round = rounds.fetch_add(1, Ordering::SeqCst);
@@ -113,6 +122,7 @@ mod tests {
                 Ok(round)
             }
         });
+        tokio::spawn(task);
         let first = tokio::spawn({
             let reads = reads.clone();
             async move { reads.index().await }

@@ -26,10 +26,12 @@ use crate::{
     clock::Clock,
     codec,
     election::{reached, server_metrics},
+    fault::{self, Step},
     histogram::{self, Histogram},
     queue::{Bell, Reader, Refused, Writer, queue},
     transport::proto::{self, forward_reply::Reply},
     type_config::{BatchReply, NodeId, TypeConfig},
+    vital,
 };
 
 /// Commands that may wait. Beyond this they are refused: this is where an overloaded cluster pushes back.
@@ -163,7 +165,7 @@ impl Batcher {
     /// Starts the queue. Must be called on the runtime of Raft.
     pub(crate) fn start(
         node: NodeId,
-        raft: Raft<TypeConfig>,
+        raft: &Raft<TypeConfig>,
         clock: Arc<Clock>,
         quorum_limit: Duration,
     ) -> Self {
@@ -172,14 +174,14 @@ impl Batcher {
         let counters = Arc::new(BatchCounters::default());
         let worker = Worker {
             node,
-            raft,
+            raft: raft.clone(),
             clock,
             quorum_limit,
             proposals,
             turn: turn.clone(),
             counters: counters.clone(),
         };
-        tokio::spawn(worker.run());
+        vital::spawn(raft, worker.run());
         Self { queue: Arc::new(queue), turn, counters }
     }
 
@@ -277,6 +279,7 @@ impl Worker {
         if taken.is_empty() {
             return;
         }
+        fault::take(Step::Batch);
         let started = Instant::now();
         let (commands, answers): (Vec<_>, Vec<_>) =
             taken.into_iter().map(|proposal| (proposal.command, proposal.answer)).unzip();

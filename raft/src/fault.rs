@@ -11,6 +11,8 @@ use std::{io, time::Duration};
 /// A step of an entry; each is taken by a task or thread of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
+    /// The leader makes it of the commands that wait.
+    Batch,
     /// Raft's core adds it to the log.
     Append,
     /// It is written to the disk.
@@ -153,6 +155,7 @@ mod watched {
                 "disk-full" => faults.disk_full = true,
                 "snapshot" => faults.snapshot = positive,
                 "keep-entries" => faults.keep_entries = positive,
+                "panic-in-batch" => faults.panic = Some(Step::Batch),
                 "panic-in-append" => faults.panic = Some(Step::Append),
                 "panic-in-write" => faults.panic = Some(Step::Write),
                 "panic-in-apply" => faults.panic = Some(Step::Apply),

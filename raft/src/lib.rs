@@ -43,5 +43,6 @@ mod status;
 mod transport;
 #[doc(hidden)]
 pub mod type_config;
+mod vital;
 #[doc(hidden)]
 pub mod wal;

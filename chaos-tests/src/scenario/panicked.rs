@@ -14,7 +14,7 @@ use crate::scenario::{self, Figures};
 use crate::wait;
 
 /// The switches of `raft/src/fault.rs`.
-const PANICS: [&str; 3] = ["panic-in-append", "panic-in-write", "panic-in-apply"];
+const PANICS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write", "panic-in-apply"];
 
 /// One round for each place of a panic, during logins.
 ///

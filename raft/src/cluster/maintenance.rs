@@ -24,6 +24,7 @@ use crate::{
     state_store::Published,
     transport::forward::{Answer, Forwarder},
     type_config::{NodeId, TypeConfig},
+    vital,
     wal::WalMetrics,
 };
 
@@ -50,7 +51,7 @@ pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forward
         commit_timeout: config.commit_timeout,
         distrust_until: Instant::now() + config.clock_distrust,
     };
-    tokio::spawn(timekeeper.run());
+    vital::spawn(raft, timekeeper.run());
     tokio::spawn(make_snapshots(
         inner.node,
         raft.clone(),

@@ -42,6 +42,7 @@ use crate::{
         server::{self, Service},
     },
     type_config::{ClusterId, NodeId, TypeConfig},
+    vital,
     wal::{WalConfig, WalMetrics},
 };
 
@@ -246,7 +247,7 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
         },
         cluster,
     );
-    tokio::spawn(async move {
+    vital::spawn(&store.inner.raft, async move {
         if let Err(error) = server::serve(server, Arc::new(service), listener).await {
             tracing::error!(error = %error, "no longer listening for other nodes");
         }
@@ -260,11 +261,11 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
     let (node, timing) = (config.node_id, config.timing);
     let heard = Arc::new(Heard::new());
     let quorum_limit = Duration::from_millis(timing.election_max_ms);
-    let batcher = Batcher::start(node, raft.clone(), clock.clone(), quorum_limit);
+    let batcher = Batcher::start(node, &raft, clock.clone(), quorum_limit);
     peers.follow(batcher.backlog());
     let forwarder = Arc::new(Forwarder::new(peers.clone(), runtime.handle.clone()));
-    let own_reads = ReadIndexes::of_leader(raft.clone());
-    let read_indexes = ReadIndexes::of_cluster(raft.clone(), own_reads.clone(), forwarder.clone());
+    let own_reads = ReadIndexes::of_leader(&raft);
+    let read_indexes = ReadIndexes::of_cluster(&raft, own_reads.clone(), forwarder.clone());
     let proposer = Proposer { raft: raft.clone(), batcher: batcher.clone(), forwarder: forwarder.clone() };
     let sessions = Arc::new(Sessions::new(node, proposer.clone()));
     let membership =
@@ -339,8 +340,8 @@ fn start_drivers(inner: &Inner) {
         timing: inner.timing,
         node: inner.node,
     };
-    tokio::spawn(driver.run());
-    tokio::spawn(election::fall_silent(inner.raft.clone(), inner.peers.clone(), inner.timing));
+    vital::spawn(&inner.raft, driver.run());
+    vital::spawn(&inner.raft, election::fall_silent(inner.raft.clone(), inner.peers.clone(), inner.timing));
     let repair = HistoryRepair {
         node: inner.node,
         raft: inner.raft.clone(),
