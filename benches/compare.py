@@ -5,6 +5,7 @@ Needs `cargo build --release -p tessera -p tessera-benches`, and a machine that 
 """
 
 import argparse
+import random
 import tempfile
 from contextlib import ExitStack
 from dataclasses import dataclass, field
@@ -55,6 +56,15 @@ def start(wish: argparse.Namespace, servers: ExitStack) -> list[Contestant]:
     return contestants
 
 
+def in_turns(contestants: list[Contestant], clients: int, wish: argparse.Namespace) -> list[list[dict[str, Any]]]:
+    """The runs of each contestant. Every round has another order, because a run is slower or faster by what came before it."""
+    results: list[list[dict[str, Any]]] = [[] for _ in contestants]
+    for _ in range(wish.rounds):
+        for one, runs in random.sample(list(zip(contestants, results, strict=True)), len(contestants)):
+            runs.append(one.server.load(clients, wish.seconds, *one.options))
+    return results
+
+
 def row(name: str, clients: int, runs: list[dict[str, Any]], ours: list[dict[str, Any]]) -> str:
     p50, p99 = (median(run["latency_us"][part] for run in runs) / 1000 for part in ("p50", "p99"))
     ratios = [our["throughput"] / run["throughput"] for our, run in zip(ours, runs, strict=True)]
@@ -70,8 +80,7 @@ def main() -> None:
         contestants = start(wish, servers)
         print("| clients | | per second | p50 | p99 | three nodes to this |\n|---|---|---|---|---|---|")
         for clients in wish.clients:
-            rounds = [[one.server.load(clients, wish.seconds, *one.options) for one in contestants] for _ in range(wish.rounds)]
-            results = [list(runs) for runs in zip(*rounds, strict=True)]
+            results = in_turns(contestants, clients, wish)
             for one, runs in zip(contestants, results, strict=True):
                 print(row(one.name, clients, runs, results[0]), flush=True)
 
