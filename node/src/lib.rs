@@ -54,5 +54,6 @@ pub use rotation::KeyStatus;
 pub use run::{RunDefect, RunError};
 pub use scout::Scout;
 pub use tessera_raft::apart::apart;
+pub use tessera_raft::job::keep_at;
 pub use turns::{Pinned, Turns};
 pub use vitals::{Trouble, troubles, warnings};

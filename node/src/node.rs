@@ -20,6 +20,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
 use tessera_raft::cluster::{CommitError, OpenError, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
+use tessera_raft::job::keep_at;
 use tessera_raft::level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
@@ -155,21 +156,22 @@ impl Node {
             return Err(StartError::WrongKeys(Fatal::WrongKeys));
         }
         let node = Self::assemble(store, config, node_keys, metrics);
+        // This only hands each request to a task of its own, and could not get its queue a second time.
         node.spawn(admission::answer_joins(node.clone()));
-        node.spawn(admission::enter(node.clone()));
-        node.spawn(admission::watch_place(node.clone()));
-        node.spawn(autopilot::run(node.clone()));
-        node.spawn(rotation::watch_keys(node.clone()));
-        node.spawn(rotation::watch_key_file(node.clone()));
-        node.spawn(rotation::reseal(node.clone()));
-        node.spawn(outbox::deliver(node.clone()));
-        node.spawn(background::remove_expired(node.clone()));
-        node.spawn(background::watch_store(node.clone()));
-        node.spawn(background::raise_level(node.clone()));
-        node.spawn(retention::keep_to_limits(node.clone()));
-        node.spawn(audit::seal::keep_sealed(node.clone()));
-        node.spawn(upgrade::upgrade(node.clone()));
-        node.spawn(telemetry::follow(node.clone()));
+        node.start_job("admission", admission::enter);
+        node.start_job("place in the cluster", admission::watch_place);
+        node.start_job("members", autopilot::run);
+        node.start_job("key check", rotation::watch_keys);
+        node.start_job("key file", rotation::watch_key_file);
+        node.start_job("key rotation", rotation::reseal);
+        node.start_job("outbox", outbox::deliver);
+        node.start_job("expiry of records", background::remove_expired);
+        node.start_job("disk and clock", background::watch_store);
+        node.start_job("format level", background::raise_level);
+        node.start_job("limits of the audit trail", retention::keep_to_limits);
+        node.start_job("signing of the audit trail", audit::seal::keep_sealed);
+        node.start_job("upgrade", upgrade::upgrade);
+        node.start_job("log levels", telemetry::follow);
         Ok(node)
     }
 
@@ -199,6 +201,11 @@ impl Node {
             search_turns: Arc::new(Semaphore::new(SEARCHES_MAX)),
         };
         Self { inner: Arc::new(inner) }
+    }
+
+    fn start_job<Job: Future<Output = ()> + Send + 'static>(&self, name: &'static str, job: fn(Self) -> Job) {
+        let node = self.clone();
+        self.spawn(keep_at(name, move || job(node.clone())));
     }
 
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {

@@ -19,6 +19,7 @@ mod histogram;
 #[doc(hidden)]
 pub mod history;
 mod identity;
+pub mod job;
 pub mod level;
 mod lock;
 #[doc(hidden)]

@@ -23,6 +23,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Keeps the history complete.
+#[derive(Clone)]
 pub(crate) struct HistoryRepair {
     pub(crate) node: NodeId,
     pub(crate) raft: Raft<TypeConfig>,

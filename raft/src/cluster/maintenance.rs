@@ -13,9 +13,10 @@ use crate::{
     batch::{Command, encode_command},
     checkpoint::{self, Comparison},
     clock::{Clock, counted},
-    config::{SnapshotPolicy, StoreConfig},
+    config::StoreConfig,
     election::{is_running, reached, server_metrics},
     fault,
+    job::keep_at,
     level::TIME_LEVEL,
     log_store::LogReader,
     membership::Membership,
@@ -52,33 +53,53 @@ pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forward
         distrust_until: Instant::now() + config.clock_distrust,
     };
     vital::spawn(raft, timekeeper.run());
-    tokio::spawn(make_snapshots(
-        inner.node,
-        raft.clone(),
-        config.snapshot,
-        inner.published.clone(),
-        inner.wal.clone(),
-        inner.log.clone(),
-    ));
-    tokio::spawn(expire_sessions(
-        raft.clone(),
-        config.session_idle,
-        config.commit_timeout,
-        inner.clock.clone(),
-        inner.published.clone(),
-        proposer.clone(),
-    ));
-    tokio::spawn(open_session(raft.clone(), config.commit_timeout, inner.sessions.clone()));
-    tokio::spawn(complete_changes(raft.clone(), inner.membership.clone()));
-    let comparison = &inner.comparison;
-    tokio::spawn(checkpoint::compute(inner.published.clone(), comparison.checkpoints.clone()));
-    tokio::spawn(comparison.clone().run());
-    tokio::spawn(make_checkpoints(
-        config.checkpoint_interval,
-        config.commit_timeout,
-        inner.published.clone(),
-        comparison.clone(),
-    ));
+    let parts = Arc::new(Parts {
+        node: inner.node,
+        raft: raft.clone(),
+        config: config.clone(),
+        clock: inner.clock.clone(),
+        published: inner.published.clone(),
+        wal: inner.wal.clone(),
+        log: inner.log.clone(),
+        proposer: proposer.clone(),
+        sessions: inner.sessions.clone(),
+        membership: inner.membership.clone(),
+        comparison: inner.comparison.clone(),
+    });
+    parts.start("snapshots", make_snapshots);
+    parts.start("expiry of sessions", expire_sessions);
+    parts.start("first session", open_session);
+    parts.start("change of members", complete_changes);
+    parts.start("checkpoints", make_checkpoints);
+    parts.start("digests", |parts| {
+        checkpoint::compute(parts.published.clone(), parts.comparison.checkpoints.clone())
+    });
+    parts.start("comparison of digests", |parts| parts.comparison.clone().run());
+}
+
+/// What the jobs work with.
+struct Parts {
+    node: NodeId,
+    raft: Raft<TypeConfig>,
+    config: StoreConfig,
+    clock: Arc<Clock>,
+    published: Arc<Published>,
+    wal: Arc<WalMetrics>,
+    log: LogReader,
+    proposer: Proposer,
+    sessions: Arc<Sessions>,
+    membership: Arc<Membership>,
+    comparison: Comparison,
+}
+
+impl Parts {
+    fn start<Job>(self: &Arc<Self>, name: &'static str, job: fn(Arc<Self>) -> Job)
+    where
+        Job: Future<Output = ()> + Send + 'static,
+    {
+        let parts = self.clone();
+        tokio::spawn(keep_at(name, move || job(parts.clone())));
+    }
 }
 
 /// Keeps the cluster's time: a follower asks the leader for it, the leader compares it with the members' clocks.
@@ -153,14 +174,9 @@ impl Timekeeper {
 
 /// Makes a snapshot when enough has happened since the last one, and shortens a log that is long although few entries are
 /// kept: all of it is in memory, and is read at the next start.
-async fn make_snapshots(
-    node: NodeId,
-    raft: Raft<TypeConfig>,
-    policy: SnapshotPolicy,
-    published: Arc<Published>,
-    wal: Arc<WalMetrics>,
-    log: LogReader,
-) {
+async fn make_snapshots(parts: Arc<Parts>) {
+    let Parts { node, raft, config, published, wal, log, .. } = &*parts;
+    let policy = config.snapshot;
     let mut ticks = interval(SNAPSHOT_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let spread = SNAPSHOT_SPREAD.min(policy.pause) / 4 * u32::try_from(node % 4).unwrap_or_default();
@@ -169,7 +185,7 @@ async fn make_snapshots(
     let mut asked = fault::snapshot_number();
     loop {
         ticks.tick().await;
-        if !is_running(&raft) {
+        if !is_running(raft) {
             return;
         }
         let snapshot = raft.metrics().borrow().snapshot.map(|id| id.index);
@@ -197,13 +213,9 @@ async fn make_snapshots(
 }
 
 /// The leader puts a checkpoint into the log when the last one is old enough and something was applied behind it.
-async fn make_checkpoints(
-    pause: Duration,
-    commit_timeout: Duration,
-    published: Arc<Published>,
-    comparison: Comparison,
-) {
-    let mut ticks = interval(pause);
+async fn make_checkpoints(parts: Arc<Parts>) {
+    let Parts { config, published, comparison, .. } = &*parts;
+    let mut ticks = interval(config.checkpoint_interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
@@ -218,28 +230,23 @@ async fn make_checkpoints(
             continue;
         }
         // A failure is no matter: the next leader, or this one a little later, does it again.
-        if let Err(error) = comparison.checkpoint(Instant::now() + commit_timeout).await {
+        if let Err(error) = comparison.checkpoint(Instant::now() + config.commit_timeout).await {
             tracing::debug!(error = %error, "no checkpoint was made");
         }
     }
 }
 
 /// The leader forgets sessions that were not used for long. Nothing is proposed while there are none.
-async fn expire_sessions(
-    raft: Raft<TypeConfig>,
-    idle: Duration,
-    commit_timeout: Duration,
-    clock: Arc<Clock>,
-    published: Arc<Published>,
-    proposer: Proposer,
-) {
+async fn expire_sessions(parts: Arc<Parts>) {
+    let Parts { raft, config, clock, published, proposer, .. } = &*parts;
+    let idle = config.session_idle;
     let mut ticks = interval((idle / 10).clamp(Duration::from_millis(100), Duration::from_secs(60)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let idle_ms = u64::try_from(idle.as_millis()).unwrap_or(u64::MAX);
     loop {
         ticks.tick().await;
-        if server_metrics(&raft).state != ServerState::Leader {
-            if !is_running(&raft) {
+        if server_metrics(raft).state != ServerState::Leader {
+            if !is_running(raft) {
                 return;
             }
             continue;
@@ -251,26 +258,26 @@ async fn expire_sessions(
         }
         // A failure is no matter: the next leader, or this one a little later, does it again.
         if let Ok(command) = encode_command(&Command::ExpireSessions { idle_since }) {
-            let _ = proposer.propose(command, Instant::now() + commit_timeout).await;
+            let _ = proposer.propose(command, Instant::now() + config.commit_timeout).await;
         }
     }
 }
 
 /// Opens the node's first session as soon as there is a leader.
-async fn open_session(raft: Raft<TypeConfig>, limit: Duration, sessions: Arc<Sessions>) {
-    let mut metrics = raft.server_metrics();
+async fn open_session(parts: Arc<Parts>) {
+    let mut metrics = parts.raft.server_metrics();
     while reached(&mut metrics, |metrics| leader_of(metrics) != Leader::Nobody).await {
-        if sessions.open(limit).await {
+        if parts.sessions.open(parts.config.commit_timeout).await {
             return;
         }
     }
 }
 
 /// On becoming leader: a change that stopped half way is completed.
-async fn complete_changes(raft: Raft<TypeConfig>, membership: Arc<Membership>) {
-    let mut metrics = raft.server_metrics();
+async fn complete_changes(parts: Arc<Parts>) {
+    let mut metrics = parts.raft.server_metrics();
     while reached(&mut metrics, |metrics| metrics.state == ServerState::Leader).await {
-        if let Err(error) = membership.complete_joint_change().await {
+        if let Err(error) = parts.membership.complete_joint_change().await {
             tracing::warn!(error = %error, "cannot complete the change of members");
         }
         if !reached(&mut metrics, |metrics| metrics.state != ServerState::Leader).await {

@@ -26,6 +26,7 @@ use crate::{
     fault,
     history::{History, HistoryError},
     identity::{IdentityError, OwnIdentity},
+    job::keep_at,
     level::Levels,
     log_store::{LogOpenError, LogReader, LogStore},
     membership::Membership,
@@ -349,5 +350,5 @@ fn start_drivers(inner: &Inner) {
         published: inner.published.clone(),
         history: inner.history.clone(),
     };
-    tokio::spawn(repair.run());
+    tokio::spawn(keep_at("repair of the audit trail", move || repair.clone().run()));
 }

@@ -1,0 +1,47 @@
+//! Jobs that a node does beside requests, and can do without for a while.
+
+use std::panic::AssertUnwindSafe;
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use tokio::time::sleep;
+
+/// The pause after a first panic. It doubles with each one, because the same data may well cause the next.
+const PAUSE_MIN: Duration = Duration::from_millis(250);
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+
+/// Does a job to its end, and starts it anew after each panic. The log calls it by this name.
+///
+/// Ending the node would be no cure: most jobs are the leader's, so they would end every leader in turn.
+pub async fn keep_at<Job: Future<Output = ()>>(name: &'static str, mut start: impl FnMut() -> Job) {
+    let mut pause = PAUSE_MIN;
+    while AssertUnwindSafe(start()).catch_unwind().await.is_err() {
+        tracing::error!(job = name, pause_ms = pause.as_millis(), "a job has panicked and starts anew");
+        sleep(pause).await;
+        pause = (pause * 2).min(PAUSE_MAX);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::task::yield_now;
+    use tokio::time::Instant;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_job_starts_anew_after_ever_longer_pauses_until_it_ends_by_itself() {
+        let mut starts = Vec::new();
+        keep_at("test", || {
+            starts.push(Instant::now());
+            let round = starts.len();
+            async move {
+                yield_now().await;
+                assert!(round >= 3, "a panic on demand");
+            }
+        })
+        .await;
+        let [first, second, third] = starts[..] else { panic!("{} starts", starts.len()) };
+        assert!(second - first >= PAUSE_MIN && third - second >= 2 * PAUSE_MIN);
+    }
+}
