@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -82,8 +83,10 @@ impl Server {
     ) -> Result<Admitted, Dropped> {
         let configuration = self.shared.node.configuration();
         let gateway = closest(&configuration.gateways, peer.ip(), fits).ok_or(Dropped::Stranger);
+        // One loop receives all packets. If a packet could end it by a panic, its sender could end every node.
+        let check = |gateway| catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, gateway)));
         gateway
-            .and_then(|gateway| self.check(bytes, peer, gateway))
+            .and_then(|gateway| check(gateway).unwrap_or(Err(Dropped::Malformed)))
             .inspect_err(|reason| self.count(*reason, peer))
     }
 

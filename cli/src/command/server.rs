@@ -13,11 +13,12 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_api::{Api, ApiSettings, Limits, Network, Pem, Radius, Serving, Tls};
 use tessera_node::config::HttpTls;
 use tessera_node::tls::ServerTls;
-use tessera_node::{Fatal, Node, NodeConfig, telemetry, tls};
+use tessera_node::{Fatal, Node, NodeConfig, keep_at, telemetry, tls};
 use tokio::net::TcpSocket;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{oneshot, watch};
+use tokio::task::JoinSet;
 
 use super::connection::{self, Connection};
 use crate::{exit, output};
@@ -36,6 +37,7 @@ const REQUEST_COMMITS: u32 = 4;
 const BACKLOG: u32 = 1024;
 /// How often to look for a renewed HTTPS certificate.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
+const NO_LISTENER: &str = "the listener for HTTP or RADIUS has failed";
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera server --config /etc/tessera/node.toml --check-config\n  \
@@ -192,10 +194,12 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     radius_ports.give_to(&mut radius, node.config(), https.as_ref())?;
     let (phase, serving) = watch::channel(Serving::Normal);
     if let Some(https) = https.clone() {
-        tokio::spawn(follow_renewals(https, node.config().http.tls.clone()));
+        let files = node.config().http.tls.clone();
+        tokio::spawn(keep_at("certificate for HTTPS", move || follow_renewals(https.clone(), files.clone())));
     }
-    let radius = tokio::spawn(radius.serve(patience, serving.clone()));
-    let web = tokio::spawn(async move {
+    let mut listeners = JoinSet::new();
+    listeners.spawn(radius.serve(patience, serving.clone()));
+    listeners.spawn(async move {
         tessera_api::serve_behind(&proxies, patience, listener, https, router, serving).await;
     });
     let leaving = async {
@@ -205,6 +209,8 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     };
     let reason = tokio::select! {
         reason = signals.wait(stop_with_parent, &node) => reason,
+        // The node would run on with a closed port, and nobody would start it again.
+        Some(Err(panic)) = listeners.join_next() => Reason::Failed(anyhow::Error::new(panic).context(NO_LISTENER)),
         never = leaving => never,
     };
     tracing::info!(reason = %reason.name(), "node is stopping");
@@ -216,10 +222,12 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         signals.impatient_or(drain).await;
     }
     phase.send_replace(Serving::Stopped);
-    let (web, radius) = (web.await, radius.await);
+    let mut served = Ok(());
+    while let Some(ended) = listeners.join_next().await {
+        served = served.and(ended);
+    }
     node.shutdown().await;
-    web.context("the web server failed")?;
-    radius.context("the RADIUS server failed")?;
+    served.context(NO_LISTENER)?;
     match reason {
         Reason::Terminated | Reason::Asked(_) => {
             tracing::info!("node stopped");
