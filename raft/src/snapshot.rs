@@ -183,10 +183,13 @@ pub enum SnapshotError {
 impl SnapshotError {
     /// Whether it may work later, with more disk space or fewer open files.
     pub(crate) fn is_passing(&self) -> bool {
-        const NO_FILES: [i32; 2] = [Errno::NFILE.raw_os_error(), Errno::MFILE.raw_os_error()];
-        matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull
-            || source.raw_os_error().is_some_and(|code| NO_FILES.contains(&code)))
+        matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull || lacks_files(source))
     }
+}
+
+/// Whether the process or the machine has too many files open.
+pub(crate) fn lacks_files(error: &io::Error) -> bool {
+    matches!(Errno::from_io_error(error), Some(Errno::NFILE | Errno::MFILE))
 }
 
 fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> SnapshotError {

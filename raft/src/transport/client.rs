@@ -39,6 +39,7 @@ use crate::{
     identity::OwnIdentity,
     level::Levels,
     log_store::LogReader,
+    snapshot::lacks_files,
     status::Member,
     type_config::{ClusterId, LogId, NodeId, NodeInfo, TypeConfig, Vote},
 };
@@ -382,16 +383,8 @@ impl RaftNetwork<TypeConfig> for Connection {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
         let mut client = self.peer()?.store;
-        let read_error = |error: &io::Error| {
-            let error = AnyError::new(error);
-            openraft::StorageError::from(StorageIOError::new(
-                ErrorSubject::Snapshot(None),
-                ErrorVerb::Read,
-                error,
-            ))
-        };
-        let file = File::open(&snapshot.snapshot.path).map_err(|error| read_error(&error))?;
-        let bytes = file.metadata().map_err(|error| read_error(&error))?.len();
+        let file = File::open(&snapshot.snapshot.path).map_err(|error| unread(&error))?;
+        let bytes = file.metadata().map_err(|error| unread(&error))?.len();
         let start = proto::snapshot_frame::Start {
             header: Some(self.peers.header(self.target)),
             vote: Some(vote.into()),
@@ -405,7 +398,7 @@ impl RaftNetwork<TypeConfig> for Connection {
             sent = client.snapshot(ReceiverStream::new(frames)) => sent,
         };
         if let Ok(Err(error)) = reader.await {
-            return Err(read_error(&error).into());
+            return Err(unread(&error));
         }
         let reply = sent.map_err(|status| self.unreachable(&status))?.into_inner();
         let vote = required(reply.vote, "vote").map_err(|status| NetworkError::new(&status))?;
@@ -416,6 +409,17 @@ impl RaftNetwork<TypeConfig> for Connection {
         let doubled = |wait: &Duration| Some((*wait * 2).min(BACKOFF_MAX));
         Backoff::new(std::iter::successors(Some(BACKOFF_MIN), doubled))
     }
+}
+
+/// What openraft is told about a snapshot that cannot be read. An error of storage ends the node, which is right for a broken
+/// disk. Without a free file handle the leader can still serve, so it tries again as for a member that is away.
+fn unread(error: &io::Error) -> StreamingError<TypeConfig, Fatal<NodeId>> {
+    if lacks_files(error) {
+        tracing::warn!(%error, "the snapshot cannot be opened for a member, it will be tried again");
+        return Unreachable::new(error).into();
+    }
+    let failed = StorageIOError::new(ErrorSubject::Snapshot(None), ErrorVerb::Read, AnyError::new(error));
+    openraft::StorageError::from(failed).into()
 }
 
 /// Sends a file frame by frame. Ends without an error when nobody listens any more.
@@ -435,4 +439,21 @@ fn send_file(
         frame = Frame::Data(Bytes::from(data));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::io::Errno;
+
+    use super::*;
+
+    #[test]
+    fn a_snapshot_that_cannot_be_read_ends_the_leader_unless_it_only_lacks_file_handles() {
+        for passing in [Errno::MFILE, Errno::NFILE] {
+            assert!(matches!(unread(&passing.into()), StreamingError::Unreachable(_)), "{passing}");
+        }
+        for lasting in [Errno::IO, Errno::NOENT, Errno::ACCESS] {
+            assert!(matches!(unread(&lasting.into()), StreamingError::StorageError(_)), "{lasting}");
+        }
+    }
 }
