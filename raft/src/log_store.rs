@@ -162,7 +162,6 @@ type SendAhead = Box<dyn Fn(AppendEntriesRequest<TypeConfig>) + Send + Sync>;
 
 /// The Raft log and vote of this node.
 pub struct LogStore {
-    node: NodeId,
     wal: Wal,
     reader: LogReader,
     send_ahead: SendAhead,
@@ -195,7 +194,7 @@ impl LogStore {
             cache.entries.push_back(entry);
         }
         let reader = LogReader { node, cache: Arc::new(Mutex::new(cache)) };
-        Ok(Self { node, wal, reader, send_ahead: Box::new(drop) })
+        Ok(Self { wal, reader, send_ahead: Box::new(drop) })
     }
 
     pub(crate) fn send_ahead_by(&mut self, send: SendAhead) {
@@ -204,7 +203,7 @@ impl LogStore {
 
     /// The request for an entry that is about to be appended, if it is a batch of this node as the leader.
     fn request_for(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
-        let vote = cache.won_by(self.node)?;
+        let vote = cache.won_by(self.reader.node)?;
         let is_own_batch =
             entry.log_id.leader_id == vote.leader_id && matches!(entry.payload, EntryPayload::Normal(_));
         is_own_batch.then(|| AppendEntriesRequest {
@@ -340,7 +339,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
         let (done, saved) = answer();
-        self.wal.save_vote(not_won_by(self.node, vote_record(vote)), done);
+        self.wal.save_vote(not_won_by(self.reader.node, vote_record(vote)), done);
         wait(saved).await.map_err(|error| StorageIOError::write_vote(&error))?;
         locked(&self.reader.cache).vote = Some(*vote);
         Ok(())
