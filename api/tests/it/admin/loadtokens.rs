@@ -1,9 +1,10 @@
 //! `/admin/loadtokens`.
 
 use axum::body::Body;
-use http::header::{CONTENT_TYPE, COOKIE};
+use http::header::{CONTENT_TYPE, COOKIE, RETRY_AFTER};
 use http::{Request, StatusCode};
 use serde_json::{Value, json};
+use tokio::runtime::{Builder, Runtime};
 
 use crate::server::{Admin, Answer, OTPS, SEED, Server};
 
@@ -30,18 +31,22 @@ fn form(parameters: &[(&str, &str)], file: Option<&[u8]>) -> Vec<u8> {
     body
 }
 
+fn request(admin: Option<&Admin<'_>>, parameters: &[(&str, &str)], file: Option<&[u8]>) -> Request<Body> {
+    let mut request = Request::post("/admin/loadtokens")
+        .header(CONTENT_TYPE, format!("multipart/form-data; boundary={BOUNDARY}"));
+    if let Some(admin) = admin {
+        request = request.header(COOKIE, admin.cookie()).header("X-CSRF-TOKEN", &admin.csrf);
+    }
+    request.body(Body::from(form(parameters, file))).unwrap()
+}
+
 async fn upload(
     server: &Server,
     admin: Option<&Admin<'_>>,
     parameters: &[(&str, &str)],
     file: Option<&[u8]>,
 ) -> Answer {
-    let mut request = Request::post("/admin/loadtokens")
-        .header(CONTENT_TYPE, format!("multipart/form-data; boundary={BOUNDARY}"));
-    if let Some(admin) = admin {
-        request = request.header(COOKIE, admin.cookie()).header("X-CSRF-TOKEN", &admin.csrf);
-    }
-    server.send(request.body(Body::from(form(parameters, file))).unwrap()).await
+    server.send(request(admin, parameters, file)).await
 }
 
 async fn serials(admin: &Admin<'_>) -> Vec<String> {
@@ -184,4 +189,33 @@ pub(crate) async fn a_large_file_needs_a_session(server: &Server) {
     assert_eq!(answer.status, StatusCode::PAYLOAD_TOO_LARGE);
     let answer = upload(server, None, &parameters, Some(b"A1,3132")).await;
     assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
+}
+
+#[test]
+fn an_import_that_gets_no_turn_is_told_to_come_again() {
+    let runtime = Runtime::new().unwrap();
+    let server = runtime.block_on(Server::start());
+    let admin = runtime.block_on(server.admin());
+    let file: Vec<String> = (0..1000).map(|number| format!("T{number},{SEED}")).collect();
+    let parameters = [("type", "oathcsv"), ("report", "lines"), ("strict", "false"), ("dryrun", "true")];
+    // An import goes on behind the head of its reply. On a runtime that nobody drives it keeps its turn.
+    let mut stalled = Vec::new();
+    let refused = loop {
+        assert!(stalled.len() <= 2, "a node has two turns at most");
+        let own = Builder::new_current_thread().enable_all().build().unwrap();
+        let request = request(Some(&admin), &parameters, Some(file.join("\n").as_bytes()));
+        let reply = own.block_on(server.router.answer(([127, 0, 0, 1], 4711).into(), request));
+        if reply.status() != StatusCode::OK {
+            break reply;
+        }
+        stalled.push(own);
+    };
+    assert_eq!(refused.status(), StatusCode::SERVICE_UNAVAILABLE);
+    assert_eq!(refused.headers()[RETRY_AFTER], "1");
+
+    drop(stalled.pop().expect("the first import has a turn"));
+    runtime.block_on(async {
+        upload(&server, Some(&admin), &[("type", "oathcsv")], Some(oath_csv().as_bytes())).await;
+        assert_eq!(serials(&admin).await, ["A1", "A2"]);
+    });
 }
