@@ -125,7 +125,7 @@ pub enum NotReady {
     /// It has not caught up yet, and does not vote.
     #[error("the node is catching up with the cluster and has no vote yet")]
     NoVote,
-    /// No leader is known, or the leader has lost its majority.
+    /// No leader is known or about to be elected, or the leader has lost its majority.
     #[error("no leader with a majority is known")]
     NoLeader,
     /// The first start of the cluster is not complete, or the node has not caught up with it.
@@ -387,7 +387,8 @@ impl Node {
         if !status.running {
             return Err(Fatal::ReplicationStopped.into());
         }
-        if status.leader.is_none() || !status.quorum {
+        // An election reaches all nodes at once, so a load balancer would have none left. Requests wait for its end.
+        if (status.leader.is_none() || !status.quorum) && !status.electing {
             return Err(NotReady::NoLeader);
         }
         if !status.voters.contains(&status.node_id) {

@@ -319,6 +319,7 @@ impl Store {
             members: members.nodes().map(|(id, info)| (*id, member(info))).collect(),
             joint: members.get_joint_config().len() > 1,
             quorum: leads_with_quorum(&inner.raft, limit).unwrap_or(in_touch),
+            electing: !metrics.state.is_leader() && inner.heard.electing(inner.commit_timeout),
             running: self.is_running(),
             checkpoint: inner.comparison.checkpoints.newest(),
             diverged_from: inner.comparison.checkpoints.diverged(),

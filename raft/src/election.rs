@@ -41,18 +41,20 @@ pub(crate) fn hand_over_limit(timing: Timing) -> Duration {
     Duration::from_millis(timing.election_max_ms) * 2 + HAND_OVER_MARGIN
 }
 
-/// When this node last heard from a leader, and last voted.
+/// When this node last heard from a leader, last heard of an election, and last voted.
 #[derive(Debug)]
 pub(crate) struct Heard {
     origin: Instant,
     leader_ms: AtomicU64,
+    election_ms: AtomicU64,
     vote_ms: AtomicU64,
 }
 
 impl Heard {
     /// Starting counts as hearing from a leader: a freshly started node waits like all others.
     pub(crate) fn new() -> Self {
-        Self { origin: Instant::now(), leader_ms: AtomicU64::new(0), vote_ms: AtomicU64::new(0) }
+        let never = AtomicU64::default;
+        Self { origin: Instant::now(), leader_ms: never(), election_ms: never(), vote_ms: never() }
     }
 
     fn note(&self, event: &AtomicU64, now: Instant) {
@@ -67,6 +69,11 @@ impl Heard {
     /// Notes that a message from the leader was accepted.
     pub(crate) fn leader(&self) {
         self.note(&self.leader_ms, Instant::now());
+    }
+
+    /// Notes that this node or another one stands for election, which none does unless a majority misses the leader.
+    pub(crate) fn election(&self) {
+        self.note(&self.election_ms, Instant::now());
     }
 
     /// Notes a vote for another node, which should now have time to win.
@@ -85,6 +92,17 @@ impl Heard {
 
     fn silent_at(&self, now: Instant, limit: Duration) -> bool {
         now.saturating_duration_since(self.instant(&self.leader_ms)) >= limit
+    }
+
+    /// Whether a leader was heard from within `limit`, and an election has begun since.
+    pub(crate) fn electing(&self, limit: Duration) -> bool {
+        self.electing_at(Instant::now(), limit)
+    }
+
+    fn electing_at(&self, now: Instant, limit: Duration) -> bool {
+        let leader = self.instant(&self.leader_ms);
+        // A node that has had no leader since its start may be far behind.
+        leader > self.origin && self.instant(&self.election_ms) > leader && !self.silent_at(now, limit)
     }
 }
 
@@ -165,6 +183,7 @@ impl ElectionDriver {
             }
             if self.would_win(members).await {
                 tracing::info!(node = self.node, "no leader was heard of, standing for election");
+                self.heard.election();
                 // The first batch may be made before anything else knows that this node leads.
                 let state = StateRead::time(&*self.published.state());
                 self.clock.prepare(&members.voter_ids().collect(), state);
@@ -327,5 +346,21 @@ mod tests {
         heard.note(&heard.vote_ms, start + limit * 2);
         assert!(heard.silent_at(start + limit * 2, limit), "a vote is no sign of a leader");
         assert_eq!(heard.last_event(), start + limit * 2, "but it delays an election of our own");
+    }
+
+    #[test]
+    fn an_election_counts_for_a_while_after_the_loss_of_a_leader() {
+        let heard = Heard::new();
+        let (at, limit) = (|seconds| heard.origin + Duration::from_secs(seconds), Duration::from_secs(5));
+        heard.note(&heard.election_ms, at(1));
+        assert!(!heard.electing_at(at(1), limit), "there has been no leader to lose");
+        heard.note(&heard.leader_ms, at(2));
+        assert!(!heard.electing_at(at(3), limit), "a node that is cut off hears of no election");
+        heard.note(&heard.election_ms, at(3));
+        assert!(heard.electing_at(at(6), limit));
+        heard.note(&heard.election_ms, at(7));
+        assert!(!heard.electing_at(at(7), limit), "further rounds do not extend the limit");
+        heard.note(&heard.leader_ms, at(8));
+        assert!(!heard.electing_at(at(8), limit), "somebody has won");
     }
 }

@@ -54,6 +54,8 @@ pub struct LocalStatus {
     pub joint: bool,
     /// Whether the node is in touch: as the leader with a majority, otherwise with the leader.
     pub quorum: bool,
+    /// Whether a majority is replacing a leader that this node lost less than the commit timeout ago.
+    pub electing: bool,
     /// Whether Raft is still running; it stops for good when the disk fails.
     pub running: bool,
     /// The newest digest of its state.

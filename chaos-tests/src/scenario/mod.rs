@@ -21,6 +21,7 @@ pub mod rolled_back;
 pub mod rolling_restart;
 pub mod sent_ahead;
 pub mod simultaneous;
+pub mod slow_election;
 pub mod wrong_clocks;
 
 use std::fmt;

@@ -2,7 +2,7 @@
 
 use tessera_chaos_tests::scenario::{
     all_killed, insistent, killed_while_writing, leader_gap, messages, no_majority, panicked,
-    rolling_restart, sent_ahead,
+    rolling_restart, sent_ahead, slow_election,
 };
 
 #[test]
@@ -33,6 +33,11 @@ fn a_node_ends_when_its_replication_has_panicked() -> Result<(), crate::Failure>
 #[test]
 fn without_a_majority_the_answer_is_503_and_never_false() -> Result<(), crate::Failure> {
     crate::check(no_majority::run())
+}
+
+#[test]
+fn nodes_stay_ready_while_a_login_can_wait_for_their_election() -> Result<(), crate::Failure> {
+    crate::check(slow_election::run())
 }
 
 #[test]

@@ -302,6 +302,8 @@ impl proto::raft_server::Raft for Arc<Service> {
         let former: Option<Vote> = request.hand_over.take().map(Into::into);
         let request = convert::vote_from_proto(&request)?;
         self.check_vote(sender, &request.vote)?;
+        // Noted before a slow disk delays the vote.
+        self.heard.election();
         if let Some(former) = former {
             self.forget_leader(&former, &request).await?;
         }

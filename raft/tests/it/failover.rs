@@ -113,6 +113,7 @@ async fn node_alone_neither_leads_nor_raises_the_term() {
     let watched = store.clone();
     holds("the term stays", SILENCE, move || watched.status().term == term).await;
     assert_ne!(store.status().role, Role::Leader);
+    assert!(!store.status().electing);
     assert!(matches!(store.barrier().await, Err(CommitError::Unavailable)));
     for id in others {
         nodes.start(id).await;

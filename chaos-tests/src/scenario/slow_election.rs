@@ -1,0 +1,76 @@
+//! The leader dies, and the disks of the others are too slow for votes to come in time. While a login can wait for the
+//! election, a load balancer must find a node that is ready. When it takes longer, the nodes say that they are not.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use futures::future::join_all;
+
+use crate::cluster::Cluster;
+use crate::environment::Choices;
+use crate::history::Outcome;
+use crate::oracle::{Kind, Token};
+use crate::scenario::{self, Figures};
+use crate::site::PATIENCE;
+use crate::{http, load, wait};
+
+/// Longer than a candidate waits for a vote.
+const SLOW_DISK: &str = "sync-delay-ms 600";
+/// Well within the commit timeout, and three times the time after which a node that is cut off is not ready.
+const WATCHED: Duration = Duration::from_secs(3);
+
+/// The leader is killed.
+///
+/// # Errors
+/// If no node is ready during the election, one stays ready although it does not end, or the cluster does not heal.
+pub async fn run() -> Result<Figures> {
+    scenario::run("slow_election", 3, scenario).await
+}
+
+async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
+    let sites = cluster.sites().await?;
+    let tokens = Token::several("SLOW", 1, Kind::Hotp, choices);
+    load::enrol_all(&sites, &tokens).await?;
+    let observer = cluster.site_of_all().await?;
+    let leader = cluster.leader(&observer).await?;
+    let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
+    let urls: Vec<String> =
+        others.iter().map(|id| Ok(cluster.url(*id)?.to_owned())).collect::<Result<_>>()?;
+    for id in &others {
+        cluster.set_fault(*id, SLOW_DISK)?;
+    }
+    let begun = Instant::now();
+    cluster.kill(&[leader]).await?;
+
+    wait::pause(WATCHED / 2).await;
+    let mut looks = 0;
+    loop {
+        let ready = ready_nodes(&urls).await?;
+        if begun.elapsed() > WATCHED {
+            break;
+        }
+        ensure!(ready > 0, "no node is ready {} ms after the leader's death", begun.elapsed().as_millis());
+        looks += 1;
+        wait::pause(Duration::from_millis(50)).await;
+    }
+    ensure!(looks > 0, "the nodes did not answer during the election");
+    wait::until("no node is ready", PATIENCE, || async {
+        (ready_nodes(&urls).await.ok()? == 0).then_some(())
+    })
+    .await?;
+    figures.add("ready without a leader", format!("{} ms", begun.elapsed().as_millis()));
+
+    for id in &others {
+        cluster.clear_fault(*id, "sync-delay-ms")?;
+    }
+    cluster.wait_ready(&others).await?;
+    let site = cluster.site_of(&others).await?;
+    let outcome = site.login(tokens.first().context("there is no token")?, 0).await;
+    ensure!(outcome == Outcome::Accepted, "after the election a login was answered {outcome:?}");
+    cluster.restart(&[leader]).await
+}
+
+async fn ready_nodes(urls: &[String]) -> Result<usize> {
+    let answers = join_all(urls.iter().map(|url| http::request(url, "/readyz", None, PATIENCE))).await;
+    answers.into_iter().map(|answer| Ok(usize::from(answer?.status == 200))).sum()
+}
