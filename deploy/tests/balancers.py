@@ -4,14 +4,16 @@
 The nodes run as in `pods.py`; the files are used as they are. Shown for each file: a policy sees the client's own address,
 and no client can choose it. For those that end TLS also: no login fails when a node is told to stop, and none but those
 under way when one is killed; a right OTP is accepted although the node that used it up never answered; large token files
-pass. HAProxy starts while a node's name cannot be found.
+pass. HAProxy starts while a node's name cannot be found, and lets a login wait at a node while none is ready.
 
 Needs what `pods.py` needs, `haproxy`, `nginx` and its module `stream`.
 """
 
 import http.client
 import json
+import re
 import select
+import signal
 import socket
 import ssl
 import subprocess
@@ -43,6 +45,7 @@ class Balancer:
         if command[0] == "nginx":
             command += ["-g", "daemon off; error_log stderr warn;"]
         self.log = (world.folder / f"{file}.log").open("ab")
+        self.log_start = self.log.tell()
         command = ["ip", "netns", "exec", "proxy", *command]
         self.process = subprocess.Popen([str(part) for part in command], stdout=self.log, stderr=self.log)
         wait_for(f"{file} to serve", self.serves)
@@ -53,6 +56,13 @@ class Balancer:
             return login(OFFICE, "/readyz")[0] == 200
         except OSError:
             return False
+
+    def servers(self):
+        """How many nodes HAProxy takes for ready, by the last change that it has logged."""
+        with Path(self.log.name).open() as log:
+            log.seek(self.log_start)
+            counts = re.findall(r"(\d+) active and \d+ backup servers", log.read())
+        return int(counts[-1]) if counts else 3
 
     def stop(self):
         self.process.terminate()
@@ -204,6 +214,24 @@ def unknown_name(world, file):
     print(f"{file}: starts without one of the names", flush=True)
 
 
+def none_ready(world, balancer):
+    """Two nodes stall until HAProxy has given up all three. A login waits for them, and is not refused."""
+    file, serial = balancer.file, f"WAIT{balancer.file}"
+    world.tessera("token", "init", "--type", "hmac", "--serial", serial, "--otpkey", SEED, "--owner", "alice", "--pin", "1234")
+
+    def tell(what):
+        for ordinal in (0, 1):
+            world.pods[ordinal].container.process.send_signal(what)
+
+    tell(signal.SIGSTOP)
+    wait_for("HAProxy to give up all nodes", lambda: balancer.servers() == 0)
+    threading.Timer(0.5, tell, [signal.SIGCONT]).start()
+    assert accepted(ELSEWHERE, f"1234{OTPS[0]}"), f"{file}: a login that had to wait was refused"
+    wait_for("the nodes to be back", lambda: balancer.servers() == 3 and world.all_ready(range(3)))
+    world.tessera("token", "remove", serial)
+    print(f"{file}: a login waits while no node is ready", flush=True)
+
+
 def addresses(world, file):
     """A policy with the client's address lets the office log in with the OTP alone."""
     serial = f"ALICE{file}"
@@ -231,7 +259,8 @@ def failures(world, file, load):
     load.more(30)
     broken = [client for client in load.clients if client.failures]
     lost = sum(len(client.failures) for client in broken)
-    assert all(len(client.failures) <= 1 for client in broken), [client.failures for client in broken]
+    # As text, because the lists grow on when the nodes are taken down.
+    assert all(len(client.failures) <= 1 for client in broken), str([client.failures for client in broken])
     for client in broken:
         client.failures.clear()
     load.more(10)
@@ -260,6 +289,8 @@ def story(world):
         balancer = Balancer(world, file)
         addresses(world, file)
         large_file(world, file)
+        if file.startswith("haproxy"):
+            none_ready(world, balancer)
         load.begin()
         failures(world, file, load)
         load.end()
@@ -277,6 +308,8 @@ def story(world):
     for file in ("haproxy-passthrough.cfg", "nginx-passthrough.conf"):
         balancer = Balancer(world, file)
         addresses(world, file)
+        if file.startswith("haproxy"):
+            none_ready(world, balancer)
         balancer.stop()
 
 
