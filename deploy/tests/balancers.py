@@ -4,18 +4,22 @@
 The nodes run as in `pods.py`; the files are used as they are. Shown for each file: a policy sees the client's own address,
 and no client can choose it. For those that end TLS also: no login fails when a node is told to stop, and none but those
 under way when one is killed; a right OTP is accepted although the node that used it up never answered; large token files
-pass. HAProxy starts while a node's name cannot be found, and lets a login wait at a node while none is ready.
+pass. HAProxy starts while a node's name cannot be found, follows names to other addresses, and lets a login wait while
+no node is ready.
 
 Needs what `pods.py` needs, `haproxy`, `nginx` and its module `stream`.
 """
 
+import contextlib
 import http.client
 import json
 import re
 import select
 import signal
 import socket
+import socketserver
 import ssl
+import struct
 import subprocess
 import sys
 import threading
@@ -27,7 +31,7 @@ import pods
 from pods import RELEASE, SERVICE, Load, Pod, run, wait_for
 
 FILES = pods.HERE.parent / "load-balancers"
-PROXY = "10.98.3.1"
+PROXY, NAME_SERVER = "10.98.3.1", "10.98.0.1"
 OFFICE, ELSEWHERE = "10.98.3.7", "10.98.3.8"
 # The one in the files.
 CLUSTER = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
@@ -214,22 +218,56 @@ def unknown_name(world, file):
     print(f"{file}: starts without one of the names", flush=True)
 
 
-def none_ready(world, balancer):
+@contextlib.contextmanager
+def moving_names(world):
+    """The nodes' names come from DNS, and lead nowhere for the first second."""
+    moved, resolver = time.monotonic() + 1, world.folder / "resolv.conf"
+
+    class Answer(socketserver.BaseRequestHandler):
+        def handle(self):
+            # RFC 1035 section 4.1: a header of 12 bytes, then the name (`otp1…`), the type and the class.
+            query, sender = self.request
+            question = query[12 : query.index(0, 12) + 5]
+            record = b""
+            if question[1:4] == b"otp" and question[-4:-2] == b"\0\1":
+                address = world.address(int(question[4:5]) - 1, part=1 if time.monotonic() > moved else 9)
+                record = struct.pack(">HHHIH", 0xC00C, 1, 1, 1, 4) + socket.inet_aton(address)
+            header = query[:2] + struct.pack(">5H", 0x8180, 1, bool(record), 0, 0)
+            sender.sendto(header + question + record, self.client_address)
+
+    before = resolver.read_text()
+    with socketserver.UDPServer((NAME_SERVER, 53), Answer) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        resolver.write_text(f"nameserver {NAME_SERVER}\n")
+        names(world, count=0)
+        try:
+            yield
+        finally:
+            server.shutdown()
+    resolver.write_text(before)
+    names(world)
+
+
+def none_ready(world, file):
     """Two nodes stall until HAProxy has given up all three. A login waits for them, and is not refused."""
-    file, serial = balancer.file, f"WAIT{balancer.file}"
+    serial = f"WAIT{file}"
     world.tessera("token", "init", "--type", "hmac", "--serial", serial, "--otpkey", SEED, "--owner", "alice", "--pin", "1234")
 
     def tell(what):
         for ordinal in (0, 1):
             world.pods[ordinal].container.process.send_signal(what)
 
-    tell(signal.SIGSTOP)
-    wait_for("HAProxy to give up all nodes", lambda: balancer.servers() == 0)
-    threading.Timer(0.5, tell, [signal.SIGCONT]).start()
-    assert accepted(ELSEWHERE, f"1234{OTPS[0]}"), f"{file}: a login that had to wait was refused"
-    wait_for("the nodes to be back", lambda: balancer.servers() == 3 and world.all_ready(range(3)))
+    with moving_names(world):
+        balancer = Balancer(world, file)
+        wait_for("HAProxy to find the nodes", lambda: balancer.servers() == 3)
+        tell(signal.SIGSTOP)
+        wait_for("HAProxy to give up all nodes", lambda: balancer.servers() == 0)
+        threading.Timer(0.5, tell, [signal.SIGCONT]).start()
+        assert accepted(ELSEWHERE, f"1234{OTPS[0]}"), f"{file}: a login that had to wait was refused"
+        wait_for("the nodes to be back", lambda: balancer.servers() == 3 and world.all_ready(range(3)))
+        balancer.stop()
     world.tessera("token", "remove", serial)
-    print(f"{file}: a login waits while no node is ready", flush=True)
+    print(f"{file}: follows names, and a login waits while no node is ready", flush=True)
 
 
 def addresses(world, file):
@@ -285,12 +323,11 @@ def story(world):
     load = Load(world, 4, PROXY)
     once(world)
     unknown_name(world, "haproxy.cfg")
+    none_ready(world, "haproxy.cfg")
     for file in ("haproxy.cfg", "nginx.conf"):
         balancer = Balancer(world, file)
         addresses(world, file)
         large_file(world, file)
-        if file.startswith("haproxy"):
-            none_ready(world, balancer)
         load.begin()
         failures(world, file, load)
         load.end()
@@ -305,11 +342,10 @@ def story(world):
     for ordinal in range(3):
         world.create(ordinal)
     wait_for("the nodes to be back", lambda: world.all_ready(range(3)))
+    none_ready(world, "haproxy-passthrough.cfg")
     for file in ("haproxy-passthrough.cfg", "nginx-passthrough.conf"):
         balancer = Balancer(world, file)
         addresses(world, file)
-        if file.startswith("haproxy"):
-            none_ready(world, balancer)
         balancer.stop()
 
 
