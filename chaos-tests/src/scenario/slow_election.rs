@@ -1,5 +1,7 @@
-//! The leader dies, and the disks of the others are too slow for votes to come in time. While a login can wait for the
-//! election, a load balancer must find a node that is ready. When it takes longer, the nodes say that they are not.
+//! The leader dies, and the disks of the others are too slow for votes to come in time.
+//!
+//! While a login can wait for the election, a load balancer must find a node that is ready. When it takes longer, the nodes
+//! say that they are not.
 
 use std::time::{Duration, Instant};
 
