@@ -126,12 +126,19 @@ def helm(*arguments, values=None, text=None):
     return run.returncode == 0, run.stdout, run.stderr
 
 
+def parse(text):
+    """The objects in helm's output."""
+    # The parser in C is much faster, where PyYAML has it.
+    loader = yaml.CSafeLoader if yaml.__with_libyaml__ else yaml.SafeLoader
+    return [document for document in yaml.load_all(text, loader) if document]
+
+
 def render(values=None, sets=(), namespace="login", options=()):
     """The objects of the chart."""
     done, output, problem = template(values, sets, namespace, options)
     if not done:
         raise AssertionError(f"{values}: {problem}")
-    return [document for document in yaml.safe_load_all(output) if document]
+    return parse(output)
 
 
 def template(values=None, sets=(), namespace="login", options=()):
@@ -263,7 +270,7 @@ def in_cluster(objects, *sets, upgrade=True):
     with Cluster(*objects) as address:
         options = ["--dry-run=server", "--disable-openapi-validation", "--kube-apiserver", address]
         done, output, problem = template(sets=sets, options=[*options, *["--is-upgrade"] * upgrade])
-    return [document for document in yaml.safe_load_all(output) if document] if done else problem
+    return parse(output) if done else problem
 
 
 def check_degraded():

@@ -32,8 +32,6 @@ import time
 import urllib.parse
 from pathlib import Path
 
-import yaml
-
 import chart
 from account import Api
 
@@ -81,7 +79,7 @@ class Chart:
         options = [part for setting in [*SETTINGS, *self.settings, *settings] for part in ("--set", setting)]
         command = ["helm", "template", RELEASE, CHART, "--namespace", NAMESPACE, "--is-upgrade", *options]
         text = run(*command, capture_output=True, text=True).stdout
-        documents = [document for document in yaml.safe_load_all(text) if document]
+        documents = chart.parse(text)
         # Hooks run before the objects are replaced.
         self.former = self.objects.get(("ConfigMap", RELEASE))
         self.objects = {(document["kind"], document["metadata"]["name"]): document for document in documents}

@@ -53,8 +53,9 @@ fn parse(text: &str) -> BTreeMap<String, Family> {
             let (sample, value) = line.rsplit_once(' ').unwrap();
             assert!(value.parse::<f64>().is_ok(), "{line}");
             let (name, labels) = sample.split_once('{').unwrap_or((sample, ""));
-            let family =
-                families.get_mut(family_of(name, &|name| text.contains(&format!("# TYPE {name} ")))).unwrap();
+            let name =
+                family_of(name, &|name| families.get(name).is_some_and(|family| !family.kind.is_empty()));
+            let family = families.get_mut(name).unwrap();
             for label in labels.trim_end_matches('}').split("\",").filter(|label| !label.is_empty()) {
                 let label = label.split_once('=').unwrap().0;
                 if label != "le" {
