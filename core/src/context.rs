@@ -232,6 +232,10 @@ pub const SESSIONS_LEVEL: u32 = 4;
 /// The format level from which there are RADIUS clients, and logins that may be repeated.
 pub const GATEWAYS_LEVEL: u32 = 4;
 
+/// The format level from which challenges are bound to their login, prompts and messages are counted, pairings have keys of
+/// their own, and administrators can be signed out everywhere.
+pub const GUARDS_LEVEL: u32 = 5;
+
 /// Whether passwords in URLs may be sealed. Members running an older version would misread the sealed form, so until
 /// all are upgraded passwords are stored the old way; [`crate::decide::cluster::upgrade::SealUrls`] seals them later.
 pub(crate) fn seals_urls(cx: &mut Context<'_>) -> bool {

@@ -81,6 +81,9 @@ impl Record {
                 | Self::Session(_)
                 | Self::Gateway(_)
                 | Self::CachedLogin(_)
+                | Self::ChallengeOrigin(_)
+                | Self::Quota(_)
+                | Self::SignedOut(_)
                 | Self::Upgrades(_),
                 _,
             ) => None,
@@ -121,6 +124,9 @@ impl Record {
             | Self::Session(_)
             | Self::Gateway(_)
             | Self::CachedLogin(_)
+            | Self::ChallengeOrigin(_)
+            | Self::Quota(_)
+            | Self::SignedOut(_)
             | Self::Upgrades(_) => None,
             // Its hash is made like that of a PIN, and is forgotten a minute later.
             Self::Reply(_) => None,

@@ -1,6 +1,7 @@
 //! The system configuration: LinOTP's keys with their types and fall-backs.
 
 mod duration;
+pub mod security;
 mod validity;
 
 use std::borrow::Cow;

@@ -19,7 +19,8 @@ use crate::{state_store::Published, status::VERSION, transport::proto, type_conf
 /// | 2 | the list of upgrades |
 /// | 3 | setting the state's time back |
 /// | 4 | tokens of phones and security keys; sessions of users; RADIUS clients, cached logins |
-pub const FORMAT_LEVEL: u32 = 4;
+/// | 5 | origins of challenges; counters of prompts and messages; sign-outs of administrators |
+pub const FORMAT_LEVEL: u32 = 5;
 
 /// From this level on, the state's time can be set back.
 pub(crate) const TIME_LEVEL: u32 = 3;

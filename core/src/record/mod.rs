@@ -9,6 +9,7 @@ mod challenge;
 mod cluster;
 mod configuration;
 mod gateway;
+mod guard;
 mod head;
 mod message;
 mod node;
@@ -34,6 +35,7 @@ pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
 pub use gateway::{CachedLoginV1, GatewayCredential, GatewayV1};
+pub use guard::{ChallengeOriginV1, EntryPoint, QuotaV1, SignedOutV1};
 pub use head::{HeldText, Names, OwnerHead, TokenHead, TokenRecord, UsageRecord};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
@@ -88,6 +90,12 @@ pub enum Key {
     Gateway(GatewayName),
     /// A login that may be repeated, by a keyed hash of client and credential. Format level 4.
     CachedLogin(Arc<str>),
+    /// The login that opened a transaction, by its root id. Format level 5.
+    ChallengeOrigin(TransactionId),
+    /// What was sent to a user lately, by [`Owner::key_text`], or by the serial of a token without owner. Format level 5.
+    Quota(Arc<str>),
+    /// When an administrator was last signed out everywhere. Format level 5.
+    SignedOut(Arc<str>),
 }
 
 /// A record. Cheap to clone: the contents are shared.
@@ -137,6 +145,12 @@ pub enum Record {
     Gateway(Arc<GatewayV1>),
     /// Under [`Key::CachedLogin`].
     CachedLogin(Arc<CachedLoginV1>),
+    /// Under [`Key::ChallengeOrigin`].
+    ChallengeOrigin(Arc<ChallengeOriginV1>),
+    /// Under [`Key::Quota`].
+    Quota(Arc<QuotaV1>),
+    /// Under [`Key::SignedOut`].
+    SignedOut(SignedOutV1),
 }
 
 /// A set of keys with its own revision, derived from the records, so that a decision notices when something *appears*
@@ -219,6 +233,9 @@ impl Record {
                 | Self::ReportFloors(_)
                 | Self::FormatLevel(_)
                 | Self::CachedLogin(_)
+                | Self::ChallengeOrigin(_)
+                | Self::Quota(_)
+                | Self::SignedOut(_)
                 | Self::Upgrades(_),
                 _,
             ) => Vec::new(),
@@ -235,6 +252,9 @@ impl Record {
             Self::Message(message) => Some(message.expires_at),
             Self::ApiKey(key) => key.expires_at,
             Self::CachedLogin(login) => Some(login.expires_at),
+            Self::ChallengeOrigin(origin) => Some(origin.expires_at),
+            Self::Quota(quota) => Some(quota.expires_at),
+            Self::SignedOut(signed_out) => Some(signed_out.expires_at),
             Self::Session(session) => Some(session.expires_at),
             Self::Token(_)
             | Self::Usage(_)

@@ -38,6 +38,9 @@ impl Key {
             Self::Session(hash) => (19, &**hash),
             Self::Gateway(name) => (20, name.as_str()),
             Self::CachedLogin(hash) => (21, &**hash),
+            Self::ChallengeOrigin(id) => (22, id.as_str()),
+            Self::Quota(whose) => (23, &**whose),
+            Self::SignedOut(who) => (24, &**who),
         };
         to.push(kind);
         to.extend_from_slice(text.as_bytes());
@@ -75,6 +78,9 @@ impl Key {
             19 => Self::Session(text.into()),
             20 => Self::Gateway(text.into()),
             21 => Self::CachedLogin(text.into()),
+            22 => Self::ChallengeOrigin(text.into()),
+            23 => Self::Quota(text.into()),
+            24 => Self::SignedOut(text.into()),
             _ => return None,
         })
     }
@@ -148,7 +154,7 @@ mod tests {
     const TEXTS: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
     fn keys() -> Vec<Key> {
-        let text: [fn(&str) -> Key; 17] = [
+        let text: [fn(&str) -> Key; 20] = [
             |text| Key::Token(text.into()),
             |text| Key::Usage(text.into()),
             |text| Key::Challenge(text.into()),
@@ -165,6 +171,9 @@ mod tests {
             |text| Key::Session(text.into()),
             |text| Key::Gateway(text.into()),
             |text| Key::CachedLogin(text.into()),
+            |text| Key::ChallengeOrigin(text.into()),
+            |text| Key::Quota(text.into()),
+            |text| Key::SignedOut(text.into()),
             |text| Key::Provider(Channel::Email, text.into()),
         ];
         let mut all: Vec<Key> = text.iter().flat_map(|key| TEXTS.map(key)).collect();

@@ -153,6 +153,9 @@ const fn kind(key: &Key) -> &'static str {
         Key::Session(_) => "sessions of users",
         Key::Gateway(_) => "RADIUS clients",
         Key::CachedLogin(_) => "cached logins",
+        Key::ChallengeOrigin(_) => "origins of challenges",
+        Key::Quota(_) => "message counters",
+        Key::SignedOut(_) => "sign-outs of administrators",
     }
 }
 

@@ -262,6 +262,9 @@ FILES = {
         "session": variant(19, text("ab12")),
         "gateway": variant(20, text("vpn")),
         "cached_login": variant(21, text("ab12")),
+        "challenge_origin": variant(22, text("123")),
+        "quota": variant(23, text("ab12")),
+        "signed_out": variant(24, text("ab12")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -293,6 +296,14 @@ FILES = {
         ),
         "gateway": variant(20, many([text("10.0.0.0/8")]), variant(0, SEALED), option(text("corp")), flag(True)),
         "cached_login": variant(21, text("T1"), option(bytes([5] * 12)), u(200), u(300), u(2)),
+        "challenge_origin": variant(
+            22, variant(1), option(OWNER + text("corp")), text("10.0.0.1"), option(text("vpn")), option(None), u(300)
+        ),
+        "quota": variant(23, many([u(100), u(200)]), many([u(150)]), many([]), u(300)),
+        "signed_out": variant(24, u(200), u(300)),
+    },
+    "entry_point": {
+        name: variant(n) for n, name in enumerate(["validate", "radius", "portal", "userservice", "admin", "plugin"])
     },
     "gateway_credential": {"secret": variant(0, SEALED), "certificate": variant(1, text("vpn.example"))},
     "stage": {"password": variant(0), "complete": variant(1), "invited": variant(2)},

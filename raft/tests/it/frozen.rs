@@ -5,6 +5,7 @@
 //! because bytes differ, a stored form was changed: add a new variant instead.
 
 mod commands;
+mod guards;
 
 use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
 
@@ -277,6 +278,9 @@ fn keys_have_their_frozen_bytes() {
             ("session", Key::Session("ab12".into())),
             ("gateway", Key::Gateway("vpn".into())),
             ("cached_login", Key::CachedLogin("ab12".into())),
+            ("challenge_origin", Key::ChallengeOrigin("123".into())),
+            ("quota", Key::Quota("ab12".into())),
+            ("signed_out", Key::SignedOut("ab12".into())),
         ],
     );
     check_enum(
@@ -352,6 +356,9 @@ fn records_have_their_frozen_bytes() {
             ("session", Record::Session(Arc::new(user_session()))),
             ("gateway", Record::Gateway(Arc::new(gateway()))),
             ("cached_login", Record::CachedLogin(Arc::new(cached_login()))),
+            ("challenge_origin", guards::challenge_origin()),
+            ("quota", guards::quota()),
+            ("signed_out", guards::signed_out()),
         ],
     );
     check_enum(

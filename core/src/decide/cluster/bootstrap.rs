@@ -14,6 +14,7 @@ use crate::record::{Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver_name::ADMIN_REALM;
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, SealError, SecretText};
+use crate::settings::security;
 use crate::state::StateRead;
 use crate::user::{RealmName, ResolverName};
 
@@ -22,8 +23,9 @@ pub const KEY_CHECK: &str = "key-check";
 
 const KEY_CHECK_TEXT: &[u8] = b"tessera";
 
-/// The settings of a new installation: LinOTP's, `DefaultLockEnds`, and a limit for the audit trail, which takes about 3 GB.
-const SETTINGS: [(&str, &str); 34] = [
+/// The settings of a new installation: LinOTP's, `DefaultLockEnds`, the safe defaults, and a limit for the audit trail, which
+/// takes about 3 GB.
+const SETTINGS: [(&str, &str); 37] = [
     ("AutoResyncTimeout", "240"),
     ("DefaultBlockingTimeout", "0"),
     ("DefaultChallengeValidityTime", "120"),
@@ -52,6 +54,9 @@ const SETTINGS: [(&str, &str); 34] = [
     ("policy_action_validation", "True"),
     ("resolver_lookup_cache.enabled", "False"),
     ("resolver_lookup_cache.expiration", "64800"),
+    (security::ADMIN_TOKEN_PIN, "True"),
+    (security::PASSKEY_ORIGINS, "True"),
+    (security::USERSERVICE_FACTOR, "True"),
     ("sql_data_model_version", "4.0.0.0"),
     ("totp.timeShift", "0"),
     ("totp.timeStep", "30"),
@@ -172,6 +177,9 @@ mod tests {
             ("totp.timeWindow", "300"),
             ("EmailChallengeValidityTime", "600"),
             ("user_lookup_cache.expiration", "64800"),
+            ("security.admin_token_pin", "True"),
+            ("security.passkey_origins", "True"),
+            ("security.userservice_factor", "True"),
             ("sql_data_model_version", "4.0.0.0"),
             ("Config", "2026-11-21 20:30:00.000000"),
             (

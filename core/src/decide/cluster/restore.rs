@@ -112,6 +112,9 @@ const fn survives(key: &Key) -> bool {
         Key::Challenge(_)
         | Key::Session(_)
         | Key::CachedLogin(_)
+        | Key::ChallengeOrigin(_)
+        | Key::Quota(_)
+        | Key::SignedOut(_)
         | Key::Revocation(_)
         | Key::Reply(_)
         | Key::Nodes

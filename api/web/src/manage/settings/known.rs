@@ -1,6 +1,7 @@
 //! The settings that we know, in the words of people. Keys are LinOTP's, as tickets and scripts use them.
 
 mod kept;
+mod security;
 mod table;
 
 use crate::language::Language;

@@ -1,10 +1,11 @@
 //! All settings with their words, in the order of the page.
 
 use super::kept::KEPT;
+use super::security::SECURITY;
 use super::{COUNT, Group, HASHES, Kind, SOME, known};
 
 /// All settings that we know, in the order of the page.
-pub const GROUPS: [Group; 13] = [
+pub const GROUPS: [Group; 14] = [
     Group {
         id: "logins",
         names: ["Logging in", "Anmelden"],
@@ -125,6 +126,7 @@ pub const GROUPS: [Group; 13] = [
             ),
         ],
     },
+    SECURITY,
     Group {
         id: "new",
         names: ["New tokens", "Neue Token"],

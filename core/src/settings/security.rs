@@ -1,0 +1,64 @@
+//! Settings that protect logins.
+//!
+//! A new cluster has the three switches on. An upgraded one lacks them and keeps its behaviour, because turning them on could
+//! lock its users out.
+
+use super::Settings;
+
+/// `/userservice` needs a fresh second factor for changes, as the portal does.
+pub const USERSERVICE_FACTOR: &str = "security.userservice_factor";
+
+/// Passkeys are accepted only from the web origins that the operator names.
+pub const PASSKEY_ORIGINS: &str = "security.passkey_origins";
+
+/// An `otppin` policy applies to administrators only if it names their realm.
+pub const ADMIN_TOKEN_PIN: &str = "security.admin_token_pin";
+
+impl Settings {
+    /// [`USERSERVICE_FACTOR`].
+    #[must_use]
+    pub fn userservice_needs_factor(&self) -> bool {
+        self.switch(USERSERVICE_FACTOR, false)
+    }
+
+    /// [`PASSKEY_ORIGINS`].
+    #[must_use]
+    pub fn restricts_passkey_origins(&self) -> bool {
+        self.switch(PASSKEY_ORIGINS, false)
+    }
+
+    /// [`ADMIN_TOKEN_PIN`].
+    #[must_use]
+    pub fn admins_use_token_pin(&self) -> bool {
+        self.switch(ADMIN_TOKEN_PIN, false)
+    }
+
+    /// `security.max_push_prompts`: prompts per user in 15 minutes, since the user last answered a challenge.
+    #[must_use]
+    pub fn push_prompts_max(&self) -> usize {
+        self.limit("security.max_push_prompts")
+    }
+
+    /// `security.max_messages`: unanswered messages per user in an hour.
+    #[must_use]
+    pub fn messages_max(&self) -> usize {
+        self.limit("security.max_messages")
+    }
+
+    /// `security.max_open_challenges`: logins per user that wait for an answer.
+    #[must_use]
+    pub fn open_challenges_max(&self) -> usize {
+        self.limit("security.max_open_challenges")
+    }
+
+    /// `security.pairing_time`: seconds within which LinOTP's app has to be paired.
+    #[must_use]
+    pub fn pairing_seconds(&self) -> u64 {
+        Some(self.seconds("security.pairing_time", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)
+    }
+
+    /// Each counted item is stored, so a limit cannot be turned off.
+    fn limit(&self, key: &str) -> usize {
+        usize::try_from(self.number(key, 10).clamp(1, 1000)).unwrap_or(1)
+    }
+}
