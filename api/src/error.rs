@@ -24,7 +24,7 @@ pub const fn code(refusal: &Refusal) -> i32 {
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
         Refusal::SeedGivenAndGenerated => 344,
-        Refusal::NotAllowed(_) | Refusal::StaleFactor => 410,
+        Refusal::NotAllowed(_) | Refusal::StaleFactor | Refusal::SentTooOften(_) => 410,
         Refusal::TooManyTokens(_) => 411,
         Refusal::TooManyTokensOfType(_) => 412,
         Refusal::RealmFull(_) => 413,

@@ -188,6 +188,9 @@ pub enum Refusal {
     /// The realm has as many tokens as a policy allows; administrators get [`Self::NotAllowed`] for that.
     #[error("{0}")]
     RealmFull(String),
+    /// A user was sent as many prompts or messages as the settings allow.
+    #[error("too many {0} were sent to this user, try again later")]
+    SentTooOften(&'static str),
     /// A user has no session, or one that is not good for this.
     #[error("No valid session")]
     NoSession,

@@ -34,7 +34,7 @@ pub struct Caller {
     pub client: String,
     /// Host name of this node.
     pub server: String,
-    /// Request path without the leading slash, for the audit trail.
+    /// The request's label in the audit log, usually its path. No rule may depend on it.
     pub action: String,
     /// The administrator, on calls that need one.
     pub administrator: Option<Administrator>,

@@ -12,6 +12,9 @@ pub const LENGTH_MAX: usize = 40;
 
 /// The fewest characters that number and random digits have together.
 const BEHIND_PREFIX: usize = 8;
+/// The same for tokens that phones pair with. Where pairings share a key, the serial is their only secret.
+const BEHIND_PREFIX_OF_PHONES: usize = 24;
+
 /// How many random parts are tried before the number is raised.
 const TRIES_PER_NUMBER: u64 = 16;
 
@@ -47,9 +50,12 @@ pub fn generate(
     // Only an estimate, hence not recorded: what matters is that the candidate is free, and that read is recorded.
     let tokens = view.unrecorded().index_len(&IndexKey::TokensOfType(token_type));
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
+    let has_phone = matches!(token_type, TokenType::Qr | TokenType::Push);
+    let room = LENGTH_MAX.saturating_sub(prefix.chars().count());
+    let length = if has_phone { BEHIND_PREFIX_OF_PHONES.min(room).max(BEHIND_PREFIX) } else { BEHIND_PREFIX };
     let mut tries = 0_u64;
     loop {
-        let serial = parse(&candidate(prefix, number, random))?;
+        let serial = parse(&candidate(prefix, number, length, random))?;
         if is_free(view, &serial) {
             return Ok(serial);
         }
@@ -61,9 +67,9 @@ pub fn generate(
     }
 }
 
-fn candidate(prefix: &str, number: u64, random: &mut Random) -> String {
+fn candidate(prefix: &str, number: u64, length: usize, random: &mut Random) -> String {
     let digits = format!("{number:04}");
-    let room = BEHIND_PREFIX.saturating_sub(digits.len());
+    let room = length.saturating_sub(digits.len());
     let mut serial = format!("{prefix}{digits}");
     for _ in 0..room {
         serial.push(char::from_digit(random.below(16), 16).unwrap_or('0').to_ascii_uppercase());
@@ -168,9 +174,9 @@ mod tests {
     #[test]
     fn number_uses_up_the_room_of_the_random_digits() {
         let mut random = Random::new(&[1; 32]);
-        assert_eq!(candidate("P", 123_456, &mut random).len(), 9);
-        assert_eq!(candidate("P", 12_345_678, &mut random), "P12345678");
-        assert_eq!(candidate("P", 123_456_789, &mut random), "P123456789");
+        assert_eq!(candidate("P", 123_456, BEHIND_PREFIX, &mut random).len(), 9);
+        assert_eq!(candidate("P", 12_345_678, BEHIND_PREFIX, &mut random), "P12345678");
+        assert_eq!(candidate("P", 123_456_789, BEHIND_PREFIX, &mut random), "P123456789");
     }
 
     /// When all sixteen last digits are taken, only a higher number is free.
@@ -184,7 +190,7 @@ mod tests {
         let mut view = View::new(&state, configuration);
         let mut random = Random::new(&[1; 32]);
         for _ in 0..64 {
-            let serial = parse(&candidate("P", 1_000_000, &mut random)).unwrap();
+            let serial = parse(&candidate("P", 1_000_000, BEHIND_PREFIX, &mut random)).unwrap();
             assert!(!is_free(&mut view, &serial), "{serial}");
         }
         let serial = generate(&mut view, &mut random, TokenType::Hmac, Some("P1000000")).unwrap();

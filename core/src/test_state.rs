@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::configuration::Configuration;
-use tessera_core::context::Request;
+use tessera_core::context::{GUARDS_LEVEL, Request};
 use tessera_core::decide::decide;
 use tessera_core::decide::messages::outbox::{Claim, Settle, unclaimed};
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
@@ -168,6 +168,7 @@ impl TestState {
         state.add_realm("corp", &["staff"]);
         state.add_realm("lab", &["guests"]);
         state.set("DefaultRealm", "corp");
+        state.set_level(GUARDS_LEVEL);
         for (resolver, login, id) in
             [("staff", "alice", "u1"), ("staff", "bob", "u2"), ("guests", "carol", "u3")]
         {
@@ -210,6 +211,11 @@ impl TestState {
         let setting =
             SettingV1 { value: SettingValue::Plain(value.into()), kind: "".into(), description: "".into() };
         self.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
+    }
+
+    /// Sets the cluster's format level.
+    pub(crate) fn set_level(&mut self, level: u32) {
+        self.put(Key::FormatLevel, Record::FormatLevel(level));
     }
 
     /// Stores a record outside of any request.

@@ -10,7 +10,7 @@ use tessera_web::selfservice::question::{Question, Wanted};
 use tessera_web::selfservice::sign_in::SecondStep;
 
 use super::proof::{self, Open, Step};
-use super::{Portal, next, wanted};
+use super::{Portal, among, next, wanted};
 use crate::call::Call;
 use crate::error::Failure;
 use crate::reply::{Ending, Reply, see_other};
@@ -18,7 +18,8 @@ use crate::reply::{Ending, Reply, see_other};
 /// `ANY /selfservice/confirm`. Afterwards it goes to `next`, or begins a token of the type `then`.
 pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
     let portal = Portal::also_at(&call, Stage::Password).await?;
-    let chosen = call.params.filled("serial").map(|serial| portal.token(serial)).transpose()?;
+    let chosen =
+        call.params.filled("serial").map(|serial| among(&portal.account.proofs, serial)).transpose()?;
     let wanted = wanted(&call);
     let issued = match proof::step(&mut call, Aim::SignIn, &wanted, chosen).await? {
         Step::Right(issued) => issued,
@@ -89,7 +90,7 @@ fn offered(portal: &Portal) -> Vec<&OwnToken> {
     let mut has_passkey = false;
     let mut tokens: Vec<&OwnToken> = portal
         .account
-        .tokens
+        .proofs
         .iter()
         .filter(|token| token.works() && !portal.account.is_checked_elsewhere)
         .collect();

@@ -78,8 +78,7 @@ impl Portal {
     }
 
     fn token(&self, serial: &str) -> Result<&OwnToken, Failure> {
-        let found = self.account.tokens.iter().find(|token| token.row.serial.as_str() == serial);
-        found.ok_or_else(|| refused(Refusal::UnknownSerial(serial.to_owned())))
+        among(&self.account.tokens, serial)
     }
 
     fn pin_words(&self) -> Option<PinWords> {
@@ -94,6 +93,11 @@ impl Portal {
         };
         desk_page(frame.page(self.reader(), sheet))
     }
+}
+
+fn among<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t OwnToken, Failure> {
+    let found = tokens.iter().find(|token| token.row.serial.as_str() == serial);
+    found.ok_or_else(|| refused(Refusal::UnknownSerial(serial.to_owned())))
 }
 
 fn surround<'a>(call: &'a Call, entrance: &'a Entrance) -> Surround<'a> {

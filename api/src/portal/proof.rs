@@ -1,7 +1,5 @@
 //! The steps of showing a second factor, which signing in and trying a token out have in common.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::selfservice::account::OwnToken;
@@ -47,9 +45,7 @@ pub(super) async fn step(
     let watch =
         || call.errand(name, Watch { transaction: transaction.clone(), offline: false, signs_in: true });
     let (step, mut failed) = match (wanted, otp) {
-        ("ask", _) if token.is_some_and(OwnToken::needs_challenge) => {
-            (Some(Move::Ask(BTreeMap::new())), Snag::NotAsked)
-        }
+        ("ask", _) if token.is_some_and(OwnToken::needs_challenge) => (Some(Move::Ask), Snag::NotAsked),
         ("answer", Some(otp)) => {
             (Some(Move::Answer(otp)), if is_passkey { Snag::Passkey } else { Snag::Code })
         }

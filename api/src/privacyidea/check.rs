@@ -17,14 +17,18 @@ use crate::describe::{Doc, Kind, Param, TRANSACTION, USER, may};
 use crate::error::Failure;
 use crate::params::Params;
 use crate::reply::{Ending, Reply};
+use crate::validate::check::{STATION, source};
 use crate::validate::passkey;
 use crate::validate::wait::{self, Phone};
 
 /// The plug-ins that keep offline data. To others it would cost the token a hundred codes for nothing.
 const OFFLINE: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
 
-pub(super) const TOKEN: &[Param] =
-    &[may("serial", Kind::Text, "only this token"), may("type", Kind::Text, "only tokens of this type")];
+pub(super) const TOKEN: &[Param] = &[
+    may("serial", Kind::Text, "only this token"),
+    may("type", Kind::Text, "only tokens of this type"),
+    STATION,
+];
 
 pub(crate) const CHECK: Doc = Doc::new("Checks a login, and answers as privacyIDEA does.", ENVELOPE)
     .takes(&[USER, TOKEN, TRANSACTION, &[may("pass", Kind::Secret, "what was typed")]])
@@ -96,6 +100,7 @@ pub(super) fn named(call: &Call) -> Check {
         user: call.user(),
         serial: call.params.owned("serial"),
         token_type: wanted_type(call),
+        source: source(call),
         ..Check::default()
     }
 }

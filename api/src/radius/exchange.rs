@@ -12,7 +12,7 @@ use tessera_core::algo::radius::{
     ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, Draft, Packet, STATUS_SERVER, VALUE_MAX,
 };
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin, awaited};
+use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::facts::Caller;
 use tessera_core::secret::SecretText;
@@ -93,7 +93,8 @@ impl Admitted {
         findings: &Findings,
     ) -> Result<RadiusAnswer, RunError> {
         let verdict = self.decide(login.clone(), caller, findings).await?;
-        let Some((challenge, seconds)) = awaited(&verdict) else { return Ok(verdict.into()) };
+        let Some((asked, seconds)) = verdict.awaited() else { return Ok(verdict.into()) };
+        let challenge = &asked.transaction_id;
         // A no is committed too: a retransmission may wait at another node, and has to get the same answer.
         self.server.shared.node.is_confirmed(challenge, Duration::from_secs(seconds)).await?;
         let last = self.decide(login.after_phone(challenge), caller, findings).await?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 use tessera_core::decide::directory::user::KnownUser;
-use tessera_core::decide::selfservice::account::{ListTokens, ShowAccount};
+use tessera_core::decide::selfservice::account::{Account, ListTokens, ShowAccount};
 use tessera_core::decide::selfservice::entrance::{Entrance, ShowEntrance};
 use tessera_core::decision::Refusal;
 use tessera_core::record::Stage;
@@ -63,10 +63,7 @@ pub(crate) const CONTEXT: Doc =
         .takes(&[SESSION]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
-    let account = call.errand("context", ShowAccount).await?;
-    if account.stage != Stage::Complete {
-        return Err(Refusal::NoSession.into());
-    }
+    let account = signed_in(&call, "context").await?;
     let of_types: Vec<Value> = account
         .types_max
         .iter()
@@ -86,6 +83,12 @@ pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
     Ok(reply::success(true, 1, Some(detail)))
 }
 
+/// The account of a user who has signed in completely.
+async fn signed_in(call: &Call, name: &str) -> Result<Box<Account>, Failure> {
+    let account = call.errand(name, ShowAccount).await?;
+    if account.stage == Stage::Complete { Ok(account) } else { Err(Refusal::NoSession.into()) }
+}
+
 fn person(user: &KnownUser) -> BTreeMap<&str, &str> {
     let own = [
         ("realm", user.realm.as_str()),
@@ -101,7 +104,7 @@ pub(crate) const USERINFO: Doc =
         .takes(&[SESSION]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(person(&call.errand("userinfo", ShowAccount).await?.user)))
+    Ok(reply::value(person(&signed_in(&call, "userinfo").await?.user)))
 }
 
 pub(crate) const TOKENS: Doc =

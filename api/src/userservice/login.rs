@@ -32,8 +32,8 @@ pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to the self-service, ste
             may("password", Kind::Secret, "the password in the user store"),
             may("otp", Kind::Secret, "the second factor, without PIN"),
             may("serial", Kind::Text, "only this token"),
-            may("data", Kind::Text, "text for the challenge"),
-            may("content_type", Kind::Text, "the kind of that text, for phones"),
+            may("data", Kind::Text, "ignored: the server words the challenge"),
+            may("content_type", Kind::Text, "ignored"),
         ],
     ]);
 
@@ -88,12 +88,7 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
             let proven = if watched.is_due { prove(Move::Collect).await? } else { Proven::default() };
             (proven, watched.challenges.first().map(shape::state))
         }
-        (None, None) => {
-            let options = ["data", "content_type"]
-                .into_iter()
-                .filter_map(|name| Some((name.to_owned(), call.params.owned(name)?)));
-            (prove(Move::Ask(options.collect())).await?, None)
-        }
+        (None, None) => (prove(Move::Ask).await?, None),
     };
     let detail = detail.or_else(|| proven.asked.as_ref().map(|asked| shape::asked(asked).into()));
     let reply = shape::verdict(proven.accepted, 0, detail);

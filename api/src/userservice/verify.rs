@@ -1,7 +1,5 @@
 //! `/userservice/verify`, and the first answers of phones: `activate_init`, `activate_check_status`, `finishocra2token`.
 
-use std::collections::BTreeMap;
-
 use serde_json::json;
 use tessera_core::decide::login::transaction::TransactionStatus;
 use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Watch, Watched};
@@ -27,8 +25,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
         return Ok(shape::verdict(proven.accepted, 1, None));
     }
     if transaction.is_none() {
-        let asked =
-            call.errand("verify", Prove::new(Aim::Try, Move::Ask(BTreeMap::new()), serial)).await?.asked;
+        let asked = call.errand("verify", Prove::new(Aim::Try, Move::Ask, serial)).await?.asked;
         let refusal = Refusal::Other("the token cannot be challenged".to_owned());
         return Ok(shape::verdict(
             false,
@@ -61,7 +58,7 @@ pub(crate) const ACTIVATE: Doc =
         .takes(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
-    let errand = Prove::new(Aim::Activate, Move::Ask(BTreeMap::new()), call.params.owned("serial"));
+    let errand = Prove::new(Aim::Activate, Move::Ask, call.params.owned("serial"));
     or_no(call.errand("activate_init", errand).await.map(|proven| {
         let detail = proven
             .asked

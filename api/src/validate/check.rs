@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::convert::identity;
 
+use tessera_core::decide::authentication::{Source, Station};
 use tessera_core::decide::login::validate::Check;
 
 use super::once::{self, Checked};
@@ -44,7 +45,20 @@ pub(super) const OPTIONS: &[Param] = &[
     may("message", Kind::Text, "text for the challenge of an SMS token"),
     may("challenge", Kind::Text, "if not empty, the only option that counts"),
     may("auth_info", Kind::Flag, "tell the lengths of PIN and OTP"),
+    STATION,
 ];
+
+/// Where the user comes from, if the client knows.
+pub(crate) const STATION: Param = may(
+    "calling_station_id",
+    Kind::Text,
+    "address of the user behind the client; the same in all requests of a login",
+);
+
+/// The caller behind the client.
+pub(crate) fn source(call: &Call) -> Source {
+    Source { station: call.params.text("calling_station_id").and_then(Station::new), ..Source::default() }
+}
 
 pub(crate) const CHECK: Doc = Doc::new("Checks the OTP of a user.", CHECKED)
     .notes("`false` is the answer to every failure. With a `detail` a challenge was triggered.")
@@ -72,7 +86,7 @@ pub(super) fn read(call: &mut Call) -> Check {
     if let Some(challenge) = call.params.owned("challenge") {
         // A non-empty `challenge` drops every other option, `serial` and `state` among them.
         let options = BTreeMap::from([("challenge".to_owned(), challenge)]);
-        return Check { user, pass, options, ..Check::default() };
+        return Check { user, pass, options, source: source(call), ..Check::default() };
     }
     let params = &call.params;
     Check {
@@ -84,6 +98,7 @@ pub(super) fn read(call: &mut Call) -> Check {
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(call),
         repeat_key: None,
+        source: source(call),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 
-use super::check::{OPTIONS, options};
+use super::check::{OPTIONS, options, source};
 use super::once::{self, Checked};
 use super::verdict::{QrWish, render};
 use crate::call::Call;
@@ -36,6 +36,7 @@ pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(&call),
         repeat_key,
+        source: source(&call),
     });
     let qr = QrWish::read(&call.params);
     Ok(match once::run(&call, request, CheckSerial).await? {

@@ -6,7 +6,7 @@ use serde_json::json;
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 
-use super::check::options;
+use super::check::{STATION, options, source};
 use super::detail::{Member, merged, named, own_members};
 use super::verdict::{QrWish, no, render};
 use crate::call::Call;
@@ -35,6 +35,7 @@ pub(crate) const CHECK_T: Doc = Doc::new(
         must("pass", Kind::Secret, "the answer"),
         may("token_type", Kind::Text, "only challenges of tokens of this type"),
         may("auth_info", Kind::Flag, "tell the lengths of PIN and OTP"),
+        STATION,
     ],
     QR,
 ])
@@ -49,6 +50,7 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
         token_type: params.owned("token_type"),
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(&call),
+        source: source(&call),
     };
     let transaction = request.transaction_id.clone().unwrap_or_default();
     let qr = QrWish::read(&call.params);

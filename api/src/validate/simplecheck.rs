@@ -25,7 +25,8 @@ pub(crate) const SIMPLECHECK: Doc =
         .repeatable();
 
 pub(crate) async fn simplecheck(mut call: Call) -> Result<Reply, Failure> {
-    let request = Check { repeat_key: call.repeat_key.clone(), ..check::read(&mut call) };
+    let mut request = Check { repeat_key: call.repeat_key.clone(), ..check::read(&mut call) };
+    request.source.is_text_only = true;
     Ok(match once::run(&call, request, identity).await? {
         Checked::Verdict(verdict) => render(&verdict),
         Checked::Refused => Reply::html(REJECTED).ending(Ending::Rejected),

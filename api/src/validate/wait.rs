@@ -20,9 +20,7 @@ pub(crate) enum Phone {
 
 /// Waits for the phone if a policy says so.
 pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, Failure> {
-    let Some(seconds) = verdict.wait else { return Ok(Phone::Unasked) };
-    let mut asked = verdict.challenges().iter().filter(|token| token.token_type == "push");
-    let Some(token) = asked.next() else { return Ok(Phone::Unasked) };
+    let Some((token, seconds)) = verdict.awaited() else { return Ok(Phone::Unasked) };
     let limit = Duration::from_secs(seconds);
     call.waits_for_person(limit);
     // On the heap, so that other logins do not carry room for it.
@@ -36,6 +34,7 @@ pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, F
         transaction_id: Some(token.transaction_id.to_string()),
         // A repeated request may wait at another node, and has to get the same answer. No key of a client has a blank.
         repeat_key: call.repeat_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
+        source: super::check::source(call),
         ..Check::default()
     })))
 }

@@ -1,23 +1,17 @@
-//! Challenges: triggering, finding and answering them.
+//! Challenges: finding and answering them. [`issue`] creates them, and [`origin`] binds them to their login.
 
-use crate::decide::stored::transaction_id::fresh_id;
-use crate::token::challenge::{store, validity_seconds};
-use std::collections::BTreeMap;
+mod issue;
+pub(crate) mod origin;
+
 use std::sync::Arc;
 
+pub(crate) use self::issue::{ToChallenge, create};
 use crate::context::Context;
-use crate::decide::directory::user::KnownUser;
-use crate::decide::messages::outbox::Trigger;
-use crate::decision::{Refusal, Stop};
 use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, transaction_root};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::challenge::Attribute;
-use crate::token::{Answering, Posed, Rest};
+use crate::token::challenge::{Attribute, validity_seconds};
 use crate::user::{Serial, TransactionId};
-
-/// Sub-transactions have two digits.
-const SEVERAL_MAX: usize = 99;
 
 /// A challenge that has not expired.
 #[derive(Clone, Debug)]
@@ -28,7 +22,8 @@ pub(crate) struct StoredChallenge {
     pub(crate) created: u64,
 }
 
-/// The unexpired challenges of a token, newest first, optionally of one transaction only.
+/// The unexpired challenges of a token, newest first, optionally of one transaction only. They may belong to any login; a
+/// login finds its own with [`origin::answerable`].
 pub(crate) fn of_token(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -99,144 +94,9 @@ pub(crate) fn is_expired(
     now > challenge.created_at.plus_seconds(validity_seconds(settings, token))
 }
 
-/// A token to challenge.
-#[derive(Clone, Debug)]
-pub(crate) struct ToChallenge {
-    pub(crate) serial: Serial,
-    pub(crate) token: Arc<TokenV1>,
-    /// The challenge, if another server has worded it.
-    pub(crate) posed: Option<Posed>,
-}
-
-/// Challenges tokens under one transaction. If there are several, those that cannot be challenged are left out.
-///
-/// # Errors
-/// When no token could be challenged.
-pub(crate) fn create(
-    cx: &mut Context<'_>,
-    tokens: &[ToChallenge],
-    user: Option<&KnownUser>,
-    options: &BTreeMap<String, String>,
-) -> Result<ChallengeReply, Stop> {
-    if let [only] = tokens {
-        let id = fresh_id(cx, 0)?;
-        return Ok(ChallengeReply::One(challenge(cx, only, user, options, id)?));
-    }
-    let root = fresh_id(cx, 3)?;
-    let mut challenges = Vec::with_capacity(tokens.len());
-    for (number, token) in tokens.iter().take(SEVERAL_MAX).enumerate() {
-        let id = TransactionId::from(format!("{root}.{:02}", number + 1));
-        match challenge(cx, token, user, options, id) {
-            Ok(challenged) => challenges.push(challenged),
-            Err(Stop::Refuse(refusal)) => cx.note(&format!("token {}: {refusal}", token.serial)),
-            Err(other) => return Err(other),
-        }
-    }
-    if challenges.is_empty() {
-        let serials: Vec<String> = tokens.iter().map(|token| format!("'{}'", token.serial)).collect();
-        let text = format!("None of the available tokens triggered a challenge: [{}]", serials.join(", "));
-        return Err(Refusal::Other(text).into());
-    }
-    Ok(ChallengeReply::Several { transaction_id: root, challenges })
-}
-
-fn challenge(
-    cx: &mut Context<'_>,
-    wanted: &ToChallenge,
-    user: Option<&KnownUser>,
-    options: &BTreeMap<String, String>,
-    id: TransactionId,
-) -> Result<ChallengedToken, Stop> {
-    let ToChallenge { serial, token, posed } = wanted;
-    let earlier = match posed {
-        Some(_) => None,
-        None => match resting(cx, wanted) {
-            None => joined(cx, wanted, user, options)?,
-            resting => resting,
-        },
-    };
-    let (id, posed) = match (earlier, posed) {
-        (Some(earlier), _) => earlier,
-        (None, Some(posed)) => {
-            store(cx, serial, token, &id, posed);
-            (id, posed.clone())
-        }
-        (None, None) => {
-            let trigger = Trigger { serial, token, options, transaction_id: &id, user };
-            let posed = token.token_type.rules().pose(cx, &trigger)?;
-            store(cx, serial, token, &id, &posed);
-            (id, posed)
-        }
-    };
-    Ok(ChallengedToken {
-        transaction_id: id,
-        message: posed.message,
-        serial: serial.clone(),
-        token_type: token.token_type.stored_name(),
-        description: token.description.to_string(),
-        attributes: posed.attributes.into_iter().map(|(name, told)| (name.to_owned(), told)).collect(),
-    })
-}
-
-/// The open challenge that keeps a token from being challenged again, as the client is told about it.
-fn resting(cx: &mut Context<'_>, wanted: &ToChallenge) -> Option<(TransactionId, Posed)> {
-    let Rest { seconds, message } =
-        wanted.token.token_type.rules().rest(&cx.view.configuration().settings)?;
-    let now = cx.facts.now;
-    let is_young = |found: &StoredChallenge| {
-        found.record.open && now < found.record.created_at.plus_seconds(seconds.into())
-    };
-    let earlier = of_token(cx, &wanted.serial, &wanted.token, None).into_iter().find(is_young)?;
-    let attributes = vec![
-        ("info", Attribute::Text("challenge already submitted".to_owned())),
-        ("state", Attribute::Text(earlier.id.to_string())),
-    ];
-    Some((earlier.id, Posed { message: message.to_owned(), data: String::new(), attributes }))
-}
-
-/// The open challenge that the same request has posed before. So a client that asks twice, at whatever node, makes a phone ring
-/// once.
-fn joined(
-    cx: &mut Context<'_>,
-    wanted: &ToChallenge,
-    user: Option<&KnownUser>,
-    options: &BTreeMap<String, String>,
-) -> Result<Option<(TransactionId, Posed)>, Stop> {
-    let ToChallenge { serial, token, .. } = wanted;
-    let rules = token.token_type.rules();
-    // The yes for one session must not sign in another one behind the same address.
-    if rules.profile().answering != Answering::OnPhone || cx.knows_owner {
-        return Ok(None);
-    }
-    for earlier in of_token(cx, serial, token, None) {
-        if !earlier.record.open || earlier.id.as_str().contains('.') {
-            continue;
-        }
-        let trigger = Trigger { serial, token, options, transaction_id: &earlier.id, user };
-        if let Some(data) = rules.joined(cx, &earlier.record, &trigger)? {
-            replace_data(cx, &earlier, &data);
-            let message = earlier.record.message.to_string();
-            return Ok(Some((earlier.id, Posed { message, data, attributes: Vec::new() })));
-        }
-    }
-    Ok(None)
-}
-
-/// Closes a correctly answered challenge, the older ones of its token, and all others of its transaction. Requests that wait on
-/// a phone are decided one by one, so older ones stay.
+/// Closes a correctly answered challenge and marks it as valid, which a client that polls takes for a successful login.
 pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
-    let mut others = cx.view.index(&IndexKey::ChallengesOfToken(answered.record.serial.clone()));
-    let transaction = cx.view.index(&IndexKey::ChallengesOfTransaction(transaction_root(&answered.id)));
-    let of_transaction: Vec<TransactionId> =
-        read(cx, &transaction).into_iter().map(|other| other.id).collect();
-    others.extend(transaction);
-    for other in read(cx, &others) {
-        let is_of_token = !by_phone && other.record.serial == answered.record.serial;
-        let is_older = is_of_token && other.created < answered.created;
-        if other.id != answered.id && (is_older || of_transaction.contains(&other.id)) && other.record.open {
-            change(cx, &other, |record| record.open = false);
-        }
-    }
+    use_up(cx, answered, by_phone);
     change(cx, answered, |record| {
         record.open = false;
         record.received = true;
@@ -244,6 +104,27 @@ pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: 
         record.confirmed = by_phone.then_some(true);
         record.received_count = record.received_count.saturating_add(1);
     });
+}
+
+/// Closes a challenge whose code was used, the older ones of its token, those that wait for the same code, and all others of
+/// its transaction. Requests that wait on a phone are decided one by one, so older ones stay.
+pub(crate) fn use_up(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
+    let (root, configuration) = (transaction_root(&answered.id), cx.view.configuration());
+    let token = cx.view.token(&answered.record.serial);
+    let sends_codes =
+        token.is_some_and(|token| token.token_type.rules().rest(&configuration.settings).is_some());
+    let mut keys = cx.view.index(&IndexKey::ChallengesOfToken(answered.record.serial.clone()));
+    keys.extend(cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone())));
+    for other in read(cx, &keys).into_iter().filter(|other| other.record.open) {
+        let is_older =
+            !by_phone && other.record.serial == answered.record.serial && other.created < answered.created;
+        if is_older
+            || transaction_root(&other.id) == root
+            || (sends_codes && answered.record.asks_the_same(&other.record))
+        {
+            change(cx, &other, |record| record.open = false);
+        }
+    }
 }
 
 /// Closes a challenge that somebody has declined on the phone.

@@ -6,6 +6,7 @@ pub(crate) mod autoassign;
 pub(crate) mod autoenroll;
 mod cache;
 pub mod diagnosis;
+pub(crate) mod enrollment;
 pub(crate) mod exceed;
 pub mod facets;
 pub(crate) mod factor;

@@ -4,6 +4,7 @@
 //! defect. Each family of requests has its own file; rules take effect in the order of the calls in one function.
 
 pub mod admins;
+pub mod authentication;
 pub mod challenge;
 pub mod cluster;
 pub mod directory;
@@ -117,7 +118,7 @@ pub fn decide_by(
         about: BTreeSet::new(),
         store_is_silent: false,
         imagined_client: None,
-        knows_owner: false,
+        in_self_service: false,
         beside: Vec::new(),
     };
     let allowed = terms.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));

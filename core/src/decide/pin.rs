@@ -1,39 +1,36 @@
 //! Splits the submitted text into PIN and OTP, and checks the PIN.
 
-use super::policies::{Who, value};
+use super::authentication::AuthContext;
+use super::policies::{Who, value, value_at};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, Question};
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
-use crate::record::{Pin, TokenV1};
+use crate::record::{EntryPoint, Pin, TokenV1};
 use crate::secret::{Purpose, SealError, Sealed, SecretText, equal};
 use crate::typed::{is_garbled, spellings};
 use crate::user::{RealmName, Serial};
 
-/// The PIN mode for a user, or for tokens that are checked without one. Nothing else decides the mode.
-///
-/// Self-service calls have their own modes. Everything else follows the policy of the user's realm, of the tokens' only realm,
-/// or of the default realm.
+/// The PIN mode that policies set: those of the user's realm, or without a user those of the tokens' only realm or of the
+/// default realm.
 ///
 /// # Errors
 /// To ask a user store; a refusal if a token without an owner is in several realms.
 pub fn otp_pin_mode(
     cx: &mut Context<'_>,
-    user: Option<&KnownUser>,
+    auth: AuthContext<'_>,
     serials: &[Serial],
 ) -> Result<OtpPinMode, Stop> {
-    if cx.knows_owner {
-        return Ok(OtpPinMode::OnlyOtp);
-    }
-    match cx.facts.caller.action.as_str() {
-        "userservice/login" => return Ok(OtpPinMode::Password),
-        "userservice/verify" => return Ok(OtpPinMode::IgnorePin),
-        _ => {}
-    }
-    if let Some(user) = user {
-        return Ok(value(cx, &OTPPIN, Who::user(user))?.unwrap_or_default());
+    if let Some(user) = auth.user {
+        let who = Who::user(user);
+        // Administrators of an upgraded cluster may not know the PIN of their token.
+        let keeps_old_rule =
+            auth.entry == EntryPoint::Admin && !cx.view.configuration().settings.admins_use_token_pin();
+        let mode =
+            if keeps_old_rule { value(cx, &OTPPIN, who)? } else { value_at(cx, auth.entry, &OTPPIN, who)? };
+        return Ok(mode.unwrap_or_default());
     }
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };

@@ -13,9 +13,9 @@ use crate::facts::Administrator;
 use crate::policy::catalogue::Action;
 use crate::policy::condition::Class;
 use crate::policy::query::{Lookup, PolicyValue};
-use crate::policy::value::{ActionValue, words};
-use crate::policy::{Directory, Identity, NO_REALM, Scope, Subject};
-use crate::record::TokenV1;
+use crate::policy::value::{ActionValue, Kind, words};
+use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
+use crate::record::{EntryPoint, TokenV1};
 use crate::resolver_name::{name_of, spec};
 use crate::user::{Owner, RealmName, ResolverName, UserEntry};
 use crate::zone::Moment;
@@ -214,10 +214,31 @@ pub(crate) fn is_set(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) 
 }
 
 /// Whether the closest policy that sets an action names the realm rather than all realms (`*`).
-pub(crate) fn names_realm(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) -> Result<bool, Stop> {
+pub(crate) fn names_realm<T: ActionValue>(
+    cx: &mut Context<'_>,
+    action: &Action<T>,
+    who: Who<'_>,
+) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let subject = subject(cx, who)?;
-    let lookup = Lookup { set_only: true, ..Lookup::strict(action.scope, action.name) };
+    let lookup = Lookup { set_only: T::KIND == Kind::Bool, ..Lookup::strict(action.scope, action.name) };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
-    Ok(found.iter().any(|found| found.realm == Some(Class::Exact)))
+    let has_action = |policy: &Policy| {
+        lookup.set_only || policy.items().is_ok_and(|items| items.get(action.name).is_some())
+    };
+    Ok(found.iter().any(|found| found.realm == Some(Class::Exact) && has_action(found.policy)))
+}
+
+/// Like [`value`], for a login at an entry point. Policies for all realms are meant for users, so they do not apply to the
+/// sign-in of administrators.
+pub(crate) fn value_at<T: ActionValue>(
+    cx: &mut Context<'_>,
+    entry: EntryPoint,
+    action: &Action<T>,
+    who: Who<'_>,
+) -> Result<Option<T>, Stop> {
+    if entry == EntryPoint::Admin && !names_realm(cx, action, who)? {
+        return Ok(None);
+    }
+    value(cx, action, who)
 }

@@ -32,6 +32,14 @@ pub struct ChallengeV1 {
     pub valid: bool,
 }
 
+impl ChallengeV1 {
+    /// Returns true if both ask the same token the same thing at the same time, as the copy of a challenge does.
+    #[must_use]
+    pub fn asks_the_same(&self, other: &Self) -> bool {
+        (&self.serial, &self.data, self.created_at) == (&other.serial, &other.data, other.created_at)
+    }
+}
+
 /// A session token that was logged out before it expired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevocationV1 {

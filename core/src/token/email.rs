@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::hmac::hotp_of_token;
+use super::hmac::{hotp_of_token, is_last_code};
 use super::sms::{HASH, code, given, set_seed, submitted};
 use super::{
     Answering, Attempt, Draft, Memory, Modes, Posed, Profile, Proof, Rest, TokenFault, TokenRules,
@@ -57,6 +57,10 @@ impl TokenRules for Email {
             Some(counter) if hotp.is_code(attempt.otp, counter) => Verification::Accepted(Proof::at(counter)),
             Some(_) | None => Verification::Refused(Memory::Keep),
         })
+    }
+
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        is_last_code(attempt, HASH)
     }
 
     fn rest(&self, settings: &Settings) -> Option<Rest> {

@@ -194,8 +194,8 @@ pub enum Verification {
     Asked(Posed),
     /// Its owner says that it is not them who log in.
     Declined {
-        /// Whether they say that they have not tried to.
-        is_alarm: bool,
+        /// How.
+        reason: Decline,
     },
     /// It is wrong, and the audit row should say why.
     Rejected {
@@ -327,4 +327,15 @@ impl Foretold {
     pub const fn is_empty(&self) -> bool {
         self.len() == 0
     }
+}
+
+/// How a request was turned down on a phone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Decline {
+    /// The user declined.
+    Plain,
+    /// The user reported that the login is not theirs.
+    Alarm,
+    /// The user accepted with a button that the login does not show.
+    WrongButton,
 }

@@ -73,6 +73,10 @@ impl TokenRules for Hmac {
         })
     }
 
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        is_last_code(attempt, attempt.settings.hotp_hash())
+    }
+
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
         let hotp = hotp_of(attempt, attempt.settings.hotp_hash())?;
         let next = attempt.usage.next_counter;
@@ -122,6 +126,12 @@ fn follows(first: AutoResync, counter: u64) -> bool {
 /// The token's seed, ready to produce values; with this hash if the token names none.
 pub(super) fn hotp_of(attempt: &Attempt<'_>, hash: &str) -> Result<Hotp, TokenFault> {
     hotp_of_token(attempt.keyring, attempt.serial, attempt.token, hash)
+}
+
+/// Returns true if the OTP is that of the counter or time step before the next one.
+pub(super) fn is_last_code(attempt: &Attempt<'_>, hash: &str) -> Result<bool, TokenFault> {
+    let Some(last) = attempt.usage.next_counter.checked_sub(1) else { return Ok(false) };
+    Ok(hotp_of(attempt, hash)?.is_code(attempt.otp, last))
 }
 
 /// As [`hotp_of`], without an attempt to log in.

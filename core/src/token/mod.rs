@@ -32,8 +32,8 @@ mod yubikey;
 
 use crate::decide::messages::outbox::Trigger;
 pub use exchange::{
-    Answered, Answering, Attempt, Draft, Foretold, Heard, Learned, Memory, Modes, OtpPair, Posed, Proof,
-    Rest, Spent, TokenFault, UriNames, Verification,
+    Answered, Answering, Attempt, Decline, Draft, Foretold, Heard, Learned, Memory, Modes, OtpPair, Posed,
+    Proof, Rest, Spent, TokenFault, UriNames, Verification,
 };
 pub(crate) use ocra2::{SHARED_SECRET, shared_secret_place};
 pub use profile::Profile;
@@ -47,7 +47,7 @@ use std::collections::BTreeMap;
 use self::init::Init;
 use crate::algo::phone::Paired;
 use crate::context::Context;
-use crate::decide::directory::user::KnownUser;
+use crate::decide::authentication::AuthContext;
 use crate::decide::pin::Split;
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
@@ -110,6 +110,15 @@ pub trait TokenRules: Sync {
     /// # Errors
     /// If the token cannot be used at all.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault>;
+
+    /// Returns true if the OTP is the one that was accepted last. Types that cannot tell say no.
+    ///
+    /// # Errors
+    /// If the token cannot be used at all.
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        let _ = attempt;
+        Ok(false)
+    }
 
     /// Moves the token past an accepted OTP: nothing else but enrolment writes counters. A counter never goes back.
     fn advance(&self, usage: &mut UsageV1, proof: Proof) {
@@ -204,20 +213,6 @@ pub trait TokenRules: Sync {
         Ok(Heard::Nothing)
     }
 
-    /// The data of an open challenge that a new request joins instead of posing another one; `None` if it does not.
-    ///
-    /// # Errors
-    /// As a policy look-up.
-    fn joined(
-        &self,
-        cx: &mut Context<'_>,
-        earlier: &ChallengeV1,
-        trigger: &Trigger<'_>,
-    ) -> Result<Option<String>, Stop> {
-        let _ = (cx, earlier, trigger);
-        Ok(None)
-    }
-
     /// What its owner should know after a success.
     fn warning(&self, usage: &UsageV1) -> Option<String> {
         let _ = usage;
@@ -261,10 +256,10 @@ pub trait TokenRules: Sync {
         &self,
         cx: &mut Context<'_>,
         used: (&Serial, &TokenV1),
-        user: Option<&KnownUser>,
+        auth: AuthContext<'_>,
         options: &BTreeMap<String, String>,
     ) -> Result<(), Stop> {
-        let _ = (cx, used, user, options);
+        let _ = (cx, used, auth, options);
         Ok(())
     }
 
@@ -478,7 +473,7 @@ mod tests {
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .filter(|name| {
-                !["mod.rs", "challenge.rs", "exchange.rs", "init.rs", "phone.rs", "profile.rs"]
+                !["mod.rs", "challenge.rs", "exchange.rs", "init.rs", "phone", "phone.rs", "profile.rs"]
                     .contains(&name.as_str())
             })
             .map(|name| name.trim_end_matches(".rs").to_owned())

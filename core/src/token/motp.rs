@@ -55,12 +55,9 @@ impl TokenRules for Motp {
 
     /// The stored counter is the last slot used, not the next one, so a slot has to be greater.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
-        let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        let pin = device_pin(attempt.keyring, attempt.serial, attempt.token)?;
-        let device = Device::new(&seed, &pin, attempt.token.digits)?;
         let now = attempt.now.seconds() / SLOT_SECONDS;
         let window = u64::from(attempt.token.count_window).saturating_mul(2);
-        let slot = device.find(attempt.otp, around(now, window, window));
+        let slot = find(attempt, now, window)?;
         Ok(
             match slot.filter(|slot| *slot > attempt.usage.next_counter).and_then(|slot| slot.checked_sub(1))
             {
@@ -68,6 +65,10 @@ impl TokenRules for Motp {
                 None => Verification::Refused(Memory::Keep),
             },
         )
+    }
+
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        Ok(find(attempt, attempt.usage.next_counter, 0)?.is_some())
     }
 
     fn give_up(&self, _: &TokenV1, usage: &mut UsageV1, spent: Spent<'_>) -> Result<(), TokenFault> {
@@ -92,4 +93,12 @@ impl TokenRules for Motp {
             account: names.account,
         })))
     }
+}
+
+/// The time slot of the OTP, if it is at most `window` slots away from `middle`.
+fn find(attempt: &Attempt<'_>, middle: u64, window: u64) -> Result<Option<u64>, TokenFault> {
+    let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
+    let pin = device_pin(attempt.keyring, attempt.serial, attempt.token)?;
+    let device = Device::new(&seed, &pin, attempt.token.digits)?;
+    Ok(device.find(attempt.otp, around(middle, window, window)))
 }

@@ -1,23 +1,22 @@
-//! What `qr` and `push` tokens have in common: the server's keys, where phones send their answers, and how far a pairing is.
+//! What `qr` and `push` tokens have in common: where phones send their answers, and how far a pairing is.
 
-use data_encoding::BASE64;
-use zeroize::Zeroizing;
+pub(crate) mod pairing;
 
-use crate::algo::phone::{SMS_MAX, ServerKey, URL_MAX, Unfit};
+use crate::algo::phone::{SMS_MAX, URL_MAX, Unfit};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policies::{agreed, known_owner};
-use crate::decide::stored::settings::set_secret;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
-use crate::policy::catalogue::enrollment::PARTITION;
 use crate::record::{InfoValue, PAIRING, TokenInfo, TokenV1};
 use crate::settings::Settings;
 use crate::token_info;
 
-/// LinOTP's keys.
-pub(super) const PARTITION_KEY: &str = "partition";
+/// LinOTP's key for the token's number on the phone.
 pub(super) const TOKEN_ID: &str = "user_token_id";
+
+/// Our key: the token had a working phone before it was unpaired.
+pub(crate) const WAS_PAIRED: &str = "was_paired";
 
 /// How far the pairing of a token is, in LinOTP's words.
 pub(super) const KEY_RECEIVED: &str = "pairing_response_received";
@@ -45,53 +44,14 @@ pub(super) fn unfit(problem: Unfit) -> Stop {
     Refusal::Other(problem.to_string()).into()
 }
 
-/// The number of the server's key pair for a new token.
-pub(super) fn partition(cx: &mut Context<'_>, token: &TokenV1) -> Result<u32, Stop> {
-    use crate::decide::policies::{Who, value};
-    let Some(owner) = known_owner(cx, token)? else { return Ok(0) };
-    let number = value(cx, &PARTITION, Who::user(&owner))?.unwrap_or(0);
-    u32::try_from(number).map_err(|_| Refusal::Other(format!("there is no partition {number}")).into())
-}
-
-/// The number of the key pair that a token was paired with.
-pub(super) fn partition_of(token: &TokenV1) -> u32 {
-    let number = token_info::integer(&token.info, PARTITION_KEY).ok().flatten();
-    number.and_then(|number| u32::try_from(number).ok()).unwrap_or(0)
-}
-
-/// The server's key pair, from LinOTP's entry of the configuration: so it can be taken over, and paired phones go on working.
-///
-/// # Errors
-/// If it is not usable.
-pub(crate) fn known_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
-    let name = secret_name(partition);
-    let stored = cx.view.configuration().settings.opened(&name, cx.facts.keyring)?;
-    let Some(stored) = stored else { return Ok(None) };
-    let bytes = BASE64.decode(stored.expose().trim().as_bytes()).map(Zeroizing::new);
-    // LinOTP keeps seed and public key behind each other.
-    let seed = bytes.as_ref().ok().and_then(|bytes| bytes.first_chunk::<32>());
-    let key = seed.and_then(|seed| ServerKey::new(seed).ok());
-    match key {
-        Some(key) => Ok(Some(key)),
-        None => Err(Refusal::Other(format!("{name} is no key: 64 bytes in base64 are expected")).into()),
+/// The token, disabled and ready for another phone. It still counts as its owner's second factor if it did before.
+pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
+    let mut unpaired = TokenV1 { active: false, ..token.clone() };
+    if token.token_type.rules().unfinished(&token.info).is_none() {
+        set_text(&mut unpaired.info, WAS_PAIRED, "true");
     }
-}
-
-fn secret_name(partition: u32) -> String {
-    format!("SecretKey.Partition.{partition}")
-}
-
-/// The same; made at its first use.
-pub(super) fn server_key(cx: &mut Context<'_>, partition: u32) -> Result<ServerKey, Stop> {
-    if let Some(key) = known_key(cx, partition)? {
-        return Ok(key);
-    }
-    let seed = Zeroizing::new(cx.random.bytes::<32>());
-    let key = ServerKey::new(&seed).map_err(unfit)?;
-    let both = Zeroizing::new([&seed[..], key.public()].concat());
-    set_secret(cx, &secret_name(partition), &BASE64.encode(&both))?;
-    set_secret(cx, &format!("PublicKey.Partition.{partition}"), &BASE64.encode(key.public()))?;
-    Ok(key)
+    pairing::reset(&mut unpaired);
+    unpaired
 }
 
 /// Where a phone sends something: a URL, a number for SMS, or both.
@@ -136,13 +96,21 @@ impl Callback {
     }
 }
 
+/// The text that the client wants the phone to show.
+pub(super) fn client_text<'a>(trigger: &Trigger<'a>) -> Option<&'a String> {
+    trigger
+        .options
+        .get("data")
+        .or_else(|| trigger.options.get("message"))
+        .filter(|text| !text.trim().is_empty())
+}
+
 /// What the phone shows: the client's text, or else who logs in.
 pub(super) fn wanted_text(cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<String, Stop> {
-    let sent = trigger.options.get("data").or_else(|| trigger.options.get("message"));
-    if let Some(text) = sent.filter(|text| !text.trim().is_empty()) {
+    if let Some(text) = client_text(trigger) {
         return Ok(text.clone());
     }
-    let login = match trigger.user {
+    let login = match trigger.auth.user {
         Some(user) => user.login.clone(),
         None => {
             known_owner(cx, trigger.token)?.map_or_else(|| trigger.serial.to_string(), |owner| owner.login)

@@ -11,16 +11,17 @@ pub(crate) use self::free::{Enrolling, Phone, listed, may_poll};
 
 use serde::{Deserialize, Serialize};
 
-use super::phone::{ASKED, KEY_RECEIVED, set_state, state, wanted_text};
+use super::phone::{ASKED, KEY_RECEIVED, set_state, state, unpaired, wanted_text};
 use super::{
-    Answering, Attempt, Draft, Heard, Memory, Modes, Posed, Profile, Proof, TokenFault, TokenRules,
+    Answering, Attempt, Decline, Draft, Heard, Memory, Modes, Posed, Profile, Proof, TokenFault, TokenRules,
     Verification,
 };
-use crate::algo::phone::Paired;
+use crate::algo::phone::{MESSAGE_MAX, Paired};
 use crate::context::{Context, PHONES_LEVEL};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policies::{Who, known_owner, value};
-use crate::decision::Stop;
+use crate::decide::stored::quota::{Quota, Sent};
+use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::enrollment::PUSH_APP;
 use crate::policy::value::Words;
@@ -29,6 +30,14 @@ use crate::secret::Keyring;
 use crate::settings::Settings;
 use crate::token::init::Init;
 use crate::token_info;
+
+/// What a phone shows: the text, and where the request comes from.
+fn with_caller(text: &str, trigger: &Trigger<'_>) -> String {
+    match trigger.auth.caller().as_str() {
+        "" => text.to_owned(),
+        caller => format!("{text}\n({caller})"),
+    }
+}
 
 /// The type.
 pub(super) struct Push;
@@ -44,10 +53,7 @@ const FREE: &str = "privacyidea";
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Asked {
-    /// Who has asked, and for what: the same request joins this one.
-    client: String,
-    text: String,
-    /// How many logins may go on when the phone accepts: one for each request that has joined.
+    /// 1 until the login has collected the phone's confirmation.
     logins: u32,
     /// What LinOTP's app signs.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -134,11 +140,10 @@ impl TokenRules for Push {
     }
 
     fn unpair(&self, token: &TokenV1) -> Option<TokenV1> {
-        let mut token = token.clone();
+        let mut token = unpaired(token);
         linotp::forget(&mut token.info);
         free::forget(&mut token.info);
         set_state(&mut token.info, UNPAIRED);
-        token.active = false;
         Some(token)
     }
 
@@ -148,13 +153,20 @@ impl TokenRules for Push {
 
     fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
         let text = wanted_text(cx, trigger)?;
-        let client = cx.facts.caller.client.clone();
+        if text.len() > MESSAGE_MAX {
+            let problem = format!("phones take at most {MESSAGE_MAX} bytes");
+            return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
+        }
+        Quota::of_token(trigger.serial, trigger.token).spend(cx, Sent::Prompt)?;
         let prompt = self.prompt_in(&cx.view.configuration().settings);
-        let asked = Asked { client, text, logins: 1, ..Asked::default() };
-        let (message, asked) = if is_free(&trigger.token.info) {
-            free::ask(cx, trigger, asked, prompt)?
+        let mut asked = Asked { logins: 1, ..Asked::default() };
+        let message = if is_free(&trigger.token.info) {
+            let (message, question) = free::ask(cx, trigger, &text, prompt)?;
+            asked.question = Some(question);
+            message
         } else {
-            (prompt, linotp::ask(cx, trigger, asked)?)
+            asked.sig_base = Some(linotp::ask(cx, trigger, &text)?);
+            prompt
         };
         if state(&trigger.token.info) == KEY_RECEIVED {
             let mut token = trigger.token.clone();
@@ -162,21 +174,6 @@ impl TokenRules for Push {
             cx.view.put_token(trigger.serial, token);
         }
         Ok(Posed { message, data: asked.to_text(), attributes: Vec::new() })
-    }
-
-    /// Only the same client may join, and only for the same purpose: whoever joins may go on when the phone accepts.
-    fn joined(
-        &self,
-        cx: &mut Context<'_>,
-        earlier: &ChallengeV1,
-        trigger: &Trigger<'_>,
-    ) -> Result<Option<String>, Stop> {
-        let Ok(mut asked) = Asked::read(&earlier.data) else { return Ok(None) };
-        if asked.client != cx.facts.caller.client || asked.text != wanted_text(cx, trigger)? {
-            return Ok(None);
-        }
-        asked.logins = asked.logins.saturating_add(1);
-        Ok(Some(asked.to_text()))
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
@@ -188,10 +185,15 @@ impl TokenRules for Push {
             Some(question) => free::has_signed(attempt, question, &word),
             None => linotp::has_signed(attempt.token, &asked, &word),
         };
+        let is_wrong_button = asked.question.as_ref().is_some_and(|question| question.right != word.answer);
         Ok(match (is_signed, &word.accept) {
             (false, _) => Verification::Refused(Memory::Keep),
+            (true, Some(_)) if is_wrong_button => Verification::Declined { reason: Decline::WrongButton },
             (true, Some(_)) => Verification::Accepted(Proof::at(1)),
-            (true, None) => Verification::Declined { is_alarm: word.reason.as_deref() == Some(ALARM) },
+            (true, None) if word.reason.as_deref() == Some(ALARM) => {
+                Verification::Declined { reason: Decline::Alarm }
+            }
+            (true, None) => Verification::Declined { reason: Decline::Plain },
         })
     }
 
@@ -203,13 +205,11 @@ impl TokenRules for Push {
                 Some(_) | None => Ok(Heard::Nothing),
             };
         }
-        match asked.logins.checked_sub(1) {
-            Some(left) if earlier.confirmed == Some(true) => {
-                asked.logins = left;
-                Ok(Heard::Accepted(asked.to_text()))
-            }
-            Some(_) | None => Ok(Heard::Refused),
+        if earlier.confirmed != Some(true) || asked.logins == 0 {
+            return Ok(Heard::Refused);
         }
+        asked.logins = 0;
+        Ok(Heard::Accepted(asked.to_text()))
     }
 
     /// The first acceptance shows that the phone works.

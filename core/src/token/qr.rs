@@ -4,9 +4,9 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
-    ASKED, Callback, KEY_RECEIVED, PARTITION_KEY, TOKEN_ID, partition, partition_of, scheme, server_key,
-    set_state, set_text, state, unfit, wanted_text,
+    ASKED, Callback, KEY_RECEIVED, TOKEN_ID, scheme, set_state, set_text, state, unfit, unpaired, wanted_text,
 };
 use super::{Attempt, Draft, Memory, Modes, Posed, Profile, Proof, TokenFault, TokenRules, Verification};
 use crate::algo::phone::{Content, Kind, Paired, Pairing, Phone, Question, tan, transaction_number};
@@ -69,7 +69,7 @@ impl TokenRules for Qr {
             let problem = format!("a code has {} to {} digits", DIGITS.start(), DIGITS.end());
             return Err(Refusal::InvalidParameter { name: "otplen".to_owned(), problem }.into());
         }
-        let partition = partition(cx, &draft.token)?;
+        let partition = pairing::begin(cx, &mut draft.token)?;
         let key = server_key(cx, partition)?;
         let pairing = Pairing {
             kind: Kind::Qr,
@@ -89,7 +89,6 @@ impl TokenRules for Qr {
         ];
         draft.token.digits = digits;
         draft.token.active = false;
-        draft.token.info.insert(PARTITION_KEY.into(), InfoValue::Integer(partition.into()));
         set_state(&mut draft.token.info, URL_SENT);
         Ok(())
     }
@@ -106,11 +105,10 @@ impl TokenRules for Qr {
     }
 
     fn unpair(&self, token: &TokenV1) -> Option<TokenV1> {
-        let mut token = token.clone();
+        let mut token = unpaired(token);
         token.info.remove(TOKEN_ID);
         token.info.remove(PUBLIC_KEY);
         set_state(&mut token.info, URL_SENT);
-        token.active = false;
         Some(token)
     }
 

@@ -5,13 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use super::hmac::{hotp_of_token, typed_seed};
+use super::hmac::{hotp_of_token, is_last_code, typed_seed};
 use super::{
     Answering, Attempt, Draft, Memory, Modes, Posed, Profile, Proof, Rest, TokenFault, TokenRules,
     Verification,
 };
 use crate::context::Context;
-use crate::decide::directory::user::KnownUser;
+use crate::decide::authentication::AuthContext;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::messages::outbox::{Sending, When, send};
 use crate::decide::messages::wording::{may_trigger_sms, sends_next_sms, sms_text};
@@ -74,6 +74,10 @@ impl TokenRules for Sms {
         }))
     }
 
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        is_last_code(attempt, HASH)
+    }
+
     fn is_challenged_without_pin(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
         may_trigger_sms(cx, token)
     }
@@ -96,15 +100,15 @@ impl TokenRules for Sms {
         &self,
         cx: &mut Context<'_>,
         (serial, token): (&Serial, &TokenV1),
-        user: Option<&KnownUser>,
+        auth: AuthContext<'_>,
         options: &BTreeMap<String, String>,
     ) -> Result<(), Stop> {
-        if !sends_next_sms(cx, user)? {
+        if !sends_next_sms(cx, auth.user)? {
             return Ok(());
         }
         let id: TransactionId = fresh_id(cx, 0)?;
         let counter = cx.view.usage(serial).next_counter;
-        let trigger = Trigger { serial, token, options, transaction_id: &id, user };
+        let trigger = Trigger { serial, token, options, transaction_id: &id, auth };
         match submit(cx, &trigger, counter, When::Later) {
             Err(Stop::Refuse(refusal)) => cx.note(&format!("no automatic SMS: {refusal}")),
             outcome => {

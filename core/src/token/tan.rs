@@ -85,6 +85,17 @@ impl TokenRules for Tan {
         Ok(Verification::Refused(Memory::Keep))
     }
 
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
+        // The number of the code that was used last stands last.
+        let number =
+            token_info::text(&attempt.usage.info, USED).and_then(|used| used.chars().last()?.to_digit(10));
+        let last =
+            number.and_then(|number| stored.split(|byte| *byte == b'\n').nth(usize::try_from(number).ok()?));
+        let Some(hash) = last.and_then(parse_stored) else { return Ok(false) };
+        Ok(attempt.keyring.verify_pin(&hash, attempt.otp)?)
+    }
+
     /// Nobody knows which codes were used since the backup, so all may have been.
     fn give_up(&self, _: &TokenV1, usage: &mut UsageV1, _: Spent<'_>) -> Result<(), TokenFault> {
         let all: String = (0..COUNT).map(|number| number.to_string()).collect();

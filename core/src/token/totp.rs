@@ -72,6 +72,10 @@ impl TokenRules for Totp {
         })
     }
 
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        super::hmac::is_last_code(attempt, attempt.settings.totp_hash())
+    }
+
     fn shown_before(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenFault> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::of(attempt)?;

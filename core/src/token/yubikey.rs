@@ -84,6 +84,11 @@ impl TokenRules for Yubikey {
         Ok(Verification::Accepted(Proof { learned, ..Proof::at(token.counter) }))
     }
 
+    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
+        Ok(read(attempt, attempt.otp)?
+            .is_some_and(|token| token.counter.checked_add(1) == Some(attempt.usage.next_counter)))
+    }
+
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
         let (Some(first), Some(second)) = (read(attempt, pair.first)?, read(attempt, pair.second)?) else {
             return Ok(None);

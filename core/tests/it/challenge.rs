@@ -14,18 +14,19 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
+use crate::tokens::pin_policy;
 use crate::tokens::{OTPS, RFC_OTPS, RFC_SEED, SEED, check, check_request, enroll, init, run};
 
 const PASSWORD: &str = "alice-password";
 
-/// Alice owns token `A` and optionally `B`, and logs in to the self-service.
+/// Alice owns token `A` and optionally `B`, and her password triggers a challenge.
 fn state(both: bool) -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, &init("A", SEED, "", "alice"));
     if both {
         enroll(&mut state, &init("B", RFC_SEED, "", "alice"));
     }
-    state.caller.action = "userservice/login".to_owned();
+    pin_policy(&mut state, "otppin=password, challenge_response=*");
     state
 }
 
@@ -150,7 +151,6 @@ fn transaction_is_checked_as_one_list() {
     let mut state = state(true);
     let ChallengeReply::Several { transaction_id, .. } = trigger(&mut state) else { panic!("one") };
     let root = transaction_id.as_str().to_owned();
-    state.caller.action = "validate/check_t".to_owned();
     assert_eq!(summary(&check_t(&mut state, &root, "000000")), Some((false, "A", 1)));
     assert_eq!(state.usage("B").fail_count, 1);
     assert_eq!(summary(&check_t(&mut state, &root, OTPS[0])), Some((true, "A", 0)));
@@ -178,13 +178,13 @@ fn challenges_of_another_type_are_none_of_the_request() {
 }
 
 /// Where PIN and OTP are asked for together, a transaction that did not challenge the token is ignored. One that did is
-/// answered by the OTP alone, wherever it was triggered.
+/// answered by the OTP alone.
 #[test]
 fn transaction_of_another_login_does_not_disturb() {
     let mut state = state(false);
     let transaction = one(trigger(&mut state));
     enroll(&mut state, &init("A", SEED, "pin", "alice"));
-    state.caller.action = "validate/check".to_owned();
+    pin_policy(&mut state, "otppin=token_pin");
     let stale = "98765432101234567";
     assert!(run(&mut state, &answer(stale, &format!("pin{}", OTPS[0]))).accepted);
     assert!(!run(&mut state, &answer(stale, OTPS[1])).accepted);

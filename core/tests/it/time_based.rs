@@ -11,6 +11,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
+use crate::tokens::pin_policy;
 use crate::tokens::{RFC_SEED, check, enroll, init};
 
 const STEP: u64 = 37_037_036;
@@ -146,7 +147,7 @@ fn step_may_be_written_in_any_way() {
 #[test]
 fn otp_behind_a_wrong_password_changes_nothing() {
     let mut state = state();
-    state.caller.action = "userservice/login".to_owned();
+    pin_policy(&mut state, "otppin=password, challenge_response=*");
     let before = state.usage("T");
     assert!(!check(&mut state, "alice", &format!("wrong{}", otp(1))));
     let after = state.usage("T");

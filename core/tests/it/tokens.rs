@@ -88,3 +88,8 @@ pub(crate) fn expect(state: &mut TestState, user: &str, submitted: &str, accepte
     assert_eq!((verdict, &*state.last_audit().action_detail), (accepted, detail), "{user} {submitted}");
     assert_eq!(state.last_audit().success, accepted);
 }
+
+/// Sets the policy that says what stands before the OTP.
+pub(crate) fn pin_policy(state: &mut TestState, action: &str) {
+    add_policy(state, "pins", "authentication", action, "*");
+}

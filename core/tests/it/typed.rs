@@ -9,6 +9,7 @@ use tessera_core::facts::Question;
 use tessera_core::secret::SecretText;
 
 use crate::state::TestState;
+use crate::tokens::pin_policy;
 use crate::tokens::{ALICE, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, run};
 
 fn spaced(otp: &str) -> String {
@@ -58,7 +59,7 @@ fn blanks_of_a_pin_count() {
 fn passwords_are_asked_for_as_they_were_typed() {
     let mut state = TestState::with_users();
     enroll(&mut state, &init("A", SEED, "", "alice"));
-    state.caller.action = "userservice/login".to_owned();
+    pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", "alice-password 870581"));
     let mut passwords = Vec::new();
     for question in &state.asked {
@@ -76,7 +77,7 @@ fn answers_to_challenges_may_have_blanks() {
     for typed in ["870 581", " 870581", "870581 "] {
         let mut state = TestState::with_users();
         enroll(&mut state, &init("A", SEED, "", "alice"));
-        state.caller.action = "userservice/login".to_owned();
+        pin_policy(&mut state, "otppin=password, challenge_response=*");
         let challenge = run(&mut state, &check_request("alice", "alice-password")).challenge;
         let Some(ChallengeReply::One(token)) = challenge else { panic!("{challenge:?}") };
         let transaction_id = Some(token.transaction_id.to_string());
@@ -161,12 +162,12 @@ fn a_password_that_was_lost_on_its_way_counts_no_failure() {
     }
     assert!(check(&mut state, "alice", "h\u{fc}h\u{fc}870581"));
     // The user store, which may count wrong passwords, is not asked either.
-    state.caller.action = "userservice/login".to_owned();
+    pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", &lost("793334")));
     assert!(!state.asked.iter().any(|question| matches!(question, Question::CheckPassword { .. })));
     assert_eq!(state.usage("A").fail_count, 0);
     // Where the PIN does not matter, neither does what was lost of it.
-    state.caller.action = "userservice/verify".to_owned();
+    pin_policy(&mut state, "otppin=ignore_pin");
     assert!(check(&mut state, "alice", &lost("793334")));
     assert!(!check(&mut state, "alice", &lost("000000")));
     assert_eq!(state.usage("A").fail_count, 1);

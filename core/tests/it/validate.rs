@@ -13,6 +13,7 @@ use tessera_core::txn::Dependency;
 use tessera_core::user::{Owner, Serial, UserId};
 
 use crate::state::TestState;
+use crate::tokens::pin_policy;
 use crate::tokens::{
     ALICE, OTPS, RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, check_request, check_serial, enroll,
     expect, init, run,
@@ -446,11 +447,11 @@ fn serial_may_be_found_by_its_owner() {
         })
     };
     assert!(state.run(&by_user("alice", "pin870581")).unwrap().accepted);
-    assert!(state.run(&by_user("bob", "pin793334")).is_err(), "no token");
-    assert_eq!(state.run(&by_user("mallory", "x")), Err(Refusal::UnknownUser("mallory".to_owned())));
+    assert!(!state.run(&by_user("bob", "pin793334")).unwrap().accepted, "no token");
+    assert!(!state.run(&by_user("mallory", "x")).unwrap().accepted);
     assert_eq!(state.run(&by_user("", "x")), Err(Refusal::NoSelection));
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
-    assert!(state.run(&by_user("alice", "pin793334")).is_err(), "two tokens");
+    assert!(!state.run(&by_user("alice", "pin793334")).unwrap().accepted, "two tokens");
     assert_eq!(state.usage("A").next_counter, 1);
 }
 
@@ -490,10 +491,10 @@ fn tokens_without_owner_are_not_a_group() {
 }
 
 #[test]
-fn self_service_login_wants_the_password_of_the_user_store() {
+fn the_password_of_the_user_store_can_replace_the_pin() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
-    state.caller.action = "userservice/login".to_owned();
+    pin_policy(&mut state, "otppin=password, challenge_response=*");
     expect(&mut state, "alice", "pin870581", false, "wrong user password -1");
     expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
     assert_eq!(state.usage("A").fail_count, 2, "every token is blamed in this mode");
@@ -510,9 +511,9 @@ fn self_service_login_wants_the_password_of_the_user_store() {
 }
 
 #[test]
-fn self_service_verification_ignores_the_pin() {
+fn a_policy_can_ignore_the_pin() {
     let mut state = alice_with_token();
-    state.caller.action = "userservice/verify".to_owned();
+    pin_policy(&mut state, "otppin=ignore_pin");
     expect(&mut state, "alice", "anything000000", false, "wrong otp value");
     expect(&mut state, "alice", "anything870581", true, ALICE);
     expect(&mut state, "alice", "793334", true, ALICE);

@@ -10,7 +10,7 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::name_of;
+use crate::resolver_name::{ADMIN_REALM, name_of};
 use crate::typed::{composed, has_one_spelling};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 
@@ -157,6 +157,17 @@ impl KnownUser {
         let realm_typed = realm.as_str().to_owned();
         Self { login, typed: typed.to_owned(), folded, realm, realm_typed, owner, also: Vec::new(), entry }
     }
+
+    /// The user in each resolver of the realm that was found to know them.
+    pub fn owners(&self) -> impl Iterator<Item = &Owner> {
+        std::iter::once(&self.owner).chain(&self.also)
+    }
+
+    /// Whether the user is in the realm of administrators.
+    #[must_use]
+    pub fn is_administrator(&self) -> bool {
+        self.realm.as_str() == ADMIN_REALM
+    }
 }
 
 impl Identified {
@@ -298,7 +309,7 @@ pub fn realms_of(cx: &mut Context<'_>, owner: &Owner) -> Vec<RealmName> {
 /// None at present; the signature leaves room for questions.
 pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, Stop> {
     let mut serials = Vec::new();
-    for owner in std::iter::once(&user.owner).chain(&user.also) {
+    for owner in user.owners() {
         for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
             let Key::Token(serial) = key else { continue };
             let Some(token) = cx.view.token(&serial) else { continue };

@@ -4,10 +4,12 @@
 //! right, or nothing matched. Nothing is written until all tokens have been checked. At the end, [`outcome`] decides what the
 //! findings mean together.
 
+mod input;
 mod others;
 mod outcome;
 mod phone;
 mod preference;
+mod replay;
 mod target;
 
 use std::collections::BTreeMap;
@@ -17,10 +19,10 @@ use super::exceed::retire;
 use super::validate::{UsedToken, Verdict};
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decide::authentication::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, ToChallenge};
-use crate::decide::directory::user::KnownUser;
-use crate::decide::pin::{PinCheck, Split, otp_pin_mode};
+use crate::decide::pin::{PinCheck, Split};
 use crate::decide::usage::last_access;
 use crate::decide::usage::limits::{Obstacle, Occasion, UsageLimits, find_obstacle};
 use crate::decide::usage::lock;
@@ -28,35 +30,18 @@ use crate::decision::{Defect, Refusal, Stop};
 use crate::facts::Answer;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Key, Record, TokenV1, UsageV1};
-use crate::secret::{SealError, SecretText};
+use crate::secret::SealError;
 use crate::time::UnixMillis;
 use crate::token::{
-    Answered, Answering, Attempt, Modes, Posed, Proof, TokenFault, TokenRules, Verification, remember,
+    Answered, Answering, Attempt, Decline, Modes, Posed, Proof, TokenFault, TokenRules, Verification,
+    remember,
 };
 use crate::user::Serial;
 
 use crate::token::forward::{self, Target};
+pub(crate) use input::Login;
 pub(crate) use outcome::detail;
 use preference::Preference;
-
-/// What to check.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Login<'a> {
-    /// The user, if the request names one.
-    pub(crate) user: Option<&'a KnownUser>,
-    /// The submitted text.
-    pub(crate) submitted: &'a SecretText,
-    /// Whether to tell the lengths of PIN and OTP.
-    pub(crate) auth_info: bool,
-    /// The transaction being answered.
-    pub(crate) transaction: Option<&'a str>,
-    /// The parameters for the token types.
-    pub(crate) options: &'a BTreeMap<String, String>,
-    /// The challenge being answered, if it is not stored.
-    pub(crate) posed: Option<Answered<'a>>,
-    /// Whether it is the phone that answers, and not somebody who logs in.
-    pub(crate) by_phone: bool,
-}
 
 /// Whether a request says what a challenge should be about.
 fn has_input(options: &BTreeMap<String, String>) -> bool {
@@ -83,7 +68,7 @@ enum Finding {
     /// Its owner declines on the phone.
     Declined {
         answered: StoredChallenge,
-        is_alarm: bool,
+        reason: Decline,
     },
     /// An OTP for one of its challenges was wrong.
     WrongAnswer,
@@ -147,15 +132,15 @@ pub(crate) fn check_tokens(
     login: Login<'_>,
     serials: &[Serial],
 ) -> Result<Verdict, Stop> {
-    if login.user.is_none() {
+    if login.auth.user.is_none() {
         serials.iter().for_each(|serial| cx.note_login_with(serial));
     }
     let configuration = cx.view.configuration();
     let mut round = Round {
         login,
         prepend_pin: configuration.settings.prepends_pin(),
-        preference: Preference::of_login(cx, login.user, serials)?,
-        pins: PinCheck::new(otp_pin_mode(cx, login.user, serials)?, login.user),
+        preference: Preference::of_login(cx, &login, serials)?,
+        pins: PinCheck::new(login.pin_mode(cx, serials)?, login.auth.user),
         stamp: last_access::stamp(&configuration.settings, cx.facts.now),
         configuration,
         candidates: Vec::with_capacity(serials.len()),
@@ -175,6 +160,7 @@ pub(crate) fn check_tokens(
 /// When the parameter `pass` would be needed, or the token cannot be challenged.
 pub(crate) fn trigger(
     cx: &mut Context<'_>,
+    auth: AuthContext<'_>,
     serials: &[Serial],
     options: &BTreeMap<String, String>,
 ) -> Result<Verdict, Stop> {
@@ -182,7 +168,7 @@ pub(crate) fn trigger(
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };
         let usage = cx.view.usage(serial);
-        let occasion = Occasion { now: cx.facts.now, realm: None, area: "validate" };
+        let occasion = Occasion { now: cx.facts.now, realm: None, entry: auth.entry };
         let usable = matches!(find_obstacle(&token, &usage, occasion), Ok(None));
         if usable && has_input(options) && token.token_type.rules().is_challenged_without_pin(cx, &token)? {
             tokens.push(ToChallenge { serial: serial.clone(), token, posed: None });
@@ -191,7 +177,7 @@ pub(crate) fn trigger(
     if tokens.is_empty() {
         return Err(Refusal::MissingParameter("pass").into());
     }
-    let challenge = challenge::create(cx, &tokens, None, options)?;
+    let challenge = challenge::create(cx, &tokens, auth, options)?;
     crate::decide::rights::selection::note_serials(cx, serials);
     detail(cx, "challenge created");
     let token = match serials {
@@ -219,16 +205,13 @@ impl<'a> Round<'a> {
     fn look_at(&mut self, cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
         let Some(token) = cx.view.token(serial) else { return Ok(()) };
         let usage = lock::current(&token, cx.view.usage(serial), cx.facts.now);
-        let action = &cx.facts.caller.action;
-        let occasion = Occasion {
-            now: cx.facts.now,
-            realm: self.login.user.map(|user| &user.realm),
-            area: action.split_once('/').map_or(action.as_str(), |(area, _)| area),
-        };
+        let Login { auth, is_second_step, .. } = self.login;
+        let realm = auth.user.filter(|_| !is_second_step).map(|user| &user.realm);
+        let occasion = Occasion { now: cx.facts.now, realm, entry: auth.entry };
         let limits = match find_obstacle(&token, &usage, occasion) {
             Ok(None) => UsageLimits::of(&token.info),
             Ok(Some(obstacle)) => {
-                if !retire(cx, self.login.user, serial, &token, obstacle)? {
+                if !retire(cx, self.login.auth.user, serial, &token, obstacle)? {
                     self.skip(cx, (serial, &token), usage, obstacle)?;
                 } else {
                     self.skipped = obstacle.text().or(self.skipped);
@@ -272,7 +255,7 @@ impl<'a> Round<'a> {
     ) -> Result<(), Stop> {
         self.skipped = obstacle.text().or(self.skipped);
         if obstacle.counts_as_failure() {
-            lock::fail(cx, self.login.user, (serial, token), &mut usage)?;
+            lock::fail(cx, self.login.auth.user, (serial, token), &mut usage)?;
             cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
         }
         Ok(())
@@ -313,15 +296,14 @@ impl<'a> Round<'a> {
     /// Whether the request names a transaction in which this token was challenged. If a client sends the state of an earlier
     /// login or of another token, it is ignored.
     fn names_challenge(&self, cx: &mut Context<'_>, subject: &Subject<'_>) -> bool {
-        let transaction = self.login.transaction;
-        transaction.is_some()
-            && !challenge::of_token(cx, subject.serial, subject.token, transaction).is_empty()
+        self.login.transaction.is_some()
+            && !self.login.challenges(cx, subject.serial, subject.token).is_empty()
     }
 
     /// Whether the phone decides about the login that the request names.
     fn waits_for_phone(&self, subject: &Subject<'_>) -> bool {
         let answering = subject.rules().profile().answering;
-        answering == Answering::OnPhone && !self.login.by_phone && self.login.transaction.is_some()
+        answering == Answering::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
     }
 
     /// Whether the whole submitted text is the PIN.
@@ -335,7 +317,7 @@ impl<'a> Round<'a> {
             Answering::ByTransaction | Answering::Anytime | Answering::BehindPin => {
                 Ok(self.login.transaction.is_some() || self.login.posed.is_some())
             }
-            Answering::OnPhone => Ok(self.login.by_phone),
+            Answering::OnPhone => Ok(self.login.by_phone()),
             Answering::WheneverOpen => {
                 if self.login.submitted.expose().is_empty() || self.is_pin(cx, subject)? {
                     return Ok(false);
@@ -349,7 +331,7 @@ impl<'a> Round<'a> {
     fn open_challenges(&self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Vec<StoredChallenge> {
         let rules = subject.rules();
         let settings = &self.configuration.settings;
-        let mut found = challenge::of_token(cx, subject.serial, subject.token, self.login.transaction);
+        let mut found = self.login.challenges(cx, subject.serial, subject.token);
         found.retain(|challenge| {
             challenge.record.open && rules.may_answer(settings, challenge.record.received_count)
         });
@@ -457,8 +439,8 @@ impl<'a> Round<'a> {
                     return Ok(Finding::Valid { proof, lengths: None, answered: Some(found.clone()) });
                 }
                 Verification::Asked(posed) => return Ok(Finding::Challenged(Some(posed))),
-                Verification::Declined { is_alarm } => {
-                    return Ok(Finding::Declined { answered: found.clone(), is_alarm });
+                Verification::Declined { reason } => {
+                    return Ok(Finding::Declined { answered: found.clone(), reason });
                 }
                 Verification::Refused(_) | Verification::Rejected { .. } => {}
             }
@@ -496,7 +478,7 @@ impl<'a> Round<'a> {
             usage: target.map_or(&subject.usage, |target| &target.usage),
             otp: otp.expose(),
             // Only other servers read it. They have their own users, so they get the login as typed.
-            login: self.login.user.map(|user| (user.typed.as_str(), user.realm.as_str())),
+            login: self.login.auth.user.map(|user| (user.typed.as_str(), user.realm.as_str())),
             challenge,
             answer: None,
             now: cx.facts.now,

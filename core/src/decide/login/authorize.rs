@@ -8,18 +8,21 @@ use serde::{Deserialize, Serialize};
 use super::attempt::detail;
 use super::validate::{UsedToken, Verdict};
 use crate::context::Context;
-use crate::decide::challenge;
+use crate::decide::authentication::{AuthContext, Source};
+use crate::decide::challenge::{self, origin};
 use crate::decide::directory::user::{
     Identified, KnownUser, UserLookup, UserParams, identify, user_by_login,
 };
-use crate::decide::policies::{Who, is_set, known_owner, realm_of_owner, value};
+use crate::decide::policies::{Who, is_set, known_owner, realm_of_owner, value, value_at};
 use crate::decision::{LoginSubject, Refusal, Stop};
+use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authorization::{
     AUTHORIZE, DETAIL_ON_FAIL, DETAIL_ON_SUCCESS, SERIAL, SETREALM, TOKENTYPE,
 };
 use crate::policy::condition::pattern::Search;
-use crate::policy::value::words;
+use crate::policy::value::{ActionValue, words};
 use crate::policy::{Identity, Scope};
+use crate::record::EntryPoint;
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
@@ -70,25 +73,43 @@ pub(crate) struct Visitor {
     pub(crate) identified: Identified,
     /// The default realm, for requests without a user.
     default_realm: Option<RealmName>,
+    /// Whether this is the sign-in of an administrator, to which only policies that name their realm apply.
+    signs_in_as_administrator: bool,
 }
 
 impl Visitor {
     /// The visitor of a request that names no user.
     pub(crate) fn nobody(cx: &mut Context<'_>) -> Self {
         let default_realm = cx.view.configuration().settings.default_realm();
-        Self { identified: Identified::NoUser, default_realm }
+        Self { identified: Identified::NoUser, default_realm, signs_in_as_administrator: false }
     }
 
-    /// Finds the user of a request, in the realm that `setrealm` names. `setrealm` is applied only once.
+    /// An administrator whose password was right.
+    pub(super) const fn administrator(user: KnownUser) -> Self {
+        Self { identified: Identified::Known(user), default_realm: None, signs_in_as_administrator: true }
+    }
+
+    /// The value of a policy action for this login.
+    fn value<T: ActionValue>(&self, cx: &mut Context<'_>, action: &Action<T>) -> Result<Option<T>, Stop> {
+        match self.signs_in_as_administrator {
+            true => value_at(cx, EntryPoint::Admin, action, self.who()),
+            false => value(cx, action, self.who()),
+        }
+    }
+
+    /// Finds the user of a request, in the realm that `setrealm` names. `setrealm` is applied only once, and never to
+    /// administrators.
     pub(crate) fn find(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
-        let default_realm = cx.view.configuration().settings.default_realm();
-        let visitor = Self { identified: identify(cx, params)?, default_realm };
+        let visitor = Self { identified: identify(cx, params)?, ..Self::nobody(cx) };
         let login = match &visitor.identified {
             Identified::NoUser => return Ok(visitor),
             Identified::Known(user) => user.typed.clone(),
             Identified::Unknown(user) | Identified::Ambiguous(user) => user.login.clone(),
         };
         let who = visitor.who();
+        if who.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
+            return Ok(visitor);
+        }
         let Some(realm) = value(cx, &SETREALM, who)?.filter(|realm| !realm.trim().is_empty()) else {
             return Ok(visitor);
         };
@@ -101,17 +122,18 @@ impl Visitor {
 
     /// Like [`Self::find`], for a request that may answer a challenge.
     ///
-    /// Some clients leave the realm out then. If the login belongs to the owner of the challenged token, that owner is meant,
-    /// and not a namesake in the default realm.
+    /// Some clients leave the realm out then. The client that opened the challenge means the owner of the challenged token.
+    /// Any other client means the user of the default realm, and must not get a yes for a namesake.
     pub(crate) fn answering(
         cx: &mut Context<'_>,
         params: &UserParams,
+        source: &Source,
         transaction: Option<&str>,
     ) -> Result<Self, Stop> {
         let names_user_only =
             params.realm().is_none() && params.resolver().is_none() && !params.user.is_empty();
         let realm = match transaction.filter(|_| names_user_only) {
-            Some(transaction) => challenged_realm(cx, transaction, params.user.trim())?,
+            Some(transaction) => challenged_realm(cx, source, transaction, params.user.trim())?,
             None => None,
         };
         match realm {
@@ -123,7 +145,7 @@ impl Visitor {
     /// Notes that the user logs in.
     pub(crate) fn note_login(&self, cx: &mut Context<'_>) {
         if let Some(user) = self.known() {
-            let owners = std::iter::once(&user.owner).chain(&user.also);
+            let owners = user.owners();
             cx.about.extend(owners.cloned().map(LoginSubject::User));
         }
     }
@@ -153,9 +175,18 @@ impl Visitor {
     }
 }
 
-/// The realm in which a login owns a token that was challenged in a transaction.
-fn challenged_realm(cx: &mut Context<'_>, transaction: &str, login: &str) -> Result<Option<RealmName>, Stop> {
+/// The realm of a transaction that this client has opened, if the login owns a token that was challenged in it.
+fn challenged_realm(
+    cx: &mut Context<'_>,
+    source: &Source,
+    transaction: &str,
+    login: &str,
+) -> Result<Option<RealmName>, Stop> {
+    let auth = AuthContext::new(cx, source, None);
     for challenge in challenge::of_transaction(cx, transaction) {
+        if !origin::is_from(cx, &challenge.id, auth) {
+            continue;
+        }
         let Some(token) = cx.view.token(&challenge.record.serial) else { continue };
         let Some(owner) = &token.owner else { continue };
         // The user store decides whether the login is theirs: there may be several spellings.
@@ -166,7 +197,7 @@ fn challenged_realm(cx: &mut Context<'_>, transaction: &str, login: &str) -> Res
             UserLookup::Absent => false,
         };
         if is_his {
-            return Ok(realm_of_owner(cx, &token, owner));
+            return Ok(origin::realm(cx, &challenge.id).or_else(|| realm_of_owner(cx, &token, owner)));
         }
     }
     Ok(None)
@@ -175,7 +206,11 @@ fn challenged_realm(cx: &mut Context<'_>, transaction: &str, login: &str) -> Res
 /// Whether the user may log in at all. Everybody may until a policy has the action.
 pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
-    if !configuration.policies.mentions(Scope::Authorization, AUTHORIZE.name) {
+    let is_limited = match visitor.signs_in_as_administrator {
+        true => configuration.policies.mentions_realm(&AUTHORIZE, ADMIN_REALM),
+        false => configuration.policies.mentions(Scope::Authorization, AUTHORIZE.name),
+    };
+    if !is_limited {
         return Ok(true);
     }
     if is_set(cx, &AUTHORIZE, visitor.who())? {
@@ -209,7 +244,7 @@ pub(super) fn violated(
     visitor: &Visitor,
     used: &UsedToken,
 ) -> Result<Option<&'static str>, Stop> {
-    if let Some(types) = value(cx, &TOKENTYPE, visitor.who())? {
+    if let Some(types) = visitor.value(cx, &TOKENTYPE)? {
         let mut allowed = words(&types).peekable();
         let fits =
             |allowed: &str| allowed == "*" || allowed.eq_ignore_ascii_case(used.token_type.stored_name());
@@ -217,7 +252,7 @@ pub(super) fn violated(
             return Ok(Some(TOKENTYPE.name));
         }
     }
-    let Some(expression) = value(cx, &SERIAL, visitor.who())? else { return Ok(None) };
+    let Some(expression) = visitor.value(cx, &SERIAL)? else { return Ok(None) };
     let search = Search::parse(&expression)
         .map_err(|error| Refusal::Other(format!("policy action {}: {error}", SERIAL.name)))?;
     Ok((!search.is_in(used.serial.as_str())).then_some(SERIAL.name))

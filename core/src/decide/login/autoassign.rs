@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::attempt::detail;
+use super::enrollment::Enrollment;
 use super::fallback::is_password;
-use super::validate::{Check, Owned, Verdict, owned_tokens};
+use super::validate::{Check, Verdict};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::{Split, store_pin};
@@ -26,7 +27,7 @@ use crate::policy::catalogue::enrollment::{
     IGNORE_AUTOASSIGNMENT_PIN,
 };
 use crate::policy::value::OtpPinMode;
-use crate::record::{IndexKey, Key, Pin, Record, TokenType, TokenV1, UsageV1};
+use crate::record::{EntryPoint, IndexKey, Key, Pin, Record, TokenType, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::token::{Attempt, Proof, Verification, claim, is_accepted};
@@ -55,7 +56,7 @@ pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> R
     if names_token || !is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
         return Ok(None);
     }
-    if owned_tokens(cx, user) != Owned::Nothing {
+    if !Enrollment::of(cx, user)?.any.is_tokenless(user) {
         return Ok(None);
     }
     let from = value(cx, &AUTOASSIGNMENT_FROM_REALM, who)?;
@@ -210,7 +211,7 @@ fn remote_hit(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<O
 /// The usage of a token, if it can be used at all.
 fn usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Option<Arc<UsageV1>> {
     let usage = cx.view.unrecorded().usage(serial);
-    let occasion = Occasion { now: cx.facts.now, realm: None, area: "validate" };
+    let occasion = Occasion { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };
     matches!(find_obstacle(token, &usage, occasion), Ok(None)).then_some(usage)
 }
 

@@ -5,9 +5,11 @@ mod device;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::detail;
+use super::enrollment::{Enrollment, Owned};
 use super::fallback::is_password;
 use super::validate::{Check, UsedToken, Verdict};
 use crate::context::Context;
+use crate::decide::authentication::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::ToChallenge;
 use crate::decide::directory::user::{KnownUser, UserParams};
@@ -34,16 +36,17 @@ pub(crate) fn by_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
+    owned: Owned,
 ) -> Result<Option<Verdict>, Stop> {
-    let Some(written) = value(cx, &AUTOENROLLMENT, Who::user(user))? else { return Ok(None) };
-    let Some(types) = wanted(&written) else { return Ok(None) };
+    let Some(types) = offered(cx, user, owned)? else { return Ok(None) };
+    let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| init(user, token_type)) else {
         detail(cx, "no token was enrolled: the user store has neither number nor address");
         return Ok(Some(Verdict::default()));
     };
     let Some(password) = &check.pass else { return Ok(Some(Verdict::default())) };
     if let Some(transaction) = &check.transaction_id
-        && let Some(verdict) = device::answer(cx, user, transaction, password)?
+        && let Some(verdict) = device::answer(cx, auth, transaction, password)?
     {
         return Ok(Some(verdict));
     }
@@ -52,15 +55,16 @@ pub(crate) fn by_password(
         return Ok(Some(Verdict::default()));
     }
     if is_device(init.wanted_type()?) {
-        return device::begin(cx, user, &init, password).map(Some);
+        return device::begin(cx, user, &check.source, &init, password).map(Some);
     }
     let token = enroll(cx, user, &init, password)?;
-    challenged(cx, user, &token, &check.options).map(Some)
+    challenged(cx, auth, &token, &check.options).map(Some)
 }
 
 /// The answer to a request that names only the transaction, if a login has begun its token.
 pub(super) fn by_transaction(
     cx: &mut Context<'_>,
+    auth: AuthContext<'_>,
     serial: &Serial,
     transaction: &str,
     typed: &SecretText,
@@ -70,7 +74,7 @@ pub(super) fn by_transaction(
     };
     let Some(user) = known_owner(cx, &token)? else { return Ok(None) };
     cx.note_login_with(serial);
-    device::answer(cx, &user, transaction, typed)
+    device::answer(cx, AuthContext { user: Some(&user), ..auth }, transaction, typed)
 }
 
 /// Whether the user has to set up a device, instead of being sent a code.
@@ -80,19 +84,30 @@ const fn is_device(token_type: TokenType) -> bool {
 
 fn challenged(
     cx: &mut Context<'_>,
-    user: &KnownUser,
+    auth: AuthContext<'_>,
     token: &ToChallenge,
     options: &BTreeMap<String, String>,
 ) -> Result<Verdict, Stop> {
-    let challenge = challenge::create(cx, std::slice::from_ref(token), Some(user), options)?;
+    let challenge = challenge::create(cx, std::slice::from_ref(token), auth, options)?;
     let used = UsedToken::noted(cx, &token.serial, token.token.token_type);
     detail(cx, "enrolled automatically, challenge created");
     Ok(Verdict { challenge: Some(challenge), token: Some(used), ..Verdict::default() })
 }
 
 /// Whether a policy gives the user a token.
-pub(super) fn is_on(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Ok(value(cx, &AUTOENROLLMENT, Who::user(user))?.is_some_and(|written| wanted(&written).is_some()))
+pub(super) fn is_on(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<bool, Stop> {
+    Ok(offered(cx, user, owned)?.is_some())
+}
+
+/// The types that a policy offers to the user.
+fn offered(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Option<Vec<TokenType>>, Stop> {
+    let Some(written) = value(cx, &AUTOENROLLMENT, Who::user(user))? else { return Ok(None) };
+    Ok(if owned.permits(cx, user, &AUTOENROLLMENT)? { wanted(&written) } else { None })
+}
+
+/// Whether a token that a login has begun may be finished. It may not if the user has got a second factor since.
+pub(crate) fn may_finish(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    Enrollment::of(cx, user)?.any.permits(cx, user, &AUTOENROLLMENT)
 }
 
 /// The types in the order they are tried; `None` if the policy has any other word, which switches it off.

@@ -10,6 +10,7 @@ use super::factor::{answering, works_for};
 use super::once::fingerprint;
 use super::validate::{Check, UsedToken, Verdict};
 use crate::context::{Context, GATEWAYS_LEVEL, format_level};
+use crate::decide::authentication::{AuthContext, Source};
 use crate::decide::directory::user::{KnownUser, sent, tokens_of};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::policies::{Who, value};
@@ -26,32 +27,38 @@ pub(super) struct Cached<'a> {
     key: Key,
     rule: AuthCache,
     user: &'a KnownUser,
+    source: &'a Source,
     pass: &'a str,
 }
 
 impl<'a> Cached<'a> {
-    /// `None` if the check can neither be repeated nor repeat one. `origin` tells apart those behind one address.
+    /// `None` if the check can neither be repeated nor repeat one.
     pub(super) fn find(
         cx: &mut Context<'_>,
         check: &'a Check,
         user: Option<&'a KnownUser>,
-        origin: [&str; 2],
     ) -> Result<Option<Self>, Stop> {
         let (Some(user), Some(pass)) = (user, sent(check.pass.as_ref().map(SecretText::expose))) else {
             return Ok(None);
         };
-        // Not the sign-in of an administrator, which is a check too.
-        if sent(check.transaction_id.as_deref()).is_some() || !cx.facts.caller.action.starts_with("validate/")
-        {
+        if sent(check.transaction_id.as_deref()).is_some() {
             return Ok(None);
         }
         let Some(rule) = value(cx, &AUTH_CACHE, Who::user(user))? else { return Ok(None) };
         if rule.seconds == 0 || format_level(cx) < GATEWAYS_LEVEL {
             return Ok(None);
         }
-        let from = serde_json::json!([cx.facts.caller.client, origin, user.owner]).to_string();
+        let auth = AuthContext::new(cx, &check.source, Some(user));
+        let behind_client = [auth.gateway, auth.station].map(Option::unwrap_or_default);
+        let from = serde_json::json!([auth.client, behind_client, user.owner]).to_string();
         let hash = cx.facts.keyring.fingerprint(fingerprint(check, &from).expose().as_bytes())?;
-        Ok(Some(Self { key: Key::CachedLogin(HEXLOWER.encode(&hash).into()), rule, user, pass }))
+        Ok(Some(Self {
+            key: Key::CachedLogin(HEXLOWER.encode(&hash).into()),
+            rule,
+            user,
+            source: &check.source,
+            pass,
+        }))
     }
 
     /// Repeats the login, or else checks it as usual.
@@ -93,7 +100,8 @@ impl<'a> Cached<'a> {
         if !is_usable || !token.token_type.rules().checks_pin(token) {
             return Ok(is_usable);
         }
-        let mode = otp_pin_mode(cx, Some(self.user), std::slice::from_ref(serial))?;
+        let auth = AuthContext::new(cx, self.source, Some(self.user));
+        let mode = otp_pin_mode(cx, auth, std::slice::from_ref(serial))?;
         let (source, prepends) = (answering(cx, token), cx.view.configuration().settings.prepends_pin());
         let split = source.token_type.rules().split(&source, mode, prepends, self.pass);
         let mut pins = PinCheck::new(mode, Some(self.user));

@@ -3,9 +3,10 @@
 //! It goes the way of a login as far as that is possible without a PIN and an OTP, and changes nothing.
 
 use super::authorize::{Visitor, may_log_in, violated};
+use super::enrollment::Enrollment;
 use super::fallback::rules_without_token;
 use super::forward::is_forwarded;
-use super::validate::{UsedToken, owned_tokens};
+use super::validate::UsedToken;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{Identified, KnownUser, UserParams, tokens_of};
 use crate::decide::policies::client;
@@ -17,6 +18,7 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::is_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin;
+use crate::record::EntryPoint;
 use crate::record::TokenType;
 use crate::time::UnixMillis;
 use crate::token::forward;
@@ -200,7 +202,7 @@ fn diagnose(cx: &mut Context<'_>, visitor: &Visitor) -> Result<Diagnosis, Stop> 
             } else if cx.store_is_silent {
                 Reason::SilentStore
             } else {
-                let owned = owned_tokens(cx, user);
+                let owned = Enrollment::of(cx, user)?.any;
                 rules = rules_without_token(cx, user, owned)?;
                 Reason::NoToken
             }
@@ -228,7 +230,7 @@ fn tokens_found(
         let Some(token) = cx.view.token(&serial) else { continue };
         let usage = cx.view.usage(&serial);
         let used = UsedToken { serial, token_type: token.token_type };
-        let occasion = Occasion { now, realm: Some(&user.realm), area: "validate" };
+        let occasion = Occasion { now, realm: Some(&user.realm), entry: EntryPoint::Validate };
         let reason = match find_obstacle(&token, &usage, occasion) {
             Ok(Some(Obstacle::Inactive) | None) if !token.token_type.rules().is_connected(&token.info) => {
                 Reason::Unconnected

@@ -1,10 +1,10 @@
 //! The second factor by itself, for somebody whose password has been checked: no PIN is asked for.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::attempt::{Login, detail};
 use crate::context::Context;
+use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::validate::{Verdict, check_readable};
 use crate::decide::stored::tokens::change_token;
@@ -13,7 +13,7 @@ use crate::decide::tokens::pending;
 use crate::decide::usage::limits::{Occasion, find_obstacle};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::TokenV1;
+use crate::record::{EntryPoint, TokenV1};
 use crate::secret::SecretText;
 use crate::token::forward;
 use crate::user::Serial;
@@ -25,7 +25,7 @@ pub(crate) fn answering(cx: &mut Context<'_>, token: &Arc<TokenV1>) -> Arc<Token
 
 /// Whether a token would take part in a login of the user now.
 pub(super) fn works_for(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> bool {
-    let occasion = Occasion { now: cx.facts.now, realm: Some(&user.realm), area: "validate" };
+    let occasion = Occasion { now: cx.facts.now, realm: Some(&user.realm), entry: EntryPoint::Validate };
     cx.view.token(serial).is_some_and(|token| {
         matches!(find_obstacle(&token, &cx.view.usage(serial), occasion), Ok(None))
             && forward::find(cx, &token).is_ok()
@@ -38,22 +38,12 @@ pub(super) fn works_for(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial)
 /// An empty answer asks what a phone has decided about the transaction.
 pub(crate) fn check(
     cx: &mut Context<'_>,
-    user: &KnownUser,
+    auth: AuthContext<'_>,
     serials: &[Serial],
     typed: &SecretText,
     transaction: Option<&str>,
 ) -> Result<Verdict, Stop> {
-    cx.knows_owner = true;
-    let options = &BTreeMap::new();
-    let login = Login {
-        user: Some(user),
-        submitted: typed,
-        auth_info: false,
-        transaction,
-        options,
-        posed: None,
-        by_phone: false,
-    };
+    let login = Login { transaction, is_second_step: true, ..Login::new(auth, typed) };
     let [serial] = serials else { return check_readable(cx, login, serials) };
     let Some(token) = cx.view.token(serial) else {
         detail(cx, "no token found!");
@@ -65,7 +55,7 @@ pub(crate) fn check(
         change_token(cx, serial, |token| token.active = true);
     }
     let verdict = check_readable(cx, Login { submitted, ..login }, serials)?;
-    if waits && verdict.accepted {
+    if let Some(user) = auth.user.filter(|_| waits && verdict.accepted) {
         pending::finish(cx, user, serial)?;
     } else if waits {
         change_token(cx, serial, |changed| changed.active = token.active);

@@ -3,12 +3,13 @@
 use super::attempt::detail;
 use super::autoassign;
 use super::autoenroll;
+use super::enrollment::Owned;
 use super::forward::forwarded_without_token;
-use super::validate::{Check, Owned, Verdict, passed};
+use super::validate::{Check, Verdict, passed};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decide::pin::is_unreadable;
-use crate::decide::policies::{Who, is_on, is_set, names_realm, value};
+use crate::decide::policies::{Who, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::facts::Question;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
@@ -16,29 +17,23 @@ use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOU
 use crate::secret::SecretText;
 
 /// The answer for a user who has no token in this realm. The first rule that applies decides alone.
-///
-/// Users with a token elsewhere get in without an OTP only if the policy names this realm. Otherwise anyone who knows the
-/// password could get round the token through another realm with the same users.
 pub(crate) fn without_tokens(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
     owned: Owned,
 ) -> Result<Verdict, Stop> {
-    // They may have tokens as a user of the store that does not answer.
-    if cx.store_is_silent {
-        detail(cx, "User has no tokens assigned");
-        return Ok(Verdict::default());
-    }
-    let who = Who::user(user);
-    let has_none = owned == Owned::Nothing;
-    if let Some(verdict) = autoassign::by_password(cx, user, check)? {
+    if owned.permits(cx, user, &AUTOASSIGNMENT)?
+        && let Some(verdict) = autoassign::by_password(cx, user, check)?
+    {
         return Ok(verdict);
     }
-    if let Some(verdict) = autoenroll::by_password(cx, user, check)? {
+    if let Some(verdict) = autoenroll::by_password(cx, user, check, owned)? {
         return Ok(verdict);
     }
-    match open_door(cx, who, has_none)? {
+    // These rules are for logins. The self-service has `mfa_passOnNoToken`.
+    let door = if check.source.entry.is_login() { open_door(cx, user, owned)? } else { None };
+    match door {
         Some(OpenDoor::Setting) => return Ok(passed(cx, "authenticated by PassOnUserNoToken")),
         Some(OpenDoor::Passthru) if is_password(cx, user, check.pass.as_ref())? => {
             return Ok(passed(cx, "Authenticated against Resolver"));
@@ -50,11 +45,15 @@ pub(crate) fn without_tokens(
         Some(OpenDoor::PassOnNoToken) => return Ok(passed(cx, "Authenticated by passOnNoToken policy")),
         None => {}
     }
-    if let Some(verdict) = forwarded_without_token(cx, user, check)? {
+    if owned.permits(cx, user, &FORWARD_SERVER)?
+        && let Some(verdict) = forwarded_without_token(cx, user, check)?
+    {
         return Ok(verdict);
     }
-    if !has_none {
+    if owned == Owned::Elsewhere {
         cx.note("the user has tokens in other realms only");
+    } else if owned == Owned::Unknown && !cx.store_is_silent {
+        cx.note("a namesake in the realm has a token");
     }
     detail(cx, "User has no tokens assigned");
     Ok(Verdict::default())
@@ -81,16 +80,16 @@ impl OpenDoor {
     }
 }
 
-/// The first one that applies to a user, who may have no token at all or none in this realm.
-fn open_door(cx: &mut Context<'_>, who: Who<'_>, has_none: bool) -> Result<Option<OpenDoor>, Stop> {
-    if has_none && cx.view.configuration().settings.passes_users_without_token() {
+/// The first one that applies to a user.
+fn open_door(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Option<OpenDoor>, Stop> {
+    let who = Who::user(user);
+    if owned.is_tokenless(user) && cx.view.configuration().settings.passes_users_without_token() {
         return Ok(Some(OpenDoor::Setting));
     }
-    if is_set(cx, &PASSTHRU, who)? && (has_none || names_realm(cx, &PASSTHRU, who)?) {
+    if is_set(cx, &PASSTHRU, who)? && owned.permits(cx, user, &PASSTHRU)? {
         return Ok(Some(OpenDoor::Passthru));
     }
-    let is_open =
-        is_on(cx, &PASS_ON_NO_TOKEN, who)? && (has_none || names_realm(cx, &PASS_ON_NO_TOKEN, who)?);
+    let is_open = is_on(cx, &PASS_ON_NO_TOKEN, who)? && owned.permits(cx, user, &PASS_ON_NO_TOKEN)?;
     Ok(is_open.then_some(OpenDoor::PassOnNoToken))
 }
 
@@ -101,27 +100,23 @@ pub(super) fn rules_without_token(
     user: &KnownUser,
     owned: Owned,
 ) -> Result<Vec<&'static str>, Stop> {
-    if owned == Owned::Here {
-        return Ok(Vec::new());
-    }
     let who = Who::user(user);
-    let has_none = owned == Owned::Nothing;
     let mut rules = Vec::new();
-    if has_none && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
+    if owned.is_tokenless(user) && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, who)? {
         rules.push(AUTOASSIGNMENT_WITHOUT_PASSWORD.name);
     }
-    if is_on(cx, &AUTOASSIGNMENT, who)? {
+    if is_on(cx, &AUTOASSIGNMENT, who)? && owned.permits(cx, user, &AUTOASSIGNMENT)? {
         rules.push(AUTOASSIGNMENT.name);
     }
-    if autoenroll::is_on(cx, user)? {
+    if autoenroll::is_on(cx, user, owned)? {
         rules.push(AUTOENROLLMENT.name);
         return Ok(rules);
     }
-    if let Some(door) = open_door(cx, who, has_none)? {
+    if let Some(door) = open_door(cx, user, owned)? {
         rules.push(door.name());
         return Ok(rules);
     }
-    if value(cx, &FORWARD_SERVER, who)?.is_some() {
+    if value(cx, &FORWARD_SERVER, who)?.is_some() && owned.permits(cx, user, &FORWARD_SERVER)? {
         rules.push(FORWARD_SERVER.name);
     }
     Ok(rules)

@@ -13,7 +13,8 @@ use sha2::{Digest as _, Sha256};
 use super::authorize::LoginDetail;
 use super::offline::Offline;
 use super::validate::{Check, Verdict};
-use crate::context::Context;
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decide::authentication::Station;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::directory::user::UserParams;
 use crate::decision::{Effect, Refusal, Stop};
@@ -73,7 +74,9 @@ pub(super) fn repeatable(
     decide: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
 ) -> Result<Verdict, Stop> {
     let Some(key) = &check.repeat_key else { return decide(cx) };
-    let key = place(&cx.facts.caller.client, key);
+    // Two stations behind one gateway are two logins, even if their keys collide. Nodes below this level ignore the station.
+    let station = check.source.station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
+    let key = place(&cx.facts.caller.client, key, station);
     let request = fingerprint(check, kind);
     if let Some(Record::Reply(known)) = cx.view.get(&key)
         && known.expires_at > cx.facts.now
@@ -111,11 +114,15 @@ fn still_posed(cx: &mut Context<'_>, mut verdict: Verdict) -> Verdict {
 }
 
 /// Where an answer is kept. Clients can neither read nor block each other's.
-fn place(client: &str, key: &str) -> Key {
+fn place(client: &str, key: &str, station: Option<&Station>) -> Key {
     let mut hash = Sha256::new();
     hash.update(client.as_bytes());
     hash.update([0]);
     hash.update(key.as_bytes());
+    if let Some(station) = station {
+        hash.update([0]);
+        hash.update(station.as_str());
+    }
     Key::Reply(HEXLOWER.encode(hash.finalize().split_at(16).0).into())
 }
 

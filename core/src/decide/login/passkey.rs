@@ -3,8 +3,6 @@
 //! Anybody may ask for a challenge, so none is stored. It carries its time and a seal of the cluster, and any node can tell
 //! that one of them made it. Only its answer is remembered, so that it cannot be given twice.
 
-use std::collections::BTreeMap;
-
 use serde_json::json;
 
 use super::attempt::{Login, check_tokens, detail};
@@ -12,13 +10,14 @@ use super::authorize::{Visitor, may_log_in, restrict_token, tell};
 use super::validate::Verdict;
 use crate::base64url;
 use crate::context::{Context, Request};
+use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::{Identified, KnownUser, UserParams, tokens_of};
 use crate::decide::policies::{Who, known_owner, united, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
 use crate::policy::value::{ActionValue, words};
-use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType};
+use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, Record, TokenType};
 use crate::secret::{Keyring, SealError, SecretText, equal};
 use crate::time::UnixMillis;
 use crate::token::Answered;
@@ -143,6 +142,12 @@ impl Request for CheckPasskey {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyVerdict, Stop> {
+        self.log_in(cx, EntryPoint::Validate)
+    }
+}
+
+impl CheckPasskey {
+    pub(super) fn log_in(&self, cx: &mut Context<'_>, entry: EntryPoint) -> Result<PasskeyVerdict, Stop> {
         let wanted = self.transaction_id.as_deref().unwrap_or_default();
         let Some(ticket) = self.open(cx, wanted)? else { return Ok(PasskeyVerdict::default()) };
         let Some((user, serial)) = self.whose(cx)? else { return Ok(PasskeyVerdict::default()) };
@@ -162,30 +167,29 @@ impl Request for CheckPasskey {
             }
         };
         if may_log_in(cx, &visitor)? {
-            verdict = self.check(cx, &ticket, &user, &serial)?;
+            verdict = self.check(cx, entry, &ticket, &user, &serial)?;
             verdict = restrict_token(cx, &visitor, verdict)?;
         }
         let known = PasskeyUser { login: user.login, realm: user.realm, serial };
         let verdict = tell(cx, &visitor, verdict)?;
         Ok(PasskeyVerdict { user: verdict.accepted.then_some(known), verdict })
     }
-}
 
-impl CheckPasskey {
     /// Whose passkey has answered, if the answer is right. The policies of scope `authorization` are not asked.
-    pub(crate) fn owner(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+    pub(crate) fn owner(&self, cx: &mut Context<'_>, entry: EntryPoint) -> Result<Option<KnownUser>, Stop> {
         let Some(ticket) = self.open(cx, self.transaction_id.as_deref().unwrap_or_default())? else {
             return Ok(None);
         };
         let Some((user, serial)) = self.whose(cx)? else { return Ok(None) };
         (cx.audit.user, cx.audit.realm) = (user.login.as_str().into(), user.realm.as_str().into());
         cx.note_login_with(&serial);
-        Ok(self.check(cx, &ticket, &user, &serial)?.accepted.then_some(user))
+        Ok(self.check(cx, entry, &ticket, &user, &serial)?.accepted.then_some(user))
     }
 
     fn check(
         &self,
         cx: &mut Context<'_>,
+        entry: EntryPoint,
         ticket: &Ticket,
         user: &KnownUser,
         serial: &Serial,
@@ -200,13 +204,8 @@ impl CheckPasskey {
         };
         let data = question.to_data(&json!({}));
         let login = Login {
-            user: Some(user),
-            submitted: &self.answer,
-            auth_info: false,
-            transaction: None,
-            options: &BTreeMap::new(),
             posed: Some(Answered { data: &data, by_transaction: true, posed_at: ticket.made_at }),
-            by_phone: false,
+            ..Login::new(AuthContext::direct(cx, entry, Some(user)), &self.answer)
         };
         let verdict = check_tokens(cx, login, std::slice::from_ref(serial))?;
         if verdict.accepted {

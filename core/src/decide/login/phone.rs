@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use super::attempt::{Login, check_tokens, detail};
 use crate::algo::phone::{Paired, Unfit, partition_of};
 use crate::context::{Context, Request};
+use crate::decide::authentication::AuthContext;
+use crate::decide::challenge::origin::Responder;
 use crate::decide::challenge::{self, StoredChallenge};
 use crate::decide::rights::selection::note_tokens;
 use crate::decision::{Refusal, Stop, required};
-use crate::record::{TokenType, TokenV1};
+use crate::record::{EntryPoint, TokenType, TokenV1};
 use crate::secret::SecretText;
-use crate::token::phone::known_key;
+use crate::token::phone::pairing::{self, known_key};
 use crate::token::push::{Asked, Enrolling, Phone, Word, listed, may_poll};
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
@@ -36,7 +38,14 @@ impl Request for Pair {
             crate::algo::phone::Kind::Qr => TokenType::Qr,
             crate::algo::phone::Kind::Push => TokenType::Push,
         };
-        let Some(token) = cx.view.token(&serial).filter(|token| token.token_type == wanted) else {
+        let now = cx.facts.now;
+        let token = cx
+            .view
+            .token(&serial)
+            .filter(|token| token.token_type == wanted && pairing::accepts(token, partition, now));
+        // The same answer whatever is wrong, so that serials cannot be tried out.
+        let Some(token) = token else {
+            cx.note("the token does not exist, has another pairing URL, or its pairing has expired");
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
         note_tokens(cx, std::slice::from_ref(&serial))?;
@@ -93,15 +102,9 @@ impl Request for Decide {
 /// Checks what a phone has decided, like any other answer to a challenge.
 fn answer(cx: &mut Context<'_>, id: &TransactionId, serial: &Serial, word: &Word) -> Result<bool, Stop> {
     let submitted = SecretText::new(serde_json::to_string(word).unwrap_or_default());
-    let login = Login {
-        user: None,
-        submitted: &submitted,
-        auth_info: false,
-        transaction: Some(id.as_str()),
-        options: &BTreeMap::new(),
-        posed: None,
-        by_phone: true,
-    };
+    let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
+    let login =
+        Login { transaction: Some(id.as_str()), responder: Responder::Phone, ..Login::new(auth, &submitted) };
     let verdict = check_tokens(cx, login, std::slice::from_ref(serial))?;
     Ok(verdict.accepted || verdict.declined)
 }

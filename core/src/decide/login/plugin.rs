@@ -12,13 +12,15 @@ use super::factor::{answering, works_for};
 use super::passkey::CheckPasskey;
 use super::validate::{Check, Verdict};
 use crate::context::{Context, Request};
-use crate::decide::challenge::{self, ToChallenge};
+use crate::decide::authentication::{AuthContext, Source};
+use crate::decide::challenge::{self, ToChallenge, origin};
 use crate::decide::directory::user::{KnownUser, sent};
 use crate::decide::policies::known_owner;
 use crate::decide::rights::require_user;
 use crate::decide::rights::selection::note_serials;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
+use crate::record::EntryPoint;
 use crate::secret::SecretText;
 use crate::token::Modes;
 use crate::user::{RealmName, Serial, TransactionId};
@@ -73,7 +75,9 @@ impl Request for PluginCheck {
                 if check.user.user.is_empty() && sent(check.serial.as_deref()).is_none() {
                     return Err(Refusal::NoSelection.into());
                 }
-                let (verdict, visitor) = check.narrowed_to_phone(cx).authorized(cx, ["", ""])?;
+                check.note_source(cx);
+                let at_plugin = Check { source: at_plugin(&check.source), ..check.clone() };
+                let (verdict, visitor) = at_plugin.narrowed_to_phone(cx).authorized(cx)?;
                 let serial = verdict.token.as_ref().map(|used| used.serial.clone());
                 let verdict = tell(cx, &visitor, verdict)?;
                 (check.waiting(cx, verdict)?, serial, visitor.known().cloned(), check.pass.as_ref())
@@ -85,7 +89,7 @@ impl Request for PluginCheck {
                     check.user.realm =
                         cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
                 }
-                let found = check.decide(cx)?;
+                let found = check.log_in(cx, EntryPoint::Plugin)?;
                 (found.verdict, found.user.map(|user| user.serial), None, None)
             }
         };
@@ -136,11 +140,17 @@ impl Request for TriggerChallenge {
             detail(cx, "no token found!");
             return Ok(Verdict::default());
         }
-        let posed = challenge::create(cx, &tokens, Some(user), &BTreeMap::new())?;
+        let source = at_plugin(&self.0.source);
+        let auth = AuthContext::new(cx, &source, Some(user));
+        let posed = challenge::create(cx, &tokens, auth, &BTreeMap::new())?;
         note_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());
         detail(cx, "challenge created");
         Ok(Verdict { challenge: Some(posed), ..Verdict::default() })
     }
+}
+
+fn at_plugin(source: &Source) -> Source {
+    Source { entry: EntryPoint::Plugin, ..source.clone() }
 }
 
 fn to_challenge(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> Option<ToChallenge> {
@@ -162,6 +172,9 @@ impl Request for PollTransaction {
     const LISTS: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<bool>, Stop> {
-        Ok(challenge::of_transaction(cx, &self.0).iter().filter_map(|asked| asked.record.confirmed).max())
+        let auth = AuthContext::direct(cx, EntryPoint::Plugin, None);
+        let challenges = challenge::of_transaction(cx, &self.0);
+        let own = challenges.iter().filter(|asked| origin::may_poll(cx, &asked.id, auth));
+        Ok(own.filter_map(|asked| asked.record.confirmed).max())
     }
 }

@@ -8,13 +8,14 @@ use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
+use crate::decide::authentication::{Source, Station};
 use crate::decide::challenge::ChallengedToken;
 use crate::decide::directory::user::{UserParams, lane};
 use crate::decide::policies::all_values;
 use crate::decision::{Refusal, Stop};
 use crate::gateway::Gateway;
 use crate::policy::catalogue::authorization::RADIUS_REPLY;
-use crate::record::TokenType;
+use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
 use crate::token::push_wish;
 use crate::user::TransactionId;
@@ -60,9 +61,6 @@ impl Request for RadiusLogin {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        let from =
-            self.station.as_ref().map(|station| format!(", called from {station}")).unwrap_or_default();
-        cx.note(&format!("gateway {}{from}", self.gateway));
         let realm =
             gateway(&cx.view.configuration(), &self.gateway)?.record.realm.as_ref().map(ToString::to_string);
         let check = Check {
@@ -70,8 +68,15 @@ impl Request for RadiusLogin {
             pass: self.password.clone(),
             transaction_id: self.state.clone(),
             repeat_key: self.repeat_key.clone(),
+            source: Source {
+                entry: EntryPoint::Radius,
+                gateway: Some(self.gateway.clone()),
+                station: self.station.as_deref().and_then(Station::new),
+                is_text_only: true,
+            },
             ..Check::default()
         };
+        check.note_source(cx);
         let verdict = repeatable(cx, &check, "radius", |cx| self.log_in(cx, &check))?;
         check.waiting(cx, verdict)
     }
@@ -92,8 +97,7 @@ impl RadiusLogin {
             detail(cx, "the gateway has to send user name and password by PAP");
             return Ok(Verdict::default());
         }
-        let origin = [&self.gateway, self.station.as_deref().unwrap_or_default()];
-        let (mut verdict, visitor) = check.narrowed_to_phone(cx).authorized(cx, origin)?;
+        let (mut verdict, visitor) = check.narrowed_to_phone(cx).authorized(cx)?;
         if !verdict.accepted {
             return Ok(verdict);
         }
@@ -172,15 +176,6 @@ impl From<Verdict> for RadiusAnswer {
         prompt.truncate(prompt.floor_char_boundary(PROMPT_MAX));
         Self::Challenge { state, prompt }
     }
-}
-
-/// The challenge that the request waits for, and the seconds. A user who has to read a letter or type a code gets a prompt instead.
-#[must_use]
-pub fn awaited(verdict: &Verdict) -> Option<(&TransactionId, u64)> {
-    let is_tap = |token: &&ChallengedToken| {
-        token.answers_as() == Some(TokenType::Push) && push_wish(&token.message) == ("", false)
-    };
-    Some((&verdict.challenges().iter().find(is_tap)?.transaction_id, verdict.wait?))
 }
 
 /// One line for all tokens; `None` if each of them needs a browser or a picture.

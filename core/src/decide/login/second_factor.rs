@@ -1,14 +1,20 @@
 //! The second factor of administrators who sign in: asked for after their password was right, if a policy wants it and they own
-//! a token.
+//! a token. Only their own tokens answer, and no rule for users applies.
 
-use super::validate::{Check, Owned, owned_tokens};
+use super::attempt::{Login, detail};
+use super::authorize::{Visitor, may_log_in, restrict_token};
+use super::enrollment::{Enrollment, Owned};
+use super::validate::{Verdict, check_readable};
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{Identified, UserParams, identify, lane};
+use crate::decide::authentication::AuthContext;
+use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, lane, user_by_login};
 use crate::decide::policies::{Who, is_on};
 use crate::decision::Stop;
 use crate::facts::Administrator;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
+use crate::record::EntryPoint;
 use crate::secret::SecretText;
+use crate::user::Owner;
 
 /// Asks whether an administrator has shown enough. The password must have been right.
 #[derive(Clone, Debug)]
@@ -40,9 +46,31 @@ pub enum SecondStep {
 }
 
 impl SecondFactor {
-    fn user(&self) -> UserParams {
-        let Administrator { login, realm, .. } = &self.administrator;
-        UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None }
+    /// The administrator in the resolver that checked the password. Another resolver of the realm may have a namesake.
+    fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
+        let Administrator { login, realm, resolver, .. } = &self.administrator;
+        let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
+        let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+        Ok(Some(KnownUser::new(entry, owner, realm.as_str().into(), login)))
+    }
+
+    fn check(
+        &self,
+        cx: &mut Context<'_>,
+        user: &KnownUser,
+        enrollment: &Enrollment,
+        otp: &SecretText,
+    ) -> Result<Verdict, Stop> {
+        let visitor = Visitor::administrator(user.clone());
+        visitor.note_login(cx);
+        if !may_log_in(cx, &visitor)? {
+            return Ok(Verdict::default());
+        }
+        let auth = AuthContext::direct(cx, EntryPoint::Admin, Some(user));
+        let login =
+            Login { transaction: self.transaction.as_deref(), is_second_step: true, ..Login::new(auth, otp) };
+        let verdict = check_readable(cx, login, &enrollment.proofs())?;
+        restrict_token(cx, &visitor, verdict)
     }
 }
 
@@ -50,28 +78,33 @@ impl Request for SecondFactor {
     type Reply = SecondStep;
 
     fn lane(&self) -> Option<String> {
-        Some(lane(&self.user(), None))
+        let Administrator { login, realm, .. } = &self.administrator;
+        Some(lane(&UserParams { realm: Some(realm.clone()), ..UserParams::login(login) }, None))
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SecondStep, Stop> {
-        let params = self.user();
-        cx.audit.user = params.user.as_str().into();
+        cx.audit.user = self.administrator.login.as_str().into();
         cx.audit.realm = self.administrator.realm.as_str().into();
-        let Identified::Known(user) = identify(cx, &params)? else { return Ok(enough(cx)) };
-        if !is_on(cx, &MFA_LOGIN, Who::user(&user))? || owned_tokens(cx, &user) == Owned::Nothing {
+        if !cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name) {
             return Ok(enough(cx));
         }
-        let Some(otp) = self.otp.clone().filter(|otp| !otp.expose().is_empty()) else {
+        let Some(user) = self.user(cx)? else {
+            detail(cx, "User not found");
+            return Ok(SecondStep::Wrong);
+        };
+        // A policy's condition that could not be evaluated may be the one that applies.
+        if !is_on(cx, &MFA_LOGIN, Who::user(&user))? && !cx.store_is_silent {
+            return Ok(enough(cx));
+        }
+        let enrollment = Enrollment::of(cx, &user)?;
+        if enrollment.any == Owned::Nothing {
+            return Ok(enough(cx));
+        }
+        let Some(otp) = self.otp.as_ref().filter(|otp| !otp.expose().is_empty()) else {
             cx.audit.action_detail = "second factor needed".into();
             return Ok(SecondStep::Needed { prompt: String::new(), transaction: None });
         };
-        let check = Check {
-            user: params,
-            pass: Some(otp),
-            transaction_id: self.transaction.clone(),
-            ..Check::default()
-        };
-        let verdict = check.decide(cx)?;
+        let verdict = self.check(cx, &user, &enrollment, otp)?;
         Ok(match verdict.challenges().first() {
             _ if verdict.accepted => SecondStep::Right,
             Some(challenge) => SecondStep::Needed {

@@ -12,14 +12,16 @@ use super::offline;
 use super::validate::{Verdict, check_readable};
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::context::{Context, Request};
+use crate::decide::authentication::{AuthContext, Source};
 use crate::decide::challenge;
 use crate::decide::challenge::StoredChallenge;
+use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{Identified, UserLookup, UserParams, user_by_id};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::usage::lock;
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::TokenType;
+use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
 use crate::typed::without_blanks;
 use crate::user::{Owner, Serial, TransactionId};
@@ -37,6 +39,8 @@ pub struct CheckTransaction {
     pub auth_info: bool,
     /// Every other parameter, for the token types.
     pub options: BTreeMap<String, String>,
+    /// The caller behind the client.
+    pub source: Source,
 }
 
 /// The answer to [`CheckTransaction`].
@@ -68,7 +72,8 @@ impl Request for CheckTransaction {
     fn decide(&self, cx: &mut Context<'_>) -> Result<TransactionVerdict, Stop> {
         let wanted = required(self.transaction_id.as_deref(), "transactionid")?;
         let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let challenged = challenged(cx, wanted);
+        let auth = AuthContext::new(cx, &self.source, None);
+        let challenged = challenged(cx, auth, wanted);
         let serials = self.of_type(cx, &challenged);
         let nobody = Visitor::nobody(cx);
         let Some(last) = serials.last().cloned() else {
@@ -80,15 +85,13 @@ impl Request for CheckTransaction {
             return Ok(TransactionVerdict::OtherType(tell(cx, &nobody, Verdict::default())?.detail));
         };
         let login = Login {
-            user: None,
-            submitted,
             auth_info: self.auth_info,
             transaction: Some(wanted),
             options: &self.options,
-            posed: None,
-            by_phone: false,
+            responder: Responder::ClientOrApp,
+            ..Login::new(auth, submitted)
         };
-        let verdict = match super::autoenroll::by_transaction(cx, &last, wanted, submitted)? {
+        let verdict = match super::autoenroll::by_transaction(cx, auth, &last, wanted, submitted)? {
             Some(verdict) => verdict,
             None => check_readable(cx, login, &serials)?,
         };
@@ -123,15 +126,19 @@ impl CheckTransaction {
     }
 }
 
-/// The tokens that were challenged in a transaction, newest first, each once. An expired challenge counts as none: it must not
-/// cost its token a failure.
-fn challenged(cx: &mut Context<'_>, transaction: &str) -> Vec<Serial> {
+/// The tokens that were challenged in a transaction, newest first, each once. A challenge that has expired or belongs to
+/// another login counts as none: it must not cost its token a failure.
+fn challenged(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: &str) -> Vec<Serial> {
     let mut serials = Vec::new();
     for StoredChallenge { record, .. } in challenge::of_transaction(cx, transaction) {
         let Some(token) = cx.view.token(&record.serial) else { continue };
-        let settings = &cx.view.configuration().settings;
-        let is_open = !challenge::is_expired(settings, &token, &record, cx.facts.now);
-        if is_open && !serials.contains(&record.serial) {
+        let own = origin::answerable(
+            cx,
+            (auth, Responder::ClientOrApp),
+            (&record.serial, &token),
+            Some(transaction),
+        );
+        if !own.is_empty() && !serials.contains(&record.serial) {
             serials.push(record.serial.clone());
         }
     }
@@ -226,11 +233,13 @@ impl CheckStatus {
             Identified::Known(user) => Some(user),
             Identified::Unknown(_) | Identified::Ambiguous(_) => return Ok(Vec::new()),
         };
-        let challenges = challenge::of_transaction(cx, wanted);
+        let auth = AuthContext::direct(cx, EntryPoint::Validate, user);
+        let mut challenges = challenge::of_transaction(cx, wanted);
+        challenges.retain(|found| origin::may_poll(cx, &found.id, auth));
         let serials: Vec<Serial> = challenges.iter().map(|found| found.record.serial.clone()).collect();
         serials.iter().for_each(|serial| cx.note_login_with(serial));
         // Without a user the token's own PIN is checked, whatever policies say about PINs at login.
-        let mode = if user.is_some() { otp_pin_mode(cx, user, &serials)? } else { OtpPinMode::default() };
+        let mode = if user.is_some() { otp_pin_mode(cx, auth, &serials)? } else { OtpPinMode::default() };
         let mut pins = PinCheck::new(mode, user);
         let mut shown = Vec::new();
         for found in challenges {
@@ -303,16 +312,8 @@ impl Request for CheckYubikey {
             detail(cx, "no token found!");
             Verdict::default()
         } else {
-            let options = &self.options;
-            let login = Login {
-                user: None,
-                submitted,
-                auth_info: false,
-                transaction: None,
-                options,
-                posed: None,
-                by_phone: false,
-            };
+            let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
+            let login = Login { options: &self.options, ..Login::new(auth, submitted) };
             check_readable(cx, login, &serials)?
         };
         let nobody = Visitor::nobody(cx);

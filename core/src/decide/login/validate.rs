@@ -16,23 +16,27 @@ use super::attempt::{Login, check_tokens, detail, trigger};
 use super::authorize::{LoginDetail, Visitor, may_log_in, restrict_token, tell};
 use super::autoassign;
 use super::cache::Cached;
+use super::enrollment::{Enrollment, Owned};
 use super::fallback;
 use super::forward::forwarded;
 use super::offline::Offline;
 use super::once::repeatable;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{Identified, KnownUser, UserParams, realms_of, tokens_of};
-use crate::decide::pin::{is_unreadable, otp_pin_mode};
+use crate::decide::authentication::{AuthContext, Source, Station};
+use crate::decide::directory::user::{Identified, KnownUser, RequestUser, UserParams, tokens_of};
+use crate::decide::pin::is_unreadable;
 use crate::decide::policies::{Who, known_owner, value};
 use crate::decide::rights::selection::note_realms;
 use crate::decide::tokens::first_code::is_awaited;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
 use crate::policy::value::OtpPinMode;
-use crate::record::{IndexKey, Key, TokenType, TokenV1};
+use crate::record::TokenType;
+use crate::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
+use crate::token::push_wish;
 use crate::typed::is_garbled;
-use crate::user::{RealmName, Serial, TransactionId};
+use crate::user::{Owner, Serial, TransactionId};
 
 /// `validate/check` and its relatives: is this a valid login of this user?
 #[derive(Clone, Debug, Default)]
@@ -54,6 +58,8 @@ pub struct Check {
     pub options: BTreeMap<String, String>,
     /// `Idempotency-Key`: under it the client may send the same check again and gets the same answer.
     pub repeat_key: Option<String>,
+    /// The entry point, and the caller behind the client.
+    pub source: Source,
 }
 
 /// `validate/samlcheck`: a check for portals that also tells who the user is.
@@ -128,6 +134,20 @@ impl Verdict {
         self.challenge.as_ref().map_or(&[], ChallengeReply::tokens)
     }
 
+    /// The challenge that the request waits for, and for how many seconds.
+    #[must_use]
+    pub fn awaited(&self) -> Option<(&ChallengedToken, u64)> {
+        self.tap().zip(self.wait)
+    }
+
+    /// A push challenge that a tap confirms. A user who has to read a letter or type a code needs the reply at once.
+    fn tap(&self) -> Option<&ChallengedToken> {
+        let is_tap = |token: &&ChallengedToken| {
+            token.answers_as() == Some(TokenType::Push) && push_wish(&token.message) == ("", false)
+        };
+        self.challenges().iter().find(is_tap)
+    }
+
     /// The verdict without challenges whose message no provider took. The others stay.
     #[must_use]
     pub(crate) fn without(mut self, challenge: &TransactionId) -> Self {
@@ -171,6 +191,7 @@ impl Request for Check {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        self.note_source(cx);
         let verdict = repeatable(cx, self, "check", |cx| self.log_in(cx).map(|(verdict, _)| verdict))?;
         self.waiting(cx, verdict)
     }
@@ -179,27 +200,48 @@ impl Request for Check {
 impl Check {
     /// The verdict, and the user it is about.
     fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
-        let (verdict, visitor) = self.authorized(cx, ["", ""])?;
+        let (verdict, visitor) = self.authorized(cx)?;
         Ok((tell(cx, &visitor, verdict)?, visitor))
     }
 
-    /// The same before the client is told. `origin` tells apart those behind its address: a gateway, and who calls that.
-    pub(super) fn authorized(
-        &self,
-        cx: &mut Context<'_>,
-        origin: [&str; 2],
-    ) -> Result<(Verdict, Visitor), Stop> {
-        let visitor = Visitor::answering(cx, &self.user, sent(self.transaction_id.as_deref()))?;
+    /// The same before the client is told.
+    pub(super) fn authorized(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
+        let visitor = Visitor::answering(cx, &self.user, &self.source, sent(self.transaction_id.as_deref()))?;
         visitor.note_login(cx);
         let mut verdict = Verdict::default();
         if may_log_in(cx, &visitor)? {
-            verdict = match Cached::find(cx, self, visitor.known(), origin)? {
+            verdict = match Cached::find(cx, self, visitor.known())? {
                 Some(cached) => cached.or(cx, |cx| self.check(cx, &visitor.identified))?,
                 None => self.check(cx, &visitor.identified)?,
             };
             verdict = restrict_token(cx, &visitor, verdict)?;
         }
         Ok((verdict, visitor))
+    }
+
+    /// Adds the RADIUS client and the station to the audit row.
+    pub(super) fn note_source(&self, cx: &mut Context<'_>) {
+        match (&self.source.gateway, self.source.station.as_ref().map(Station::as_str)) {
+            (Some(gateway), Some(station)) => cx.note(&format!("gateway {gateway}, called from {station}")),
+            (Some(gateway), None) => cx.note(&format!("gateway {gateway}")),
+            (None, Some(station)) => cx.note(&format!("called from {station}")),
+            (None, None) => {}
+        }
+    }
+
+    /// What the tokens are asked.
+    fn login<'a>(
+        &'a self,
+        cx: &Context<'a>,
+        user: Option<&'a KnownUser>,
+        submitted: &'a SecretText,
+    ) -> Login<'a> {
+        Login {
+            auth_info: self.auth_info,
+            transaction: self.transaction_id.as_deref(),
+            options: &self.options,
+            ..Login::new(AuthContext::new(cx, &self.source, user), submitted)
+        }
     }
 
     /// An empty answer to a transaction with a phone in it means the phone, and is no wrong code for another token.
@@ -223,9 +265,9 @@ impl Check {
     }
 
     fn wait(cx: &mut Context<'_>, verdict: &Verdict) -> Result<Option<u64>, Stop> {
-        let asks_phone = |token: &ChallengedToken| token.token_type == TokenType::Push.stored_name();
-        let asked = verdict.challenges().iter().find(|token| asks_phone(token)).map(|token| &token.serial);
-        let Some(token) = asked.and_then(|serial| cx.view.token(serial)) else { return Ok(None) };
+        let Some(token) = verdict.tap().and_then(|asked| cx.view.token(&asked.serial)) else {
+            return Ok(None);
+        };
         let owner = known_owner(cx, &token)?;
         let who = owner.as_ref().map_or_else(Who::default, Who::user);
         let seconds = value(cx, &PUSH_WAIT, who)?.unwrap_or(0);
@@ -237,7 +279,7 @@ impl Check {
         let user = match identified {
             Identified::NoUser => None,
             Identified::Known(user) => Some(user),
-            Identified::Unknown(_) => return Ok(without_user(cx)),
+            Identified::Unknown(user) => return Ok(without_user(cx, &self.user, user)),
             Identified::Ambiguous(user) => {
                 cx.note(&Refusal::AmbiguousUser(user.login.clone()).to_string());
                 return Ok(Verdict::default());
@@ -259,15 +301,7 @@ impl Check {
             cx.note(&Refusal::MissingParameter("pass").to_string());
             return Ok(Verdict::default());
         };
-        let login = Login {
-            user,
-            submitted,
-            auth_info: self.auth_info,
-            transaction: self.transaction_id.as_deref(),
-            options: &self.options,
-            posed: None,
-            by_phone: false,
-        };
+        let login = self.login(cx, user, submitted);
         check_readable(cx, login, &serials)
     }
 
@@ -292,7 +326,7 @@ impl Check {
     /// would let the owner of others in by `PassOnUserNoToken`.
     fn without_tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Verdict, Stop> {
         if let Some(user) = user {
-            let owned = owned_tokens(cx, user);
+            let owned = Enrollment::of(cx, user)?.any;
             if owned != Owned::Here {
                 return fallback::without_tokens(cx, user, self, owned);
             }
@@ -322,6 +356,7 @@ impl Request for CheckSaml {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SamlVerdict, Stop> {
+        self.0.note_source(cx);
         let (verdict, visitor) = self.0.log_in(cx)?;
         let verdict = self.0.waiting(cx, verdict)?;
         // LinOTP compares this value case-sensitively.
@@ -351,6 +386,7 @@ impl Request for CheckSerial {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        self.0.note_source(cx);
         let verdict = repeatable(cx, &self.0, "check_s", |cx| {
             let visitor = Visitor::find(cx, &self.0.user)?;
             let verdict = self.check(cx, &visitor.identified)?;
@@ -364,10 +400,20 @@ impl CheckSerial {
     fn check(&self, cx: &mut Context<'_>, identified: &Identified) -> Result<Verdict, Stop> {
         let mut serials = match sent(self.0.serial.as_deref()) {
             Some(serial) => by_serial(cx, serial),
-            None => vec![only_token(cx, identified)?],
+            None => only_token(cx, identified)?.into_iter().collect(),
         };
+        // A client that names a user takes a yes to be about that user.
+        if let Identified::Known(user) = identified {
+            let is_theirs = |owner: &Owner| user.owners().any(|own| own == owner);
+            serials.retain(|serial| {
+                cx.view.token(serial).is_some_and(|token| token.owner.as_ref().is_none_or(is_theirs))
+            });
+        }
         keep_type(cx, &mut serials, self.0.token_type.as_deref());
-        let Some(submitted) = &self.0.pass else { return trigger(cx, &serials, &self.0.options) };
+        let Some(submitted) = &self.0.pass else {
+            let auth = AuthContext::new(cx, &self.0.source, None);
+            return trigger(cx, auth, &serials, &self.0.options);
+        };
         if serials.is_empty() {
             detail(cx, "no token found!");
             return Ok(Verdict::default());
@@ -376,15 +422,7 @@ impl CheckSerial {
             note_realms(&mut cx.audit, &token);
         }
         // No user is passed on: only the token's realms decide.
-        let login = Login {
-            user: None,
-            submitted,
-            auth_info: self.0.auth_info,
-            transaction: self.0.transaction_id.as_deref(),
-            options: &self.0.options,
-            posed: None,
-            by_phone: false,
-        };
+        let login = self.0.login(cx, None, submitted);
         check_readable(cx, login, &serials)
     }
 }
@@ -396,7 +434,7 @@ pub(crate) fn check_readable(
     serials: &[Serial],
 ) -> Result<Verdict, Stop> {
     if is_garbled(login.submitted.expose())
-        && otp_pin_mode(cx, login.user, serials)? != OtpPinMode::IgnorePin
+        && login.pin_mode(cx, serials)? != OtpPinMode::IgnorePin
         && is_unreadable(cx, login.submitted.expose())
     {
         detail(cx, "not checked");
@@ -405,66 +443,27 @@ pub(crate) fn check_readable(
     check_tokens(cx, login, serials)
 }
 
-/// The single token of the user.
-fn only_token(cx: &mut Context<'_>, identified: &Identified) -> Result<Serial, Stop> {
-    let user = match identified {
-        Identified::Known(user) => user,
+/// The single token of the user. Only the audit log says why there is none, so that the reply does not tell who exists.
+fn only_token(cx: &mut Context<'_>, identified: &Identified) -> Result<Option<Serial>, Stop> {
+    let problem = match identified {
         Identified::NoUser => return Err(Refusal::NoSelection.into()),
-        Identified::Unknown(user) => return Err(Refusal::UnknownUser(user.login.clone()).into()),
-        Identified::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login.clone()).into()),
+        Identified::Unknown(user) => Refusal::UnknownUser(user.login.clone()).to_string(),
+        Identified::Ambiguous(user) => Refusal::AmbiguousUser(user.login.clone()).to_string(),
+        Identified::Known(user) => match tokens_of(cx, user)?.as_slice() {
+            [only] => return Ok(Some(only.clone())),
+            [] => format!("user {} has no tokens", user.login),
+            _ => Refusal::AmbiguousSerial(user.login.clone()).to_string(),
+        },
     };
-    let mut serials = tokens_of(cx, user)?.into_iter();
-    match (serials.next(), serials.next()) {
-        (Some(serial), None) => Ok(serial),
-        (Some(_), Some(_)) => Err(Refusal::AmbiguousSerial(user.login.clone()).into()),
-        (None, _) => Err(Refusal::Other(format!("user {} has no tokens", user.login)).into()),
-    }
+    cx.note(&problem);
+    Ok(None)
 }
 
-/// Where a user has tokens, in whatever state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Owned {
-    /// They have none.
-    Nothing,
-    /// All of them are for other realms of the user.
-    Elsewhere,
-    /// At least one is for the realm they log in to, or was moved to where they cannot log in: moving a token must not open the
-    /// door.
-    Here,
-}
-
-/// Whether the rules for users without tokens may apply to a user.
-pub(crate) fn owned_tokens(cx: &mut Context<'_>, user: &KnownUser) -> Owned {
-    owned_among(cx, user, |_| true)
-}
-
-/// The same if only some tokens count.
-pub(crate) fn owned_among(cx: &mut Context<'_>, user: &KnownUser, counts: fn(&TokenV1) -> bool) -> Owned {
-    let mut owned = Owned::Nothing;
-    for owner in std::iter::once(&user.owner).chain(&user.also) {
-        let elsewhere: Vec<RealmName> =
-            realms_of(cx, owner).into_iter().filter(|realm| *realm != user.realm).collect();
-        for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
-            let Key::Token(serial) = key else { continue };
-            let Some(token) =
-                cx.view.token(&serial).filter(|token| !is_awaited(&token.info) && counts(token))
-            else {
-                continue;
-            };
-            let is_here = token.realms.contains(&user.realm)
-                || !token.realms.iter().any(|realm| elsewhere.contains(realm));
-            if is_here {
-                return Owned::Here;
-            }
-            owned = Owned::Elsewhere;
-        }
-    }
-    owned
-}
-
-/// The user does not exist in any resolver of the realm.
-fn without_user(cx: &mut Context<'_>) -> Verdict {
-    if cx.view.configuration().settings.passes_unknown_users() && !cx.store_is_silent {
+/// The user was not found. A request that leaves out resolvers of the realm has not shown that the user does not exist.
+fn without_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Verdict {
+    let is_administrator = user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM);
+    let is_certain = !cx.store_is_silent && params.resolver().is_none();
+    if cx.view.configuration().settings.passes_unknown_users() && is_certain && !is_administrator {
         return passed(cx, "authenticated by PassOnUserNotFound");
     }
     detail(cx, "User not found");

@@ -4,6 +4,7 @@ use super::outbox::{Parcel, When, post};
 use super::wording::{Recipient, providers};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::stored::quota::{Quota, Sent};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::Stop;
 use crate::message::text::{Content, MailText, Wording};
@@ -53,8 +54,10 @@ pub(crate) fn announce(
     };
     let id = fresh_id(cx, 0)?;
     match parcel(cx, user, (serial, &id), words, SecretText::default())? {
-        Some(parcel) => post(cx, parcel, When::Later),
-        None => Ok(()),
+        Some(parcel) if Quota::of_owner(&user.owner).spend(cx, Sent::Notice).is_ok() => {
+            post(cx, parcel, When::Later)
+        }
+        Some(_) | None => Ok(()),
     }
 }
 

@@ -13,15 +13,17 @@ use super::wording::NOT_SENT;
 use super::wording::{Recipient, address, providers};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
+use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::rights::selection::note_realms;
+use crate::decide::stored::quota::{Quota, Sent};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Effect, Refusal, Stop};
 use crate::message::text::{Content, MailText, Wording};
 use crate::message::{Outgoing, ProviderRef};
 use crate::record::Channel;
-use crate::record::{IndexKey, Key, MessageV1, Record};
+use crate::record::{ChallengeV1, IndexKey, Key, MessageV1, Record};
 use crate::secret::{Purpose, Sealed, SecretText};
 use crate::token_info;
 use crate::user::{ProviderName, Serial, TransactionId};
@@ -68,8 +70,8 @@ pub(crate) fn send(
     wording: impl FnOnce(&mut Context<'_>, &Recipient) -> Result<Wording, Stop>,
 ) -> Result<(), Stop> {
     let Sending { channel, trigger, otp, address: place } = sending;
-    let Trigger { serial, token, transaction_id: id, user, .. } = *trigger;
-    let recipient = Recipient::of(cx, user, token)?;
+    let Trigger { serial, token, transaction_id: id, auth, .. } = *trigger;
+    let recipient = Recipient::of(cx, auth.user, token)?;
     let names = providers(cx, channel, &recipient)?;
     let of_token = token_info::text(&token.info, place).unwrap_or_default();
     let content = Content {
@@ -79,6 +81,10 @@ pub(crate) fn send(
         transaction: id.to_string(),
         wording: wording(cx, &recipient)?,
     };
+    // The others follow a successful login, one for each.
+    if when == When::WithReply && channel != Channel::Push {
+        Quota::of_token(serial, token).spend(cx, Sent::Message)?;
+    }
     let exists = cx.view.unrecorded().record(&Key::Token(serial.clone())).is_some();
     let enrolled = (when == When::WithReply && !exists).then(|| serial.clone());
     post(cx, Parcel { channel, providers: names, content, enrolled }, when)
@@ -203,6 +209,7 @@ impl Request for Settle {
             if let Some(Record::Challenge(record)) = cx.view.get(&key) {
                 let row = not_sent(cx, &record.serial);
                 cx.rows.push(row);
+                withdraw(cx, &record, message.channel);
             }
             cx.view.delete(key);
             if let Some(serial) = &message.enrolled {
@@ -210,6 +217,20 @@ impl Request for Settle {
             }
         }
         Ok(())
+    }
+}
+
+/// Undoes what depends on a message that no provider took: its count, and the challenges that wait for the same code.
+fn withdraw(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
+    let Some(token) = cx.view.token(&challenge.serial) else { return };
+    let sent = if channel == Channel::Push { Sent::Prompt } else { Sent::Message };
+    Quota::of_token(&challenge.serial, &token).refund(cx, sent);
+    for key in cx.view.index(&IndexKey::ChallengesOfToken(challenge.serial.clone())) {
+        if let Some(Record::Challenge(other)) = cx.view.get(&key)
+            && challenge.asks_the_same(&other)
+        {
+            cx.view.delete(key);
+        }
     }
 }
 
@@ -291,6 +312,6 @@ pub struct Trigger<'a> {
     pub options: &'a BTreeMap<String, String>,
     /// The id of the challenge.
     pub transaction_id: &'a TransactionId,
-    /// The user who logs in, if the request names one.
-    pub user: Option<&'a KnownUser>,
+    /// The login that it is for.
+    pub auth: AuthContext<'a>,
 }

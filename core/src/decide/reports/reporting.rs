@@ -30,14 +30,15 @@ pub(crate) fn note_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     if changes.is_empty() {
         return Ok(());
     }
-    let (area, method) = cx.facts.caller.action.split_once('/').unwrap_or_default();
-    if matches!(area, "admin" | "userservice") {
+    if cx.facts.caller.administrator.is_some() || cx.in_self_service {
         note_number(cx, &changes);
     }
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(Scope::Reporting) {
         return Ok(());
     }
+    // Only a label for the report's rows.
+    let (_, method) = cx.facts.caller.action.split_once('/').unwrap_or_default();
     let touched: BTreeSet<RealmName> = changes
         .iter()
         .flat_map(|change| [&change.before, &change.after])
@@ -284,6 +285,7 @@ mod tests {
 
     fn enroll(state: &mut TestState, serial: &str, login: &str) {
         state.caller.action = "admin/init".to_owned();
+        state.caller.administrator = Some(crate::decide::sample::root());
         let (user, seed) = (UserParams::login(login), SeedSource { given: None, generate: true });
         let init = Init { serial: Some(serial.to_owned()), seed, user, ..Init::default() };
         state.run(&init).unwrap();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str;
+use std::sync::Arc;
 
 use serde_json::Value;
 
@@ -23,7 +24,7 @@ use crate::policy::catalogue::enrollment::{FIDO2_RP_ID, MAXTOKEN, max_token_of_t
 use crate::policy::catalogue::selfservice::{DELETE, HISTORY};
 use crate::policy::catalogue::{Action, definitions};
 use crate::policy::value::Kind;
-use crate::record::{Pin, Stage, TokenType, TokenV1};
+use crate::record::{EntryPoint, Pin, Stage, TokenType, TokenV1};
 use crate::settings::LastAccess;
 use crate::token::Modes;
 use crate::user::Serial;
@@ -47,6 +48,8 @@ pub struct Account {
     pub stage: Stage,
     /// The tokens, oldest first.
     pub tokens: Vec<OwnToken>,
+    /// The tokens by which the user can show a second factor. They may be those of another realm.
+    pub proofs: Vec<OwnToken>,
     /// The actions that are allowed.
     pub actions: BTreeSet<&'static str>,
     /// Those of them that LinOTP's applications are told.
@@ -187,6 +190,7 @@ impl Errand for ShowAccount {
             user: session.user.clone(),
             stage: session.record.stage,
             tokens: own_tokens(cx, session)?,
+            proofs: session.proofs(cx).map(|tokens| shown(cx, tokens))?,
             types: TokenType::ALL.iter().copied().filter(is_offered).collect(),
             listed: actions.iter().copied().filter(|name| closest.contains(*name)).collect(),
             actions,
@@ -232,11 +236,24 @@ impl Errand for OpenHistory {
     }
 }
 
+/// A device that waits to be connected is hidden until the user has shown a second factor.
 fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, Stop> {
+    let tokens = session.tokens(cx)?;
+    let mut all = shown(cx, tokens);
+    if session.record.confirmed_at.is_none() && session.is_stale(cx)? {
+        all.retain(|token| token.unfinished.is_none() || token.is_pending);
+    }
+    Ok(all)
+}
+
+fn shown(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnToken> {
     let mut all = Vec::new();
-    for (serial, token) in session.tokens(cx)? {
+    for (serial, token) in tokens {
         let Some(mut row) = bare_row(cx, &serial) else { continue };
         row.info.0.retain(|key, _| !UNTOLD.iter().any(|untold| key.starts_with(untold)));
+        // Administrators see the resolver's file or server here.
+        row.resolver_id =
+            token.owner.as_ref().map(|owner| owner.resolver.resolver().to_string()).unwrap_or_default();
         let rules = token.token_type.rules();
         all.push(OwnToken {
             row,
@@ -250,11 +267,11 @@ fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, 
             codes_left: rules.codes_left(&cx.view.usage(&serial)),
         });
     }
-    Ok(all)
+    all
 }
 
 /// What keeps a token out of the self-service. One whose limits cannot be read is as good as disabled.
 pub(super) fn obstacle(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Option<Obstacle> {
-    let occasion = Occasion { now: cx.facts.now, realm: None, area: "userservice" };
+    let occasion = Occasion { now: cx.facts.now, realm: None, entry: EntryPoint::Portal };
     find_obstacle(token, &cx.view.usage(serial), occasion).unwrap_or(Some(Obstacle::Inactive))
 }

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use super::rights;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, sent};
+use crate::decide::login::autoenroll::may_finish;
 use crate::decide::login::validate::UsedToken;
 use crate::decide::messages::notice::{News, announce};
 use crate::decide::policies::{Who, value};
 use crate::decide::selfservice::pin_rule::{chooses_pin, inherit_pin, set_first_pin, set_pin};
-use crate::decide::selfservice::session::{Errand, Session, has_factor};
+use crate::decide::selfservice::session::{Errand, Session};
 use crate::decide::stored::sessions::{Door, Issued};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::enroll::{Enrolled, store_and_show};
@@ -115,7 +116,7 @@ impl Errand for FollowLink {
         let waiting = session.tokens(cx)?.pop().filter(|_| session.door == Door::Link);
         let (serial, token) = waiting.ok_or(Refusal::NoSession)?;
         // The link of a login was sent for a password, which is not enough once there is a second factor.
-        if Origin::Login.has_begun(&token) && has_factor(cx, &session.user) {
+        if Origin::Login.has_begun(&token) && !may_finish(cx, &session.user)? {
             return Err(Refusal::NoSession.into());
         }
         UsedToken::noted(cx, &serial, token.token_type);

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use super::rights;
 use crate::context::Context;
 use crate::decide::challenge;
-use crate::decide::challenge::{ChallengeReply, ToChallenge};
-use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::challenge::origin::{self, Responder};
+use crate::decide::challenge::{ChallengeReply, StoredChallenge, ToChallenge};
 use crate::decide::login::attempt::detail;
 use crate::decide::login::factor;
 use crate::decide::login::forward::forwarded_without_token;
@@ -15,7 +15,7 @@ use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict, passed};
 use crate::decide::selfservice::account::obstacle;
 use crate::decide::selfservice::pin_rule::set_first_pin;
-use crate::decide::selfservice::session::{Errand, Session, is_checked_elsewhere};
+use crate::decide::selfservice::session::{Errand, Session, is_checked_elsewhere, pick};
 use crate::decide::stored::sessions::{Door, Issued};
 use crate::decide::tokens::first_code::is_awaited;
 use crate::decide::tokens::pending;
@@ -45,8 +45,8 @@ pub enum Aim {
 /// A step of showing it.
 #[derive(Clone, Debug)]
 pub enum Move {
-    /// Poses a challenge, with these options of the token types.
-    Ask(BTreeMap<String, String>),
+    /// Issues a challenge. The user cannot word it: whoever has the password could put any text on the phone.
+    Ask,
     /// What was typed, or what a passkey has signed.
     Answer(SecretText),
     /// Takes what a phone has answered by itself.
@@ -124,8 +124,9 @@ impl Errand for Prove {
         }
         let remembered = session.record.asked.as_ref().map(ToString::to_string);
         let transaction = match self.step {
-            Move::Ask(_) => None,
-            Move::Answer(_) if !is_linotps_login => self.transaction.clone(),
+            Move::Ask => None,
+            Move::Answer(_) if self.aim != Aim::SignIn => self.transaction.clone(),
+            Move::Answer(_) if !is_linotps_login && self.transaction.is_none() => None,
             // Only what this session has asked for: anything else was confirmed for somebody else's login.
             Move::Answer(_) | Move::Collect => remembered,
         };
@@ -136,11 +137,11 @@ impl Errand for Prove {
         let needs_challenge =
             is_linotps_login || types.iter().any(|known| known.rules().profile().modes == Modes::Challenge);
         let verdict = match &self.step {
-            Move::Ask(_) if !needs_challenge => {
+            Move::Ask if !needs_challenge => {
                 let asked = Some(Asked { challenge: None, prompt: PROMPT, types });
                 return Ok(Proven { asked, ..Proven::default() });
             }
-            Move::Ask(options) => self.ask(cx, session, &tokens, options)?,
+            Move::Ask => self.ask(cx, session, &tokens)?,
             Move::Answer(typed) => self.answer(cx, session, &tokens, typed, transaction)?,
             Move::Collect => collect(cx, session, &tokens, transaction)?,
         };
@@ -180,20 +181,16 @@ impl Prove {
         session: &Session,
         transaction: Option<&str>,
     ) -> Result<Tokens, Stop> {
-        let mut tokens = match (&self.serial, transaction) {
-            (None, Some(transaction)) => {
-                let mut tokens = session.tokens(cx)?;
-                tokens.retain(|(serial, token)| {
-                    !challenge::of_token(cx, serial, token, Some(transaction)).is_empty()
-                });
-                tokens
-            }
-            (None, None) if self.aim == Aim::SignIn => session.tokens(cx)?,
-            (serial, _) => vec![session.token(cx, serial.as_deref())?],
-        };
+        let mut tokens = if self.aim == Aim::SignIn { session.proofs(cx)? } else { session.tokens(cx)? };
+        if self.serial.is_none() && transaction.is_some() {
+            tokens
+                .retain(|(serial, token)| !challenges(cx, session, (serial, token), transaction).is_empty());
+        } else if self.serial.is_some() || self.aim != Aim::SignIn {
+            tokens = vec![pick(cx, tokens, self.serial.as_deref())?];
+        }
         if self.aim == Aim::SignIn {
             tokens.retain(|(_, token)| {
-                is_in_use(token)
+                token.active
                     && self.answers_as.is_none_or(|wanted| factor::answering(cx, token).token_type == wanted)
             });
             return Ok(tokens);
@@ -203,7 +200,7 @@ impl Prove {
         };
         if !session.sets_up(serial, token) {
             self.require_right(cx, session, token)?;
-        } else if !matches!(self.step, Move::Ask(_)) || answers_online(token.token_type) {
+        } else if !matches!(self.step, Move::Ask) || answers_online(token.token_type) {
             session.require_still_first(cx, token)?;
             // The PIN comes with the last form that is filled in.
             set_first_pin(cx, session, (serial, token), self.pin.as_ref())?;
@@ -231,14 +228,8 @@ impl Prove {
         }
     }
 
-    fn ask(
-        &self,
-        cx: &mut Context<'_>,
-        session: &Session,
-        tokens: &Tokens,
-        options: &BTreeMap<String, String>,
-    ) -> Result<Verdict, Stop> {
-        let (mut wanted, mut options) = (Vec::new(), options.clone());
+    fn ask(&self, cx: &mut Context<'_>, session: &Session, tokens: &Tokens) -> Result<Verdict, Stop> {
+        let (mut wanted, mut options) = (Vec::new(), BTreeMap::new());
         let login = &session.user.login;
         for (serial, token) in tokens {
             let as_begun =
@@ -269,7 +260,8 @@ impl Prove {
         if wanted.is_empty() {
             return Ok(Verdict::default());
         }
-        let challenge = challenge::create(cx, &wanted, Some(&session.user), &options)?;
+        let auth = session.auth(cx);
+        let challenge = challenge::create(cx, &wanted, auth, &options)?;
         cx.audit.action_detail = "challenge created".into();
         Ok(Verdict { challenge: Some(challenge), ..Verdict::default() })
     }
@@ -300,13 +292,23 @@ impl Prove {
             return Ok(Verdict::default());
         }
         let serials: Vec<Serial> = tokens.iter().map(|(serial, _)| serial.clone()).collect();
-        factor::check(cx, &session.user, &serials, typed, transaction)
+        let auth = session.auth(cx);
+        factor::check(cx, auth, &serials, typed, transaction)
     }
 }
 
+/// The challenges of a token that were opened for this user at this entry point.
+fn challenges(
+    cx: &mut Context<'_>,
+    session: &Session,
+    token: (&Serial, &TokenV1),
+    transaction: Option<&str>,
+) -> Vec<StoredChallenge> {
+    let auth = session.auth(cx);
+    origin::answerable(cx, (auth, Responder::Client), token, transaction)
+}
+
 /// Whether a phone has answered the transaction.
-///
-/// Codes that are sent do not count: a second request joins their challenge, so the right answer may be that of another login.
 fn collect(
     cx: &mut Context<'_>,
     session: &Session,
@@ -315,16 +317,17 @@ fn collect(
 ) -> Result<Verdict, Stop> {
     for (serial, token) in tokens.iter().filter(|_| transaction.is_some()) {
         let answers_as = factor::answering(cx, token).token_type;
-        let found = challenge::of_token(cx, serial, token, transaction);
+        let found = challenges(cx, session, (serial, token), transaction);
         if !answers_online(answers_as) || !found.iter().any(|found| found.record.valid && !found.record.open)
         {
             continue;
         }
         if answers_as == TokenType::Push {
             // This uses the confirmation up.
+            let auth = session.auth(cx);
             return factor::check(
                 cx,
-                &session.user,
+                auth,
                 std::slice::from_ref(serial),
                 &SecretText::default(),
                 transaction,
@@ -338,18 +341,6 @@ fn collect(
     }
     detail(cx, "not confirmed on the phone");
     Ok(Verdict::default())
-}
-
-/// A phone that is only paired does not sign anybody in.
-fn is_in_use(token: &TokenV1) -> bool {
-    token.active && !is_awaited(&token.info)
-}
-
-/// The tokens that a user can sign in with.
-pub(super) fn in_use(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, Stop> {
-    let mut serials = tokens_of(cx, user)?;
-    serials.retain(|serial| cx.view.token(serial).is_some_and(|token| is_in_use(&token)));
-    Ok(serials)
 }
 
 /// How far the challenges of a transaction are. Clients ask every other second, so nothing is written.
@@ -387,8 +378,9 @@ impl Errand for Watch {
         if wanted.is_none() || (self.signs_in && wanted != own) {
             return Ok(watched);
         }
-        for (serial, token) in session.tokens(cx)? {
-            for found in challenge::of_token(cx, &serial, &token, wanted) {
+        let tokens: BTreeMap<_, _> = session.tokens(cx)?.into_iter().chain(session.proofs(cx)?).collect();
+        for (serial, token) in tokens {
+            for found in challenges(cx, session, (&serial, &token), wanted) {
                 let mut status = status(&found, token.token_type.stored_name());
                 let is_answered = status.valid && !status.open;
                 watched.is_due |=

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
+use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
+use crate::decide::login::autoenroll::may_finish;
+use crate::decide::login::enrollment::{Enrollment, Owned};
 use crate::decide::login::forward::is_forwarded;
-use crate::decide::login::validate::{Owned, owned_among};
 use crate::decide::policies::{Who, value};
 use crate::decide::selfservice::rights::allows;
 use crate::decide::stored::sessions;
@@ -13,7 +15,7 @@ use crate::decide::stored::sessions::{Door, Issued};
 use crate::decide::tokens::pending::{Origin, is_pending};
 use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
-use crate::policy::catalogue::selfservice::FRESH_FACTOR;
+use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::IntOrDuration;
 use crate::record::{Key, Record, SessionV1, Stage, TokenV1};
 use crate::secret::SecretText;
@@ -107,12 +109,12 @@ impl Session {
             realm: Some(record.realm.to_string()),
             res_conf: None,
         };
-        let is_same = |user: &KnownUser| user.owner == record.owner || user.also.contains(&record.owner);
+        let is_same = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
         let Some(user) = identify(cx, &params)?.known().ok().flatten().filter(is_same) else {
             let silent = Refusal::Other("the user store does not answer".to_owned());
             return Err(if cx.store_is_silent { silent } else { Refusal::NoSession }.into());
         };
-        cx.knows_owner = true;
+        cx.in_self_service = true;
         cx.about.insert(LoginSubject::User(user.owner.clone()));
         Ok(Self { user, door: *door, record, key })
     }
@@ -148,6 +150,10 @@ impl Session {
         Who::user(&self.user)
     }
 
+    pub(super) fn auth<'a>(&'a self, cx: &Context<'a>) -> AuthContext<'a> {
+        AuthContext::direct(cx, self.door.entry(), Some(&self.user))
+    }
+
     pub(super) fn may(&self, cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
         allows(cx, self.who(), action)
     }
@@ -169,6 +175,9 @@ impl Session {
 
     /// The tokens within reach, oldest first. What another session has begun is not: it may have shown more than this one.
     pub(super) fn tokens(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
+        if self.record.stage == Stage::Password {
+            return self.proofs(cx);
+        }
         let mut tokens = Vec::new();
         for serial in tokens_of(cx, &self.user)? {
             let Some(token) = cx.view.token(&serial) else { continue };
@@ -180,18 +189,22 @@ impl Session {
         Ok(tokens)
     }
 
+    /// The finished tokens by which the user can show a second factor, oldest first.
+    pub(super) fn proofs(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
+        if self.record.stage == Stage::Invited {
+            return Ok(Vec::new());
+        }
+        proofs(cx, &self.user, self.record.stage)
+    }
+
     /// One of them, which the audit row then names. Tokens of others look like those that do not exist.
     pub(super) fn token(
         &self,
         cx: &mut Context<'_>,
         wanted: Option<&str>,
     ) -> Result<(Serial, Arc<TokenV1>), Stop> {
-        let wanted = required(wanted, "serial")?;
-        cx.audit.serial = wanted.into();
-        let found = self.tokens(cx)?.into_iter().find(|(serial, _)| serial.as_str() == wanted);
-        let (serial, token) = found.ok_or_else(|| Refusal::UnknownSerial(wanted.to_owned()))?;
-        cx.audit.token_type = token.token_type.stored_name().into();
-        Ok((serial, token))
+        let tokens = self.tokens(cx)?;
+        pick(cx, tokens, wanted)
     }
 
     /// Notes that a second factor was right. A link has done its job then.
@@ -203,11 +216,13 @@ impl Session {
     }
 
     /// Whether a second factor has to be shown before ways to log in are changed.
-    ///
-    /// LinOTP's applications cannot ask for one, so there the rule needs a policy.
     pub(super) fn is_stale(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let seconds = match value(cx, &FRESH_FACTOR, self.who())? {
-            None if self.door == Door::Userservice => return Ok(false),
+            None if self.door == Door::Userservice
+                && !cx.view.configuration().settings.userservice_needs_factor() =>
+            {
+                return Ok(false);
+            }
             Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0)) => return Ok(false),
             // The action without a value reads as 1.
             None | Some(IntOrDuration::Int(1)) => FRESH_SECONDS,
@@ -217,13 +232,16 @@ impl Session {
         if self.record.confirmed_at.is_some_and(|at| cx.facts.now <= at.plus_seconds(seconds)) {
             return Ok(false);
         }
-        Ok(has_factor(cx, &self.user) || is_checked_elsewhere(cx, &self.user)?)
+        Ok(has_factor(cx, &self.user)? || is_checked_elsewhere(cx, &self.user)?)
     }
 
     /// Refuses to finish a token that was begun with the password alone, if the user has got a second factor since.
     pub(super) fn require_still_first(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
         if self.record.confirmed_at.is_some() || Origin::Administrator.has_begun(token) {
             return Ok(());
+        }
+        if Origin::Login.has_begun(token) {
+            return if may_finish(cx, &self.user)? { Ok(()) } else { Err(Refusal::StaleFactor.into()) };
         }
         self.require_fresh(cx)
     }
@@ -233,18 +251,52 @@ impl Session {
     }
 }
 
-/// Whether a user has a finished token. Blocked and locked ones count: else the password would be enough to block the phone
-/// and set up another.
-pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> bool {
-    cx.store_is_silent
-        || owned_among(cx, user, |token| token.token_type.rules().unfinished(&token.info).is_none())
-            == Owned::Here
+/// The wanted one of these tokens, which the audit row then names.
+pub(super) fn pick(
+    cx: &mut Context<'_>,
+    tokens: Vec<(Serial, Arc<TokenV1>)>,
+    wanted: Option<&str>,
+) -> Result<(Serial, Arc<TokenV1>), Stop> {
+    let wanted = required(wanted, "serial")?;
+    cx.audit.serial = wanted.into();
+    let found = tokens.into_iter().find(|(serial, _)| serial.as_str() == wanted);
+    let (serial, token) = found.ok_or_else(|| Refusal::UnknownSerial(wanted.to_owned()))?;
+    cx.audit.token_type = token.token_type.stored_name().into();
+    Ok((serial, token))
+}
+
+/// Whether a user has a finished token in any realm, or may have one.
+pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    Ok(Enrollment::of(cx, user)?.finished != Owned::Nothing)
+}
+
+/// The finished tokens by which a user at this stage can show a second factor, oldest first. The token of another realm signs
+/// in only where a user without any token could sign in too.
+pub(super) fn proofs(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    stage: Stage,
+) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
+    let enrollment = Enrollment::of(cx, user)?;
+    if enrollment.finished == Owned::Elsewhere
+        && stage == Stage::Password
+        && !allows(cx, Who::user(user), MFA_PASS_ON_NO_TOKEN.name)?
+    {
+        return Ok(Vec::new());
+    }
+    let read = |serial| cx.view.token(&serial).map(|token| (serial, token));
+    let mut tokens: Vec<_> = enrollment.proofs().into_iter().filter_map(read).collect();
+    tokens.retain(|(_, token)| token.token_type.rules().unfinished(&token.info).is_none());
+    tokens.sort_by_key(|(_, token)| token.created_at);
+    Ok(tokens)
 }
 
 /// Whether another server knows the user's second factor.
 pub(super) fn is_checked_elsewhere(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let has_server = value(cx, &FORWARD_SERVER, Who::user(user))?.is_some();
-    Ok(has_server && (is_forwarded(cx, user)? || !has_factor(cx, user)))
+    Ok(has_server
+        && (is_forwarded(cx, user)?
+            || Enrollment::of(cx, user)?.finished.permits(cx, user, &FORWARD_SERVER)?))
 }
 
 /// `userservice/logout`: ends a session, if there is one. No user store has to answer for that.

@@ -1,22 +1,24 @@
 //! The first step of signing in: a password, or a passkey alone.
 
 use crate::context::{Context, Request};
+use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, split_login};
 use crate::decide::login::attempt::detail;
+use crate::decide::login::enrollment::{Enrollment, Owned};
+use crate::decide::login::factor;
 use crate::decide::login::fallback::is_password;
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::validate::Check;
 use crate::decide::policies::Who;
 use crate::decide::selfservice::rights::allows;
-use crate::decide::selfservice::session::{has_factor, is_checked_elsewhere};
+use crate::decide::selfservice::session::{is_checked_elsewhere, proofs};
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{Door, Issued};
 use crate::decision::Stop;
 use crate::policy::catalogue::selfservice::{MFA_LOGIN, MFA_PASS_ON_NO_TOKEN};
-use crate::record::{SessionV1, Stage};
-use crate::resolver_name::ADMIN_REALM;
+use crate::record::{EntryPoint, SessionV1, Stage};
 use crate::secret::SecretText;
-use crate::user::RealmName;
+use crate::user::{RealmName, Serial};
 
 /// Begins a session.
 #[derive(Clone, Debug)]
@@ -57,11 +59,12 @@ impl Request for SignIn {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         sessions::require_level(cx)?;
+        let entry = self.door.entry();
         let admitted = match &self.credentials {
-            Credentials::Password(typed) => typed.admit(cx, false)?,
-            Credentials::AtOnce(typed) => typed.admit(cx, true)?,
+            Credentials::Password(typed) => typed.admit(cx, entry, false)?,
+            Credentials::AtOnce(typed) => typed.admit(cx, entry, true)?,
             Credentials::Passkey(passkey) => {
-                passkey.owner(cx)?.filter(is_user).map(|user| (user, Shown::Factor))
+                passkey.owner(cx, entry)?.filter(is_user).map(|user| (user, Shown::Factor))
             }
         };
         cx.audit.success = matches!(admitted, Some((_, Shown::Enough | Shown::Factor)));
@@ -85,11 +88,16 @@ enum Shown {
 
 /// Administrators have no self-service: a policy for all realms must not let a password replace their second factor.
 fn is_user(user: &KnownUser) -> bool {
-    user.realm.as_str() != ADMIN_REALM
+    !user.is_administrator()
 }
 
 impl Typed {
-    fn admit(&self, cx: &mut Context<'_>, at_once: bool) -> Result<Option<(KnownUser, Shown)>, Stop> {
+    fn admit(
+        &self,
+        cx: &mut Context<'_>,
+        entry: EntryPoint,
+        at_once: bool,
+    ) -> Result<Option<(KnownUser, Shown)>, Stop> {
         let Some(user) = self.user(cx)?.filter(is_user) else {
             detail(cx, "User not found");
             return Ok(None);
@@ -102,7 +110,8 @@ impl Typed {
         }
         // The page has to know this before anybody is known, so it is the same for all users.
         let wants_factor = allows(cx, Who::default(), MFA_LOGIN.name)?;
-        let has_factor = has_factor(cx, &user);
+        let owned = Enrollment::of(cx, &user)?.finished;
+        let has_factor = owned != Owned::Nothing;
         if !wants_factor || (!has_factor && allows(cx, Who::user(&user), MFA_PASS_ON_NO_TOKEN.name)?) {
             return Ok(Some((user, Shown::Enough)));
         }
@@ -111,17 +120,21 @@ impl Typed {
             return Ok(Some((user, Shown::Half)));
         }
         let is_elsewhere = is_checked_elsewhere(cx, &user)?;
-        let verdict = if has_factor && !at_once && !is_elsewhere {
-            let serials = super::prove::in_use(cx, &user)?;
-            crate::decide::login::factor::check(cx, &user, &serials, &self.otp, None)?
+        let mut tokens = proofs(cx, &user, Stage::Password)?;
+        tokens.retain(|(_, token)| token.active);
+        let verdict = if !tokens.is_empty() && !is_elsewhere && (!at_once || owned == Owned::Elsewhere) {
+            let serials: Vec<Serial> = tokens.into_iter().map(|(serial, _)| serial).collect();
+            let auth = AuthContext::direct(cx, entry, Some(&user));
+            factor::check(cx, auth, &serials, &self.otp, None)?
         } else {
             // Without a token the password counts too: it may get one assigned or enrolled.
-            let password = if at_once && (has_factor || is_elsewhere) { "" } else { self.password.expose() };
+            let has_own_pin = if is_elsewhere { at_once } else { owned == Owned::Here };
+            let password = if has_own_pin { "" } else { self.password.expose() };
             let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
-            Check { pass, ..Check::default() }.check(cx, &Identified::Known(user.clone()))?
+            Check { pass, source: entry.into(), ..Check::default() }
+                .check(cx, &Identified::Known(user.clone()))?
         };
-        let shown = if verdict.token.is_some() || is_elsewhere { Shown::Factor } else { Shown::Enough };
-        Ok(verdict.accepted.then_some((user, shown)))
+        Ok(verdict.accepted.then_some((user, Shown::Factor)))
     }
 
     /// The whole text is tried before it is split, for those whose login is an e-mail address.

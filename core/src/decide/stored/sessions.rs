@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 use crate::context::{Context, SESSIONS_LEVEL, format_level};
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Refusal;
-use crate::record::{IndexKey, Key, Record, SessionV1, Stage};
+use crate::record::{EntryPoint, IndexKey, Key, Record, SessionV1, Stage};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -29,6 +29,14 @@ pub enum Door {
 }
 
 impl Door {
+    /// The entry point of its sessions.
+    pub(crate) const fn entry(self) -> EntryPoint {
+        match self {
+            Self::Userservice => EntryPoint::Userservice,
+            Self::Portal | Self::Link => EntryPoint::Portal,
+        }
+    }
+
     /// Where the session with this secret is kept.
     pub(crate) fn key(self, secret: &SecretText) -> Key {
         let prefix = match self {

@@ -172,7 +172,9 @@ pub(crate) fn limit_realms(
         let count = active_tokens(cx, realm, coming).saturating_add(coming.len());
         if i64::try_from(count).unwrap_or(i64::MAX) > most {
             let refusal = realm_is_full(realm, most);
-            return Err(if cx.knows_owner { Refusal::RealmFull(refusal.to_string()) } else { refusal }.into());
+            return Err(
+                if cx.in_self_service { Refusal::RealmFull(refusal.to_string()) } else { refusal }.into()
+            );
         }
     }
     Ok(())

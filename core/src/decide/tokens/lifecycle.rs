@@ -1,5 +1,6 @@
 //! What administrators do to existing tokens.
 
+use crate::decide::stored::quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::required;
 use std::collections::{BTreeMap, BTreeSet};
@@ -319,6 +320,9 @@ impl Request for Reset {
         let serials = selected.serials;
         for serial in &serials {
             clear_failures(cx, serial);
+            if let Some(token) = cx.view.token(serial) {
+                Quota::of_token(serial, &token).reset(cx);
+            }
         }
         cx.audit.success = !serials.is_empty();
         Ok(self.selection.count(serials.len()))

@@ -2,7 +2,7 @@
 
 use super::lock::Lock;
 use crate::calendar::parse_validity;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
+use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::token_info::{self, InfoFault};
 use crate::user::RealmName;
@@ -58,15 +58,15 @@ impl Obstacle {
     }
 }
 
-/// What a login brings along that may not suit a token.
+/// The login's time, realm and entry point, checked against the token's limits.
 #[derive(Clone, Copy, Debug)]
 pub struct Occasion<'a> {
     /// Cluster time.
     pub now: UnixMillis,
     /// The realm of the user, if there is one.
     pub realm: Option<&'a RealmName>,
-    /// The first segment of the request's path.
-    pub area: &'a str,
+    /// The entry point, which the token's scope may exclude.
+    pub entry: EntryPoint,
 }
 
 /// The first obstacle.
@@ -88,7 +88,7 @@ pub fn find_obstacle(
     if Lock::of(token.fail_count_max, usage, occasion.now) != Lock::Open {
         return Ok(Some(Obstacle::Locked));
     }
-    if !is_in_scope(&token.info, occasion.area)? {
+    if !is_in_scope(&token.info, occasion.entry.token_scope())? {
         return Ok(Some(Obstacle::OutOfScope));
     }
     if date(&token.info, "validity_period_start")?.is_some_and(|start| occasion.now < start) {

@@ -74,7 +74,7 @@ pub(super) fn is_allowed(models: &[Box<str>], model: &str) -> bool {
 /// Words a challenge.
 pub(super) fn pose(cx: &mut Context<'_>, trigger: &Trigger<'_>, message: String) -> Result<Posed, Stop> {
     let stored = Stored::of(trigger.token).map_err(|fault| Refusal::Other(fault.to_string()))?;
-    let owner = match trigger.user {
+    let owner = match trigger.auth.user {
         Some(user) => Some(user.clone()),
         None => known_owner(cx, trigger.token)?,
     };

@@ -7,7 +7,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{APP, Asked, FREE, UNPAIRED, Word};
+use super::{APP, Asked, FREE, UNPAIRED, Word, with_caller};
 use crate::algo::rsa::{PhoneKey, SigningKey};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
@@ -51,7 +51,7 @@ pub(crate) struct Question {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     buttons: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    right: Option<String>,
+    pub(super) right: Option<String>,
     /// Whether the phone shows a code that is typed where somebody logs in, and whether it does so by now.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_code: bool,
@@ -264,13 +264,13 @@ pub fn push_wish(message: &str) -> (&str, bool) {
 pub(super) fn ask(
     cx: &mut Context<'_>,
     trigger: &Trigger<'_>,
-    mut asked: Asked,
+    text: &str,
     prompt: String,
-) -> Result<(String, Asked), Stop> {
+) -> Result<(String, Question), Stop> {
     if !trigger.token.info.contains_key(PUBLIC_KEY) {
         return Err(Refusal::Other("the token is not paired with a phone".to_owned()).into());
     }
-    let owner = match trigger.user {
+    let owner = match trigger.auth.user {
         Some(user) => Some(user.clone()),
         None => known_owner(cx, trigger.token)?,
     };
@@ -279,10 +279,7 @@ pub(super) fn ask(
     let mut question = Question {
         nonce: BASE32_NOPAD.encode(&cx.random.bytes::<20>()),
         title: cx.view.configuration().settings.site_name().to_owned(),
-        question: match asked.client.as_str() {
-            "" => asked.text.clone(),
-            client => format!("{}\n({client})", asked.text),
-        },
+        question: with_caller(text, trigger),
         ..Question::default()
     };
     let message = match wanted.as_deref() {
@@ -303,15 +300,13 @@ pub(super) fn ask(
             format!("{prompt}{WITH_BUTTON}{}", question.right.as_deref().unwrap_or_default())
         }
     };
-    asked.question = Some(question);
-    Ok((message, asked))
+    Ok((message, question))
 }
 
-/// Whether the phone has signed its decision, and pressed the right button.
+/// Whether the phone has signed its decision.
 pub(super) fn has_signed(attempt: &Attempt<'_>, question: &Question, word: &Word) -> bool {
     let (nonce, serial) = (&question.nonce, attempt.serial);
     let (text, signature) = match (&word.accept, &word.reject) {
-        (Some(_), None) if word.answer != question.right => return false,
         (Some(signature), None) => match &word.answer {
             Some(answer) => (format!("{nonce}|{serial}|{answer}"), signature),
             None => (format!("{nonce}|{serial}"), signature),

@@ -2,8 +2,10 @@
 
 use data_encoding::BASE64;
 
-use super::{ACTIVE, Asked, UNPAIRED, Word};
-use crate::algo::phone::{Ask, Decision, Kind, Paired, Pairing, Request, has_decided, transaction_number};
+use super::{ACTIVE, Asked, UNPAIRED, Word, with_caller};
+use crate::algo::phone::{
+    Ask, Decision, Kind, MESSAGE_MAX, Paired, Pairing, Request, has_decided, transaction_number,
+};
 use crate::base64url;
 use crate::context::Context;
 use crate::decide::messages::outbox::{Sending, Trigger, When, send};
@@ -14,9 +16,9 @@ use crate::record::{Channel, InfoValue, TokenInfo, TokenV1};
 use crate::secret::SecretText;
 use crate::token::Draft;
 use crate::token::init::Shown;
+use crate::token::phone::pairing::{self, partition_of, server_key};
 use crate::token::phone::{
-    ASKED, Callback, KEY_RECEIVED, PARTITION_KEY, TOKEN_ID, partition, partition_of, scheme, server_key,
-    set_state, set_text, state, unfit,
+    ASKED, Callback, KEY_RECEIVED, TOKEN_ID, client_text, scheme, set_state, set_text, state, unfit,
 };
 use crate::token_info;
 
@@ -29,7 +31,11 @@ const ADDRESS: &str = "gda";
 /// Shows what a phone is paired by.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop> {
     let callback = Callback::of(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
-    let partition = partition(cx, &draft.token)?;
+    // A phone that is paired already knows the server by its key.
+    let partition = match state(&draft.token.info) {
+        "" | UNPAIRED => pairing::begin(cx, &mut draft.token)?,
+        _ => partition_of(&draft.token),
+    };
     let pairing = Pairing {
         kind: Kind::Push,
         partition,
@@ -49,7 +55,6 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop>
         draft.token.active = false;
         set_state(&mut draft.token.info, UNPAIRED);
     }
-    draft.token.info.insert(PARTITION_KEY.into(), InfoValue::Integer(partition.into()));
     Ok(())
 }
 
@@ -91,8 +96,8 @@ fn key_of(token: &TokenV1) -> Option<[u8; 32]> {
     key.try_into().ok()
 }
 
-/// Sends a request to the phone.
-pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, mut asked: Asked) -> Result<Asked, Stop> {
+/// Sends a request to the phone, and returns what the phone has to sign.
+pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, text: &str) -> Result<String, Stop> {
     let info = &trigger.token.info;
     let number = token_info::integer(info, TOKEN_ID).ok().flatten();
     let number = number.and_then(|number| u32::try_from(number).ok());
@@ -101,14 +106,18 @@ pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, mut asked: Asked)
     };
     let callback = Callback::of(cx, trigger.token, &PUSHTOKEN_CHALLENGE_URL, None)?;
     let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
-    let request = match (state(info), asked.text.rsplit_once('@')) {
+    // The app signs the text, so that of a client's transaction stays as it is.
+    let is_clients = trigger.auth.entry.is_login() && client_text(trigger).is_some();
+    let mut shown = if is_clients { text.to_owned() } else { with_caller(text, trigger) };
+    shown.truncate(shown.floor_char_boundary(MESSAGE_MAX));
+    let request = match (state(info), text.rsplit_once('@')) {
         (KEY_RECEIVED | ASKED, _) => Request::Pairing(trigger.serial.as_str()),
         (_, Some((login, host))) if is_login => Request::Login { login, host },
         (_, None) if is_login => {
             let problem = "a login is expected, such as alice@vpn.example.com".to_owned();
             return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
         }
-        _ => Request::Sign(&asked.text),
+        _ => Request::Sign(&shown),
     };
     let ask = Ask {
         request,
@@ -122,8 +131,7 @@ pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, mut asked: Asked)
         ask.url(scheme(&settings.settings), &server, (number, &key), cx.random.bytes()).map_err(unfit)?;
     let sending = Sending { channel: Channel::Push, trigger, otp: SecretText::new(url), address: ADDRESS };
     send(cx, sending, When::WithReply, |_, _| Ok(Wording::Push))?;
-    asked.sig_base = Some(BASE64.encode(&signed));
-    Ok(asked)
+    Ok(BASE64.encode(&signed))
 }
 
 /// Whether the phone has signed its decision.

@@ -62,6 +62,7 @@ cases! {
     a_used_up_token_is_disabled_at_the_next_login(site) {
         site.policy(DISABLE);
         use_up(&mut site);
+        site.state.caller.administrator = None;
         site.check("hans", &pin(O[2]), false);
         assert!(!site.state.token("H1").active);
         assert_eq!((site.failures("H1"), site.reason()), (1, "Authentication sucess counter exceeded"));

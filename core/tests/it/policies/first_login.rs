@@ -96,8 +96,9 @@ cases! {
 
     what_a_password_has_begun_is_void_once_there_is_a_second_factor(site) {
         prepare(&mut site, "autoenrollment=totp");
-        site.state.caller.action = "validate/simplecheck".to_owned();
-        site.verdict("hans", "pw-hans");
+        let mut text_only = request("hans", "pw-hans");
+        text_only.source.is_text_only = true;
+        site.challenge(&text_only);
         site.enroll("H1", "1234", "hans", "");
         let link = site.state.messages[0].content.otp.expose().to_owned();
         assert_eq!(follow(&mut site, &link).err(), Some(Refusal::NoSession));

@@ -100,6 +100,7 @@ cases! {
 
     /// Only the policy knows the web server's password, and keeps it sealed.
     the_password_in_a_url_is_sealed_and_sent(site) {
+        site.state.set_level(1);
         site.policy(p("forward_server=https://me:old@one/").realm("r1"));
         let before = shown(&mut site, "P");
         assert_eq!(before, "forward_server=https://me:old@one/", "members of version 0.1.0 have to read it");

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::configuration::Configuration;
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::login::radius::{RadiusAnswer, RadiusLogin};
 use tessera_core::decide::system::gateway::SetGateway;
 use tessera_core::record::{Key, Pin, Record};
@@ -33,7 +34,6 @@ const fn reply(action: &str) -> P<'_> {
 
 impl Site {
     fn with_vpn(&mut self) -> &mut Self {
-        self.state.put(Key::FormatLevel, Record::FormatLevel(4));
         self.state.run(&vpn()).unwrap();
         self
     }
@@ -50,8 +50,9 @@ impl Site {
 
 cases! {
     a_change_keeps_what_it_does_not_name(site) {
+        site.state.set_level(3);
         assert!(site.state.run(&vpn()).unwrap_err().to_string().contains("once all nodes run"));
-        site.state.put(Key::FormatLevel, Record::FormatLevel(4));
+        site.state.set_level(GUARDS_LEVEL);
         let secret = site.state.run(&vpn()).unwrap().unwrap();
         let change = SetGateway { addresses: None, realm: Some("R2".to_owned()), ..vpn() };
         assert_eq!(site.state.run(&change), Ok(None));
@@ -133,8 +134,6 @@ cases! {
             let sent = RadiusLogin { station: Some(station.to_owned()), ..login("hans", &pin(1)) };
             assert_eq!(site.radius(&sent) != RadiusAnswer::Reject, accepted, "{station}");
         }
-        site.state.caller.action = "admin/login".to_owned();
-        site.check("hans", &pin(2), true).check("hans", &pin(2), false);
     }
 
     the_answer_to_a_challenge_never_stands_twice(site) {

@@ -15,6 +15,7 @@ mod first_login;
 mod forward;
 mod gateways;
 mod gettoken;
+mod guards;
 mod losttoken;
 mod manual;
 mod message;

@@ -1,9 +1,10 @@
 //! `qrtoken_*`, `pushtoken_*` and `support_offline`: where phones send their answers, and who may use a token without a network.
 
 use data_encoding::BASE64URL_NOPAD;
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::login::phone::Pair;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
-use tessera_core::record::{Key, Record};
+use tessera_core::record::Key;
 use tessera_core::token::init::{Init, SeedSource, Shown};
 
 use super::cases;
@@ -27,7 +28,7 @@ fn url(site: &mut Site, name: &str, url: &str) {
 /// Makes a token and returns the code that its phone scans.
 #[track_caller]
 fn scanned(site: &mut Site, request: &Init) -> String {
-    site.state.put(Key::FormatLevel, Record::FormatLevel(4));
+    site.state.set_level(GUARDS_LEVEL);
     let enrolled = site.state.run(request).unwrap();
     match &enrolled.detail[0] {
         ("pairing_url", Shown::Text(url)) => url.expose().to_owned(),

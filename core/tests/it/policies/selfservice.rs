@@ -1,9 +1,8 @@
 //! Scope `selfservice`: what a password alone cannot do, what owners are told, and the rules for PINs.
 
-use std::collections::BTreeMap;
-
 use data_encoding::BASE32_NOPAD;
 use ring::hmac;
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::login::phone::Pair;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
@@ -29,14 +28,14 @@ const ALL: &str =
 
 impl Site {
     pub(super) fn allow(&mut self, action: &str) {
-        self.state.put(Key::FormatLevel, Record::FormatLevel(4));
+        self.state.set_level(GUARDS_LEVEL);
         self.policy(p(action).named("self").scope("selfservice"));
     }
 
     /// Runs a request as nobody's administrator.
     fn as_user<T>(&mut self, run: impl FnOnce(&mut TestState) -> T) -> T {
         let caller = self.state.caller.clone();
-        (self.state.caller.administrator, self.state.caller.action) = (None, "userservice/login".to_owned());
+        self.state.caller.administrator = None;
         let reply = run(&mut self.state);
         self.state.caller = caller;
         reply
@@ -292,8 +291,8 @@ cases! {
         site.init(&sms).unwrap();
         let transaction = site.challenge(&request("hans", "5678"));
         let session = site.sign_in(Door::Portal, "hans");
-        let asked = site.prove(&session, Move::Ask(BTreeMap::new()), "S1").asked.unwrap().challenge.unwrap();
-        assert_eq!(asked.transaction_id().as_str(), transaction);
+        let asked = site.prove(&session, Move::Ask, "S1").asked.unwrap().challenge.unwrap();
+        assert_ne!(asked.transaction_id().as_str(), transaction);
         let code = site.state.messages[0].content.otp.expose().to_owned();
         assert!(site.state.run(&answer("hans", &code, &transaction)).unwrap().accepted);
         assert!(!site.prove(&session, Move::Collect, "S1").accepted);
@@ -306,8 +305,9 @@ cases! {
         let (_, Shown::Text(url)) = &made.detail[0] else { panic!() };
         site.state.run(&Pair { response: Some(QrPhone([1; 32]).pair(url.expose())) }).unwrap();
         let session = site.sign_in(Door::Portal, "hans");
-        assert!(site.prove(&session, Move::Ask(BTreeMap::new()), "Q1").asked.and_then(|asked| asked.challenge).is_none());
-        let activate = Prove::new(Aim::Try, Move::Ask(BTreeMap::new()), Some("Q1".into()));
+        let sign_in = Prove::new(Aim::SignIn, Move::Ask, Some("Q1".into()));
+        assert_eq!(site.errand(&session, sign_in).err(), Some(Refusal::UnknownSerial("Q1".into())));
+        let activate = Prove::new(Aim::Try, Move::Ask, Some("Q1".into()));
         assert_eq!(site.errand(&session, activate).err(), Some(Refusal::StaleFactor));
     }
 

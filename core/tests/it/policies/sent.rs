@@ -82,7 +82,7 @@ cases! {
     with_ignore_pin_anything_triggers_the_sms(site) {
         site.sent("sms").policy(p("otppin=3"));
         let first = site.challenge(&request("hans", "anything"));
-        assert_eq!(site.challenge(&request("hans", "something else")), first, "still open");
+        assert_ne!(site.challenge(&request("hans", "something else")), first);
         assert_eq!((site.failures("S1"), site.texts().len()), (0, 1));
     }
 
@@ -244,13 +244,14 @@ cases! {
         assert_eq!(text.fill(content.carried(), None).body.expose(), format!("A {}", O[1]));
     }
 
-    /// Within `SMSBlockingTimeout` (60 seconds) the open challenge is returned again and nothing is sent.
+    /// Within `SMSBlockingTimeout` (60 seconds) a request gets a challenge of its own, and nothing is sent.
     a_challenge_rests_while_another_one_is_young(site) {
         site.sent("sms");
         let first = site.challenge(&request("hans", "1234"));
         let again = site.state.run(&request("hans", "1234")).unwrap();
         let Some(ChallengeReply::One(token)) = again.challenge else { panic!("{again:?}") };
-        assert_eq!((token.transaction_id.as_str(), &*token.message), (&*first, "sms with otp already submitted"));
+        assert_eq!(token.message, "sms with otp already submitted");
+        assert_ne!(token.transaction_id.as_str(), first);
         let info = ("info".to_owned(), Attribute::Text("challenge already submitted".to_owned()));
         assert!(token.attributes.contains(&info));
         site.state.now = site.state.now.plus_seconds(60);

@@ -1,11 +1,11 @@
 //! `fido2`: two steps to register, a challenge for each login, and what a copied key looks like.
 
 use serde_json::Value;
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyVerdict};
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 use tessera_core::decision::Refusal;
-use tessera_core::record::{Key, Record};
 use tessera_core::secret::SecretText;
 use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{Init, Shown};
@@ -17,7 +17,7 @@ use crate::tokens::{add_policy, check_request, init, run};
 /// The usual users, and a domain for passkeys.
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.put(Key::FormatLevel, Record::FormatLevel(4));
+    state.set_level(GUARDS_LEVEL);
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=example.org", "*");
     state
 }
@@ -192,11 +192,12 @@ fn the_second_step_leaves_owner_realms_and_pin_alone() {
 #[test]
 fn what_is_missing_is_named() {
     let mut state = TestState::with_users();
+    state.set_level(3);
     let refused = |state: &mut TestState, request: &Init| state.run(request).unwrap_err();
     assert!(
         refused(&mut state, &request("F1", None)).to_string().contains("once all nodes run this version")
     );
-    state.put(Key::FormatLevel, Record::FormatLevel(4));
+    state.set_level(GUARDS_LEVEL);
     assert_eq!(refused(&mut state, &request("F1", None)), Refusal::NoRelyingParty);
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=192.0.2.1", "*");
     assert!(refused(&mut state, &request("F1", None)).to_string().contains("192.0.2.1"));

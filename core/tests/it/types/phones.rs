@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::Diagnose;
@@ -23,7 +24,7 @@ const URL: &str = "https://otp.example.com/validate/pair";
 /// The usual users, and the URLs that phones need.
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.put(Key::FormatLevel, Record::FormatLevel(4));
+    state.set_level(GUARDS_LEVEL);
     let urls = [
         ("qp", "qrtoken_pairing_callback_url"),
         ("qc", "qrtoken_challenge_callback_url"),
@@ -169,7 +170,7 @@ fn policies_say_where_phones_send_their_answers_qr_01_to_03_11_pu_01() {
         state.run(&of_type(token_type, "P1")).unwrap_err().to_string()
     };
     let mut state = TestState::with_users();
-    state.put(Key::FormatLevel, Record::FormatLevel(4));
+    state.set_level(GUARDS_LEVEL);
     assert!(
         refused(&mut state, "qr").contains("qrtoken_pairing_callback_url or qrtoken_pairing_callback_sms")
     );
@@ -328,22 +329,20 @@ fn a_declined_login_is_refused_and_nobody_has_failed() {
     assert_eq!(state.usage("P1").fail_count, 1);
 }
 
-/// Else a client that loses its answer would make the phone ring again.
+/// A client that loses its answer repeats its key. Without one, nothing shows that two requests are one login.
 #[test]
-fn the_same_request_asks_the_phone_once() {
+fn only_a_repeated_request_asks_the_phone_once() {
     let (mut state, phone) = with_push_phone();
     let before = state.messages.len();
-    let (transaction, _) = asked(&mut state, &[]);
-    assert_eq!(asked(&mut state, &[]).0, transaction);
-    assert_eq!(state.messages.len(), before + 1);
+    let keyed = Check { repeat_key: Some("key".to_owned()), ..check_request("alice", "pin") };
+    let (first, again) = (run(&mut state, &keyed), run(&mut state, &keyed));
+    assert_eq!((&first, state.messages.len()), (&again, before + 1));
+    let transaction = first.challenges()[0].transaction_id.to_string();
     assert!(decide(&mut state, &phone, &transaction, true));
-    assert!(answer(&mut state, &transaction, "").accepted && answer(&mut state, &transaction, "").accepted);
-    assert!(!answer(&mut state, &transaction, "").accepted, "one login for each request");
-    let (one, _) = asked(&mut state, &[]);
-    state.caller.client = "198.51.100.9".to_owned();
-    let (other, _) = asked(&mut state, &[]);
-    assert_ne!(one, other, "somebody else who knows the PIN");
-    assert_ne!(asked(&mut state, &[("data", "Transfer 10 EUR")]).0, other, "something else is confirmed");
+    assert!(answer(&mut state, &transaction, "").accepted);
+    assert!(!answer(&mut state, &transaction, "").accepted);
+    assert_ne!(asked(&mut state, &[]).0, asked(&mut state, &[]).0);
+    assert_eq!(state.messages.len(), before + 3);
 }
 
 #[test]
@@ -405,14 +404,55 @@ fn the_right_button_confirms_a_login() {
     assert!(request["question"].contains("alice"), "{request:?}");
     let buttons: Vec<&str> = request["require_presence"].split(',').collect();
     assert_eq!(buttons.len(), 3);
-    let wrong = buttons.iter().find(|button| **button != right).unwrap();
-    assert!(!freely(&mut state, &request["nonce"], Some(wrong)).is_taken);
-    assert!(!freely(&mut state, &request["nonce"], None).is_taken, "a tap is not enough");
     assert!(freely(&mut state, &request["nonce"], Some(&right)).is_taken);
     assert!(freely(&mut state, &request["nonce"], Some(&right)).is_taken, "the phone may say it again");
     assert!(polled(&mut state).is_empty());
     assert!(state.token("P1").active);
     assert!(answer(&mut state, &transaction, "").accepted);
+}
+
+/// The app never shows a request twice, so the next login needs a new one.
+#[test]
+fn a_wrong_button_or_a_bare_tap_ends_the_login() {
+    let mut state = with_free_phone("presence");
+    for presses in [true, false] {
+        let (transaction, message) = asked(&mut state, &[]);
+        let right = message.rsplit(' ').next().unwrap();
+        let [request] = polled(&mut state).try_into().unwrap();
+        let wrong =
+            request["require_presence"].split(',').find(|button| *button != right).filter(|_| presses);
+        assert!(!freely(&mut state, &request["nonce"], wrong).is_taken);
+        let row = state.last_audit();
+        assert_eq!(
+            (&*row.action_detail, &*row.user, row.success),
+            ("declined on the phone: wrong button", "alice", false)
+        );
+        assert!(!freely(&mut state, &request["nonce"], Some(right)).is_taken);
+        assert!(!answer(&mut state, &transaction, "").accepted);
+        assert!(polled(&mut state).is_empty());
+    }
+}
+
+#[test]
+fn a_request_waits_only_for_a_tap() {
+    for (mode, wait) in [("presence", None), ("code", None), ("plain", Some(6))] {
+        let mut state = with_free_phone(mode);
+        add_policy(&mut state, "wait", "authentication", "push_wait=6", "*");
+        let verdict = run(&mut state, &check_request("alice", "pin"));
+        assert_eq!((verdict.challenges().len(), verdict.wait), (1, wait), "{mode}");
+    }
+}
+
+#[test]
+fn the_code_on_the_phone_cannot_be_tried_out() {
+    let mut state = with_free_phone("code");
+    let (transaction, _) = asked(&mut state, &[]);
+    let nonce = polled(&mut state)[0]["nonce"].clone();
+    let code = freely(&mut state, &nonce, None).code.unwrap();
+    for _ in 0..4 {
+        assert!(!answer(&mut state, &transaction, "x").accepted);
+    }
+    assert!(!answer(&mut state, &transaction, &code).accepted);
 }
 
 #[test]

@@ -5,6 +5,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::{locks, login, of_type};
 use crate::state::TestState;
+use crate::tokens::pin_policy;
 use crate::tokens::{SEED, check_request, enroll, init, run};
 
 fn spass() -> Init {
@@ -48,10 +49,10 @@ fn spass_once_is_good_for_one_login() {
 fn pin_is_checked_in_every_mode() {
     let mut state = TestState::with_users();
     enroll(&mut state, &spass());
-    state.caller.action = "userservice/verify".to_owned();
+    pin_policy(&mut state, "otppin=ignore_pin");
     login(&mut state, "anything", false);
     login(&mut state, "pin", true);
-    state.caller.action = "userservice/login".to_owned();
+    pin_policy(&mut state, "otppin=password, challenge_response=*");
     login(&mut state, "pin", false);
     login(&mut state, "alice-password", true);
 }

@@ -1,6 +1,6 @@
 //! `tan`: recovery codes.
 
-use tessera_core::record::{Key, Record};
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::token::init::{Init, Shown};
 
 use crate::state::TestState;
@@ -20,7 +20,7 @@ fn codes(state: &mut TestState) -> Vec<String> {
 
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.put(Key::FormatLevel, Record::FormatLevel(4));
+    state.set_level(GUARDS_LEVEL);
     state
 }
 

@@ -1,9 +1,10 @@
 //! `u2f`: keys of the generation before passkeys, asked by their own clients and by browsers.
 
 use serde_json::Value;
+use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
-use tessera_core::record::{InfoValue, Key, Record};
+use tessera_core::record::InfoValue;
 use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{Init, SeedSource, Shown};
 
@@ -26,7 +27,7 @@ fn step(phase: &str, answer: Option<&str>) -> Init {
 /// The first step, and what the key is asked for.
 fn begun() -> (TestState, U2fKey, Value) {
     let mut state = TestState::with_users();
-    state.put(Key::FormatLevel, Record::FormatLevel(4));
+    state.set_level(GUARDS_LEVEL);
     let missing = state.run(&step("registration1", None)).unwrap_err().to_string();
     assert!(missing.contains("u2f_app_id"), "{missing}");
     add_policy(&mut state, "app", "enrollment", &format!("u2f_app_id={APP_ID}"), "*");

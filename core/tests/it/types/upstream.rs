@@ -413,6 +413,7 @@ fn the_yes_of_one_server_is_enough() {
 #[test]
 fn a_password_that_is_not_sealed_yet_works_and_can_be_sealed() {
     let mut state = TestState::with_users();
+    state.set_level(1);
     let url = "http://me:geheim@one.example";
     let mut request = remote(None);
     request.remote.server = some(url);

@@ -5,10 +5,11 @@ use super::target::settle;
 use std::sync::Arc;
 
 use super::target::Change;
-use super::{Candidate, Context, Finding, Round};
-use crate::decide::challenge::{self, ToChallenge};
+use super::{Candidate, Context, Finding, Login, Round};
+use crate::decide::challenge::{self, StoredChallenge, ToChallenge, origin};
 use crate::decide::login::validate::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout};
+use crate::decide::stored::quota::Quota;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::usage::limits::count;
 use crate::decide::usage::lock;
@@ -34,6 +35,14 @@ impl Round<'_> {
                 return Ok(verdict);
             }
         }
+        if valid + challenged == 0
+            && let Some(replayed) = self.replayed(cx, &candidates)?
+        {
+            detail(cx, "wrong otp value");
+            cx.note("the last accepted OTP was sent again, which does not count as a failure");
+            let token = Some(UsedToken::noted(cx, &replayed.serial, replayed.token.token_type));
+            return Ok(Verdict { token, ..Verdict::default() });
+        }
         let mut verdict = match (valid, challenged, candidates.is_empty()) {
             (1, ..) => self.succeed(cx, &mut candidates),
             (0, 0, true) => {
@@ -56,25 +65,25 @@ impl Round<'_> {
                 (false, true) => Change::Blamed,
                 (false, false) => Change::Seen,
             };
-            settle(cx, self.login.user, candidate, &change)?;
+            settle(cx, self.login.auth.user, candidate, &change)?;
         }
         if verdict.accepted
             && let Some(used) = candidates.iter().find(|one| matches!(one.finding, Finding::Valid { .. }))
         {
             if cx.view.configuration().policies.has_active(Scope::Enrollment) {
-                rollout::purge(cx, self.login.user, &used.token)?;
+                rollout::purge(cx, self.login.auth.user, &used.token)?;
             }
             // Clients send the word, in any case.
             let wants_offline = self.login.options.get("use_offline");
             if wants_offline.is_some_and(|text| text.eq_ignore_ascii_case("true")) {
-                verdict.offline = offline::data(cx, self.login.user, &used.serial)?;
+                verdict.offline = offline::data(cx, self.login.auth.user, &used.serial)?;
             }
             let rules = used.token.token_type.rules();
             verdict.warning = rules.warning(&used.usage);
             if let Some(warning) = &verdict.warning {
                 cx.note(warning);
             }
-            rules.follow_up(cx, (&used.serial, &used.token), self.login.user, self.login.options)?;
+            rules.follow_up(cx, (&used.serial, &used.token), self.login.auth, self.login.options)?;
         }
         Ok(verdict)
     }
@@ -90,7 +99,7 @@ impl Round<'_> {
                 Some(ToChallenge { serial, token, posed: posed.clone() })
             })
             .collect();
-        let challenge = challenge::create(cx, &tokens, self.login.user, self.login.options)?;
+        let challenge = challenge::create(cx, &tokens, self.login.auth, self.login.options)?;
         let token = note_tokens(cx, candidates, is_challenged);
         detail(cx, "challenge created");
         Ok(Verdict { challenge: Some(challenge), token, ..Verdict::default() })
@@ -110,7 +119,8 @@ impl Round<'_> {
             if let Finding::Valid { lengths, answered, .. } = &mut candidate.finding {
                 verdict.auth_info = lengths.take();
                 if let Some(answered) = answered {
-                    challenge::close(cx, answered, self.login.by_phone);
+                    self.close(cx, answered, &candidate.token);
+                    Quota::of_token(&candidate.serial, &candidate.token).answered(cx);
                 }
             }
             if let Some(changed) = candidate.token.token_type.rules().accepted(&candidate.token) {
@@ -119,7 +129,7 @@ impl Round<'_> {
             }
             cx.audit.success = true;
             verdict.token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
-            let text = match self.login.user {
+            let text = match self.login.auth.user {
                 Some(user) => {
                     ["user '", &user.login, "'@'", user.realm.as_str(), "' successfully authenticated."]
                         .concat()
@@ -129,6 +139,21 @@ impl Round<'_> {
             detail(cx, &text);
         }
         verdict
+    }
+
+    /// Closes an answered challenge. A code without a transaction marks it as valid only if it can be no other login's, since
+    /// the client that opened it may take that mark for a success.
+    fn close(&self, cx: &mut Context<'_>, answered: &StoredChallenge, token: &TokenV1) {
+        let is_own = self.login.transaction.is_some() || {
+            let all = challenge::of_token(cx, &answered.record.serial, token, None);
+            origin::is_from(cx, &answered.id, self.login.auth)
+                && all.iter().all(|other| other.id == answered.id || !other.record.open)
+        };
+        if is_own {
+            challenge::close(cx, answered, self.login.by_phone());
+        } else {
+            challenge::use_up(cx, answered, false);
+        }
     }
 
     /// No token has the OTP. If the PIN of some was right, only they are blamed, except those whose server did not answer.
@@ -165,7 +190,7 @@ impl Round<'_> {
                 continue;
             }
             let token = (&candidate.serial, &*candidate.token);
-            lock::fail(cx, self.login.user, token, &mut candidate.usage)?;
+            lock::fail(cx, self.login.auth.user, token, &mut candidate.usage)?;
             let usage = Arc::make_mut(&mut candidate.usage);
             if pin_known {
                 count(&mut usage.count_auth);
@@ -184,7 +209,8 @@ impl Round<'_> {
     fn blame_challenges(&self, cx: &mut Context<'_>, candidate: &mut Candidate) {
         let rules = candidate.otp_rules();
         let bound = self.login.transaction.filter(|_| rules.profile().binds_transactions);
-        let challenges = challenge::of_token(cx, &candidate.serial, &candidate.token, bound);
+        let challenges =
+            Login { transaction: bound, ..self.login }.challenges(cx, &candidate.serial, &candidate.token);
         if challenges.is_empty() {
             return;
         }
@@ -289,7 +315,7 @@ fn several(cx: &mut Context<'_>, candidates: &mut [Candidate]) -> Verdict {
             candidate.limits.count_attempt(Arc::make_mut(&mut candidate.usage));
         }
         if let Finding::Valid { answered: Some(answered), .. } = &candidate.finding {
-            challenge::close(cx, answered, false);
+            challenge::use_up(cx, answered, false);
         }
     }
     Verdict::default()

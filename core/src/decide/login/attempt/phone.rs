@@ -7,14 +7,20 @@ use crate::decide::policies::{Who, is_on, known_owner};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::PUSH_ALARM;
-use crate::token::{Heard, Proof};
+use crate::token::{Decline, Heard, Proof};
 
 impl Round<'_> {
     /// What the phone says about the transaction that the request names.
     pub(super) fn ask_phone(&self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Result<Finding, Trouble> {
         let rules = subject.rules();
         let mut finding = Finding::Undecided(None);
-        for found in challenge::of_token(cx, subject.serial, subject.token, self.login.transaction) {
+        for found in self.login.challenges(cx, subject.serial, subject.token) {
+            // The code on the phone has two digits, so there are only a few guesses at it.
+            if found.record.open
+                && !rules.may_answer(&self.configuration.settings, found.record.received_count)
+            {
+                continue;
+            }
             let submitted = self.login.submitted.expose();
             match rules.hear(cx.facts.keyring, &found.record, submitted)? {
                 Heard::Accepted(data) => return Ok(Finding::Confirmed(found, data)),
@@ -59,30 +65,38 @@ impl Round<'_> {
         })
     }
 
-    /// Somebody has declined on the phone: the challenge is over, and nobody has failed.
+    /// The user has declined or pressed a wrong button: the challenge is over, and the token has not failed.
     pub(super) fn decline(
         &self,
         cx: &mut Context<'_>,
         candidates: &[Candidate],
     ) -> Result<Option<Verdict>, Stop> {
         let declined = candidates.iter().find_map(|candidate| {
-            let Finding::Declined { answered, is_alarm } = &candidate.finding else { return None };
-            Some((candidate, answered, *is_alarm))
+            let Finding::Declined { answered, reason } = &candidate.finding else { return None };
+            Some((candidate, answered, *reason))
         });
-        let Some((candidate, answered, is_alarm)) = declined else { return Ok(None) };
+        let Some((candidate, answered, reason)) = declined else { return Ok(None) };
         challenge::decline(cx, answered);
         let token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
-        cx.audit.success = true;
-        detail(cx, if is_alarm { "declined on the phone: it was not me" } else { "declined on the phone" });
-        if is_alarm {
-            let owner = known_owner(cx, &candidate.token)?;
-            let who = owner.as_ref().map_or_else(Who::default, Who::user);
-            if is_on(cx, &PUSH_ALARM, who)? {
-                change_token(cx, &candidate.serial, |token| token.active = false);
-                cx.note(&format!("token {} is disabled until somebody has looked into it", candidate.serial));
-            }
+        let owner = known_owner(cx, &candidate.token)?;
+        if let Some(owner) = &owner {
+            (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
         }
-        Ok(Some(Verdict { declined: true, token, ..Verdict::default() }))
+        cx.audit.success = reason != Decline::WrongButton;
+        detail(
+            cx,
+            match reason {
+                Decline::Plain => "declined on the phone",
+                Decline::Alarm => "declined on the phone: it was not me",
+                Decline::WrongButton => "declined on the phone: wrong button",
+            },
+        );
+        let who = owner.as_ref().map_or_else(Who::default, Who::user);
+        if reason == Decline::Alarm && is_on(cx, &PUSH_ALARM, who)? {
+            change_token(cx, &candidate.serial, |token| token.active = false);
+            cx.note(&format!("token {} is disabled until somebody has looked into it", candidate.serial));
+        }
+        Ok(Some(Verdict { declined: cx.audit.success, token, ..Verdict::default() }))
     }
 }
 

@@ -1,9 +1,8 @@
 //! Which tokens are challenged, among those whose type also accepts PIN and OTP together.
 
-use super::Context;
-use crate::decide::directory::user::KnownUser;
+use super::{Context, Login};
 use crate::decide::pin::realms_concerned;
-use crate::decide::policies::{Who, value};
+use crate::decide::policies::{Who, value, value_at};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::CHALLENGE_RESPONSE;
 use crate::policy::value::words;
@@ -19,18 +18,21 @@ pub(super) struct Preference {
 
 impl Preference {
     /// The types for a login, from the policies of the user's realm, or of the tokens' realms if there is no user. The
-    /// self-service login challenges every type.
+    /// self-service challenges every type.
     ///
     /// # Errors
     /// To ask a user store; a refusal if a policy cannot be read.
     pub(super) fn of_login(
         cx: &mut Context<'_>,
-        user: Option<&KnownUser>,
+        login: &Login<'_>,
         serials: &[Serial],
     ) -> Result<Self, Stop> {
-        let mut preference = Self { all: cx.facts.caller.action == "userservice/login", types: Vec::new() };
-        match user {
-            Some(user) => preference.add(value(cx, &CHALLENGE_RESPONSE, Who::user(user))?.as_deref()),
+        let entry = login.auth.entry;
+        let mut preference = Self { all: login.is_second_step && entry.is_self_service(), types: Vec::new() };
+        match login.auth.user {
+            Some(user) => {
+                preference.add(value_at(cx, entry, &CHALLENGE_RESPONSE, Who::user(user))?.as_deref())
+            }
             None => {
                 for realm in realms_concerned(cx, serials) {
                     preference.add(value(cx, &CHALLENGE_RESPONSE, Who::realm(&realm))?.as_deref());

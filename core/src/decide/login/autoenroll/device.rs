@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 
 use crate::context::Context;
+use crate::decide::authentication::{AuthContext, Source};
 use crate::decide::challenge;
 use crate::decide::challenge::ToChallenge;
+use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::attempt::detail;
 use crate::decide::login::factor;
-use crate::decide::login::validate::{Owned, UsedToken, Verdict, owned_tokens, passed};
+use crate::decide::login::validate::{UsedToken, Verdict, passed};
 use crate::decide::messages::notice::with_link;
 use crate::decide::messages::outbox::{Parcel, When, post};
 use crate::decide::policies::{Who, is_on};
+use crate::decide::stored::quota::{Quota, Sent};
 use crate::decide::stored::sessions;
 use crate::decide::tokens::enroll::Enrolled;
 use crate::decide::tokens::invite::link_to;
@@ -38,15 +41,15 @@ const SENT: &str =
 pub(super) fn begin(
     cx: &mut Context<'_>,
     user: &KnownUser,
+    source: &Source,
     init: &Init,
     password: &SecretText,
 ) -> Result<Verdict, Stop> {
     sessions::require_level(cx)?;
-    // These replies are one line of text.
-    let by_link = matches!(&*cx.facts.caller.action, "validate/simplecheck" | "validate/radius")
-        || is_on(cx, &AUTOENROLLMENT_LINK, Who::user(user))?;
+    let auth = AuthContext::new(cx, source, Some(user));
+    let by_link = source.is_text_only || is_on(cx, &AUTOENROLLMENT_LINK, Who::user(user))?;
     if by_link && let Some(sent) = just_sent(cx, user)? {
-        return pose(cx, user, sent, SENT, Vec::new());
+        return pose(cx, auth, sent, SENT, Vec::new());
     }
     pending::discard(cx, user, &[Origin::Login, Origin::Portal])?;
     let serial = super::enroll(cx, user, init, password)?.serial;
@@ -58,10 +61,11 @@ pub(super) fn begin(
             if let Shown::Json(text) = shown { Some((name, Attribute::Json(text))) } else { None }
         });
         let code = otpauth_url.map(|url| ("enrollment_url", Attribute::Seed(url)));
-        return pose(cx, user, serial, message, wished.chain(code).collect());
+        return pose(cx, auth, serial, message, wished.chain(code).collect());
     }
+    Quota::of_owner(&user.owner).spend(cx, Sent::Message)?;
     let link = link_to(cx, user, serial.clone(), LINK_HOURS)?.link;
-    let verdict = pose(cx, user, serial.clone(), SENT, Vec::new())?;
+    let verdict = pose(cx, auth, serial.clone(), SENT, Vec::new())?;
     for asked in verdict.challenges() {
         let missing = || {
             Refusal::Other("no link was sent: it needs an email provider and the user's address".to_owned())
@@ -87,36 +91,37 @@ fn begun(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop>
 
 fn pose(
     cx: &mut Context<'_>,
-    user: &KnownUser,
+    auth: AuthContext<'_>,
     serial: Serial,
     message: &str,
     attributes: Vec<(&'static str, Attribute)>,
 ) -> Result<Verdict, Stop> {
     let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
     let posed = Some(Posed { message: message.to_owned(), data: "{}".to_owned(), attributes });
-    super::challenged(cx, user, &ToChallenge { serial, token, posed }, &BTreeMap::new())
+    super::challenged(cx, auth, &ToChallenge { serial, token, posed }, &BTreeMap::new())
 }
 
 /// The verdict if the transaction is that of such a token: its first right answer is the login.
 pub(crate) fn answer(
     cx: &mut Context<'_>,
-    user: &KnownUser,
+    auth: AuthContext<'_>,
     transaction: &str,
     typed: &SecretText,
 ) -> Result<Option<Verdict>, Stop> {
-    // Whoever has got a token meanwhile is not let in by the password any more.
-    let Some(serial) = begun(cx, user)?.filter(|_| owned_tokens(cx, user) != Owned::Here) else {
+    let Some(user) = auth.user else { return Ok(None) };
+    let Some(serial) = begun(cx, user)? else { return Ok(None) };
+    if !super::may_finish(cx, user)? {
         return Ok(None);
-    };
+    }
     let Some(token) = cx.view.token(&serial) else { return Ok(None) };
-    let asked = challenge::of_token(cx, &serial, &token, Some(transaction));
+    let asked = origin::answerable(cx, (auth, Responder::Client), (&serial, &token), Some(transaction));
     let Some(asked) = asked.iter().find(|asked| asked.record.open) else { return Ok(None) };
     if &*asked.record.message == SENT {
         detail(cx, "the token has to be set up by its link first");
         return Ok(Some(Verdict::default()));
     }
     if token.token_type != TokenType::Fido2 {
-        return factor::check(cx, user, &[serial], typed, Some(transaction)).map(Some);
+        return factor::check(cx, auth, &[serial], typed, Some(transaction)).map(Some);
     }
     pending::register(cx, user, &serial, typed.expose())?;
     challenge::close(cx, asked, false);

@@ -1,0 +1,124 @@
+//! The authentication context: where a login arrives, whose it is, and who sends it.
+//!
+//! Every rule that depends on one of these reads it here. The request's path is only a label for the audit log.
+
+use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::record::EntryPoint;
+
+/// The longest station in bytes, which is the limit of a RADIUS attribute.
+const STATION_MAX: usize = 253;
+
+/// Where a login comes from, apart from the client's address.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Source {
+    /// The entry point.
+    pub entry: EntryPoint,
+    /// The name of the RADIUS client.
+    pub gateway: Option<String>,
+    /// The caller behind the client.
+    pub station: Option<Station>,
+    /// Whether the client can show only one line of text.
+    pub is_text_only: bool,
+}
+
+impl From<EntryPoint> for Source {
+    fn from(entry: EntryPoint) -> Self {
+        Self { entry, ..Self::default() }
+    }
+}
+
+/// Calling-Station-Id or `PAM_RHOST`, as the client reports it. It is stored and shown on phones, so it is one short line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Station(String);
+
+impl Station {
+    /// Returns `None` if `reported` is blank.
+    #[must_use]
+    pub fn new(reported: &str) -> Option<Self> {
+        let reported = reported.trim();
+        let kept = reported.get(..reported.floor_char_boundary(STATION_MAX))?;
+        (!kept.is_empty()).then(|| Self(kept.replace(char::is_control, " ")))
+    }
+
+    /// The station as text.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+/// The context of one authentication.
+#[derive(Clone, Copy, Debug)]
+pub struct AuthContext<'a> {
+    /// The entry point.
+    pub entry: EntryPoint,
+    /// The user with resolver, id and realm; `None` if the request names only a token or a transaction.
+    pub user: Option<&'a KnownUser>,
+    /// The client's address.
+    pub client: &'a str,
+    /// The name of the RADIUS client.
+    pub gateway: Option<&'a str>,
+    /// The caller behind the client.
+    pub station: Option<&'a str>,
+}
+
+impl<'a> AuthContext<'a> {
+    /// The context of a request that comes straight from the user's browser or program.
+    pub(crate) fn direct(cx: &Context<'a>, entry: EntryPoint, user: Option<&'a KnownUser>) -> Self {
+        Self { entry, user, client: &cx.facts.caller.client, gateway: None, station: None }
+    }
+
+    /// The context of a request that a client may send on behalf of a user.
+    pub(crate) fn new(cx: &Context<'a>, source: &'a Source, user: Option<&'a KnownUser>) -> Self {
+        Self {
+            gateway: source.gateway.as_deref(),
+            station: source.station.as_ref().map(Station::as_str),
+            ..Self::direct(cx, source.entry, user)
+        }
+    }
+
+    /// Where the request comes from, as a phone shows it. The client's address stays, because a client can report any station.
+    pub(crate) fn caller(&self) -> String {
+        match self.station {
+            Some(station) => format!("{station} via {}", self.client),
+            None => self.client.to_owned(),
+        }
+    }
+}
+
+impl EntryPoint {
+    /// Whether it checks logins for other systems, as opposed to opening a session of this one.
+    #[must_use]
+    pub const fn is_login(self) -> bool {
+        matches!(self, Self::Validate | Self::Radius | Self::Plugin)
+    }
+
+    /// Whether users manage their own tokens there.
+    #[must_use]
+    pub const fn is_self_service(self) -> bool {
+        matches!(self, Self::Portal | Self::Userservice)
+    }
+
+    /// Its name in the `scope` of a token.
+    #[must_use]
+    pub const fn token_scope(self) -> &'static str {
+        match self {
+            Self::Validate | Self::Radius | Self::Plugin => "validate",
+            Self::Portal | Self::Userservice => "userservice",
+            Self::Admin => "admin",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_station_is_one_short_line() {
+        assert_eq!(Station::new(" \t"), None);
+        assert_eq!(Station::new(" 10.0.0.1\n(safe) ").unwrap().as_str(), "10.0.0.1 (safe)");
+        assert_eq!(Station::new(&"ä".repeat(500)).unwrap().as_str(), "ä".repeat(126));
+    }
+}

@@ -1,0 +1,166 @@
+//! Issuing challenges. Every request gets a transaction of its own; a repeated request is answered before it gets here.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::{ChallengeReply, ChallengedToken, StoredChallenge, is_expired, of_serial, of_token, origin};
+use crate::context::Context;
+use crate::decide::authentication::AuthContext;
+use crate::decide::messages::outbox::Trigger;
+use crate::decide::stored::transaction_id::fresh_id;
+use crate::decision::{Refusal, Stop};
+use crate::record::{IndexKey, Key, Record, TokenV1, transaction_root};
+use crate::token::challenge::{Attribute, store};
+use crate::token::{Posed, Rest};
+use crate::user::{Serial, TransactionId};
+
+/// Sub-transactions have two digits.
+const SEVERAL_MAX: usize = 99;
+
+/// The longest text that a client can give to a challenge or its message, in bytes.
+const TEXT_MAX: usize = 2048;
+
+/// A token to challenge.
+#[derive(Clone, Debug)]
+pub(crate) struct ToChallenge {
+    pub(crate) serial: Serial,
+    pub(crate) token: Arc<TokenV1>,
+    /// The challenge, if another server has worded it.
+    pub(crate) posed: Option<Posed>,
+}
+
+/// Challenges tokens under one transaction, which is bound to this login. If there are several tokens, those that cannot be
+/// challenged are left out.
+///
+/// # Errors
+/// When no token could be challenged.
+pub(crate) fn create(
+    cx: &mut Context<'_>,
+    tokens: &[ToChallenge],
+    auth: AuthContext<'_>,
+    options: &BTreeMap<String, String>,
+) -> Result<ChallengeReply, Stop> {
+    let is_too_long = |name: &&str| options.get(*name).is_some_and(|text| text.len() > TEXT_MAX);
+    if let Some(name) = ["data", "message", "challenge"].into_iter().find(is_too_long) {
+        let problem = format!("longer than {TEXT_MAX} bytes");
+        return Err(Refusal::InvalidParameter { name: name.to_owned(), problem }.into());
+    }
+    let reply = match tokens {
+        [only] => {
+            let id = fresh_id(cx, 0)?;
+            ChallengeReply::One(challenge(cx, only, auth, options, id)?)
+        }
+        several => challenge_each(cx, several, auth, options)?,
+    };
+    origin::bind(cx, &reply, auth);
+    if let Some(first) = tokens.first() {
+        make_room(cx, first, auth);
+    }
+    Ok(reply)
+}
+
+fn challenge_each(
+    cx: &mut Context<'_>,
+    tokens: &[ToChallenge],
+    auth: AuthContext<'_>,
+    options: &BTreeMap<String, String>,
+) -> Result<ChallengeReply, Stop> {
+    let root = fresh_id(cx, 3)?;
+    let mut challenges = Vec::with_capacity(tokens.len());
+    for (number, token) in tokens.iter().take(SEVERAL_MAX).enumerate() {
+        let id = TransactionId::from(format!("{root}.{:02}", number + 1));
+        match challenge(cx, token, auth, options, id) {
+            Ok(challenged) => challenges.push(challenged),
+            Err(Stop::Refuse(refusal)) => cx.note(&format!("token {}: {refusal}", token.serial)),
+            Err(other) => return Err(other),
+        }
+    }
+    if challenges.is_empty() {
+        let serials: Vec<String> = tokens.iter().map(|token| format!("'{}'", token.serial)).collect();
+        let text = format!("None of the available tokens triggered a challenge: [{}]", serials.join(", "));
+        return Err(Refusal::Other(text).into());
+    }
+    Ok(ChallengeReply::Several { transaction_id: root, challenges })
+}
+
+fn challenge(
+    cx: &mut Context<'_>,
+    wanted: &ToChallenge,
+    auth: AuthContext<'_>,
+    options: &BTreeMap<String, String>,
+    id: TransactionId,
+) -> Result<ChallengedToken, Stop> {
+    let ToChallenge { serial, token, posed } = wanted;
+    let posed = if let Some(posed) = posed {
+        store(cx, serial, token, &id, posed);
+        posed.clone()
+    } else if let Some(posed) = share_code(cx, wanted, &id) {
+        posed
+    } else {
+        let trigger = Trigger { serial, token, options, transaction_id: &id, auth };
+        let posed = token.token_type.rules().pose(cx, &trigger)?;
+        store(cx, serial, token, &id, &posed);
+        posed
+    };
+    Ok(ChallengedToken {
+        transaction_id: id,
+        message: posed.message,
+        serial: serial.clone(),
+        token_type: token.token_type.stored_name(),
+        description: token.description.to_string(),
+        attributes: posed.attributes.into_iter().map(|(name, told)| (name.to_owned(), told)).collect(),
+    })
+}
+
+/// During a token's blocking time no message is sent. The request gets a copy of the open challenge under its own id, because
+/// the id of the other login would also collect what a phone confirms for that login. The copy keeps the original's times.
+fn share_code(cx: &mut Context<'_>, wanted: &ToChallenge, id: &TransactionId) -> Option<Posed> {
+    let Rest { seconds, message } =
+        wanted.token.token_type.rules().rest(&cx.view.configuration().settings)?;
+    let now = cx.facts.now;
+    let is_young = |found: &StoredChallenge| {
+        found.record.open && now < found.record.created_at.plus_seconds(seconds.into())
+    };
+    let earlier = of_token(cx, &wanted.serial, &wanted.token, None).into_iter().find(is_young)?;
+    cx.view.put(Key::Challenge(id.clone()), Record::Challenge(earlier.record));
+    let attributes = vec![
+        ("info", Attribute::Text("challenge already submitted".to_owned())),
+        ("state", Attribute::Text(id.to_string())),
+    ];
+    Some(Posed { message: message.to_owned(), data: String::new(), attributes })
+}
+
+/// Removes open transactions of a token's owner so that the new one stays within the limit. Expired ones go first, then those
+/// of the same caller, so that a flood from one place spares the user's other logins.
+fn make_room(cx: &mut Context<'_>, wanted: &ToChallenge, auth: AuthContext<'_>) {
+    let configuration = cx.view.configuration();
+    let tokens = match &wanted.token.owner {
+        Some(owner) => cx.view.index(&IndexKey::TokensOfOwner(owner.clone())),
+        None => vec![Key::Token(wanted.serial.clone())],
+    };
+    let mut open: BTreeMap<TransactionId, Vec<StoredChallenge>> = BTreeMap::new();
+    for key in tokens {
+        let Key::Token(serial) = key else { continue };
+        for found in of_serial(cx, &serial).into_iter().filter(|found| found.record.open) {
+            open.entry(transaction_root(&found.id)).or_default().push(found);
+        }
+    }
+    let excess = (open.len() + 1).saturating_sub(configuration.settings.open_challenges_max());
+    if excess == 0 {
+        return;
+    }
+    let mut open: Vec<_> = open.into_iter().collect();
+    open.sort_by_cached_key(|(root, challenges)| {
+        let is_live = challenges.iter().any(|found| {
+            let token = cx.view.token(&found.record.serial);
+            token.is_some_and(|token| {
+                !is_expired(&configuration.settings, &token, &found.record, cx.facts.now)
+            })
+        });
+        (is_live, !origin::is_from(cx, root, auth), challenges.first().map(|found| found.created))
+    });
+    for (root, challenges) in open.into_iter().take(excess) {
+        challenges.into_iter().for_each(|found| cx.view.delete(Key::Challenge(found.id)));
+        origin::forget(cx, root);
+    }
+}

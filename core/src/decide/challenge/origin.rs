@@ -1,0 +1,131 @@
+//! Binds a transaction to the login that opened it.
+//!
+//! An answer has to come to the same entry point, for the same user and realm, from the same RADIUS client and station. The
+//! client's address may differ, because login servers run in pools: the id is a secret that only the opener was told.
+//!
+//! A challenge has no origin if an administrator's enrollment made it, or if it is older than the format level.
+
+use std::sync::Arc;
+
+use super::{ChallengeReply, StoredChallenge, of_token};
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decide::authentication::AuthContext;
+use crate::record::{
+    ChallengeOriginV1, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1, transaction_root,
+};
+use crate::token::forward;
+use crate::user::{RealmName, Serial, TransactionId};
+
+/// For how many seconds an origin outlives its challenges, so that none of them is ever left unbound.
+const MARGIN_SECONDS: u64 = 60;
+
+/// Who sends an answer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Responder {
+    /// The client at which the user logs in.
+    #[default]
+    Client,
+    /// A push app. It answers at its own endpoint, wherever the login came from, and the login collects the result.
+    Phone,
+    /// `validate/check_t`, which is also the endpoint of QR and OCRA apps.
+    ClientOrApp,
+}
+
+/// Stores the origin of a new transaction.
+pub(super) fn bind(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthContext<'_>) {
+    if format_level(cx) < GUARDS_LEVEL {
+        return;
+    }
+    let ends = reply
+        .tokens()
+        .iter()
+        .filter_map(|token| cx.view.get(&Key::Challenge(token.transaction_id.clone()))?.expires_at());
+    let Some(end) = ends.max() else { return };
+    let origin = ChallengeOriginV1 {
+        entry: auth.entry,
+        user: auth.user.map(|user| (user.owner.clone(), user.realm.clone())),
+        client: auth.client.into(),
+        gateway: auth.gateway.map(Box::from),
+        station: auth.station.map(Box::from),
+        expires_at: end.plus_seconds(MARGIN_SECONDS),
+    };
+    cx.view
+        .put(Key::ChallengeOrigin(reply.transaction_id().clone()), Record::ChallengeOrigin(Arc::new(origin)));
+}
+
+/// Removes the origin of a transaction whose open challenges were removed.
+pub(super) fn forget(cx: &mut Context<'_>, root: TransactionId) {
+    let left = cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone()));
+    if of(cx, &root).is_some() && left.iter().all(|key| cx.view.get(key).is_none()) {
+        cx.view.delete(Key::ChallengeOrigin(root));
+    }
+}
+
+fn of(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
+    // What a transaction has read travels in the log, so older members would meet the key.
+    if format_level(cx) < GUARDS_LEVEL {
+        return None;
+    }
+    let Record::ChallengeOrigin(origin) = cx.view.get(&Key::ChallengeOrigin(transaction_root(id)))? else {
+        return None;
+    };
+    Some(origin)
+}
+
+/// The unexpired challenges of a token that this login may answer, newest first.
+pub(crate) fn answerable(
+    cx: &mut Context<'_>,
+    (auth, responder): (AuthContext<'_>, Responder),
+    (serial, token): (&Serial, &TokenV1),
+    transaction: Option<&str>,
+) -> Vec<StoredChallenge> {
+    let mut found = of_token(cx, serial, token, transaction);
+    found.retain(|challenge| {
+        let Some(origin) = of(cx, &challenge.id) else { return true };
+        // Without a transaction the request carries PIN and code, which is a whole credential. Sites send the code from a web
+        // page and take it at a VPN.
+        if transaction.is_none() && origin.entry.is_login() && auth.entry.is_login() {
+            return true;
+        }
+        match responder {
+            Responder::Phone => true,
+            Responder::ClientOrApp if is_answered_by_app(cx, token, origin.entry) => true,
+            Responder::Client | Responder::ClientOrApp => {
+                has_user(&origin, auth) && has_caller(&origin, auth)
+            }
+        }
+    });
+    found
+}
+
+fn is_answered_by_app(cx: &mut Context<'_>, token: &TokenV1, opened_at: EntryPoint) -> bool {
+    let target = forward::find(cx, token).ok().flatten();
+    let token_type = target.map_or(token.token_type, |target| target.token.token_type);
+    token_type == TokenType::Qr || (token_type == TokenType::Ocra2 && opened_at == EntryPoint::Validate)
+}
+
+/// Whether a request may learn the state of a challenge. It may come from anywhere, since a user's browser may poll.
+pub(crate) fn may_poll(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
+    of(cx, id).is_none_or(|origin| origin.entry == auth.entry && has_user(&origin, auth))
+}
+
+/// Whether the challenge was opened by this very client, at the same address.
+pub(crate) fn is_from(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
+    of(cx, id).is_none_or(|origin| has_caller(&origin, auth) && *origin.client == *auth.client)
+}
+
+/// The realm of the login that opened a challenge, if that login named a user.
+pub(crate) fn realm(cx: &mut Context<'_>, id: &TransactionId) -> Option<RealmName> {
+    of(cx, id)?.user.as_ref().map(|(_, realm)| realm.clone())
+}
+
+/// If either request names no user, the token decides whose login it is.
+fn has_user(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
+    let (Some((opener, realm)), Some(user)) = (&origin.user, auth.user) else { return true };
+    *realm == user.realm && user.owners().any(|owner| owner.user_id == opener.user_id)
+}
+
+fn has_caller(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
+    (origin.entry, origin.gateway.as_deref(), origin.station.as_deref())
+        == (auth.entry, auth.gateway, auth.station)
+}

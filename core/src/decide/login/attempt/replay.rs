@@ -1,0 +1,50 @@
+//! Recognizes the last accepted OTP. VPN clients send it again when they reconnect, and that must not lock the token.
+
+use super::{Candidate, Context, Round, Subject, Trouble};
+use crate::decision::Stop;
+use crate::policy::value::OtpPinMode;
+use crate::token::Attempt;
+
+impl Round<'_> {
+    /// The token whose last accepted OTP a failed login has sent again.
+    pub(super) fn replayed<'c>(
+        &mut self,
+        cx: &mut Context<'_>,
+        candidates: &'c [Candidate],
+    ) -> Result<Option<&'c Candidate>, Stop> {
+        for candidate in candidates {
+            let Candidate { serial, token, usage, target, .. } = candidate;
+            let subject =
+                Subject { serial, token, usage: usage.clone(), target: target.clone(), is_copied: false };
+            match self.is_replay(cx, &subject) {
+                Ok(true) => return Ok(Some(candidate)),
+                Err(Trouble::Stop(stop)) => return Err(stop),
+                Ok(false) | Err(Trouble::Token(_) | Trouble::Unanswered(_) | Trouble::Open) => {}
+            }
+        }
+        Ok(None)
+    }
+
+    /// The PIN has to be right, or an old OTP would buy guesses at it. A password is not checked after a wrong OTP, so nothing
+    /// can be learned about it.
+    fn is_replay(&mut self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Result<bool, Trouble> {
+        if self.login.transaction.is_some()
+            && self.was_accepted_last(cx, subject, self.login.submitted.expose())?
+        {
+            return Ok(true);
+        }
+        let split = self.split(subject);
+        Ok(self.was_accepted_last(cx, subject, split.otp)?
+            && (self.pins.mode() == OtpPinMode::Password || self.accepts_pin(cx, subject, &split)?))
+    }
+
+    fn was_accepted_last(&self, cx: &Context<'_>, subject: &Subject<'_>, otp: &str) -> Result<bool, Trouble> {
+        let token = match &subject.target {
+            Some(target) => (&target.serial, &*target.token, &*target.usage),
+            None => (subject.serial, subject.token, &*subject.usage),
+        };
+        let otp = subject.rules().read_otp(otp);
+        let attempt = Attempt::alone(token, otp.expose(), &cx.facts, &self.configuration.settings);
+        Ok(subject.rules().was_accepted_last(&attempt)?)
+    }
+}

@@ -1,0 +1,214 @@
+//! The one answer to "does this person have a second factor?". Every rule that waives a factor or hands out a token asks here.
+//!
+//! A person is the same user id in any resolver, with the same login unless the id is globally unique. Disabled and locked
+//! tokens count, or a stolen password could block the token and then enroll another.
+
+use std::sync::Arc;
+
+use crate::context::Context;
+use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, user_by_id};
+use crate::decide::directory::{Meant, meant_by_login};
+use crate::decide::policies::{Who, names_realm};
+use crate::decide::tokens::first_code::is_awaited;
+use crate::decision::Stop;
+use crate::policy::catalogue::Action;
+use crate::policy::value::ActionValue;
+use crate::record::{IndexKey, Key, TokenV1};
+use crate::resolver_name::is_local_admins;
+use crate::token::phone::WAS_PAIRED;
+use crate::user::{Owner, Serial};
+
+/// Ids of this length are GUIDs or distinguished names. Shorter ones, such as numbers, recur in unrelated resolvers.
+const UNIQUE_ID_LENGTH: usize = 16;
+
+/// Where a person has tokens, from the least to the most protected.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Owned {
+    /// The person has none.
+    #[default]
+    Nothing,
+    /// All of them are for other realms.
+    Elsewhere,
+    /// A resolver is unavailable, or a namesake in the realm has a token. Nothing is waived.
+    Unknown,
+    /// At least one is for this realm, or was moved to where its owner cannot log in: moving a token must waive nothing.
+    Here,
+}
+
+impl Owned {
+    /// Whether a setting for users without a token may apply. None applies to administrators.
+    pub(crate) fn is_tokenless(self, user: &KnownUser) -> bool {
+        self == Self::Nothing && !user.is_administrator()
+    }
+
+    /// Whether a policy action for users without a token may apply. For a person with a token elsewhere the policy has to name
+    /// this realm; otherwise the password would get around the token through any realm with the same users.
+    pub(crate) fn permits<T: ActionValue>(
+        self,
+        cx: &mut Context<'_>,
+        user: &KnownUser,
+        action: &Action<T>,
+    ) -> Result<bool, Stop> {
+        Ok(self.is_tokenless(user)
+            || (self == Self::Elsewhere
+                && !user.is_administrator()
+                && names_realm(cx, action, Who::user(user))?))
+    }
+}
+
+/// The tokens of a person, in all resolvers and realms.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Enrollment {
+    /// Counts every token, except those that wait for their first code. Logins go by this.
+    pub(crate) any: Owned,
+    /// Leaves out devices that were never connected. The self-service goes by this, since users connect them there.
+    pub(crate) finished: Owned,
+    /// The finished tokens in other realms.
+    elsewhere: Vec<(Serial, Arc<TokenV1>)>,
+    /// The tokens that are valid in this realm.
+    here: Vec<Serial>,
+}
+
+impl Enrollment {
+    /// Looks up the tokens of a user.
+    ///
+    /// # Errors
+    /// To ask a resolver.
+    pub(crate) fn of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
+        let mut found = Self::default();
+        for owner in user.owners() {
+            found.add_member(cx, user, owner);
+        }
+        if found.finished == Owned::Here {
+            return Ok(found);
+        }
+        found.search_realm(cx, user)?;
+        // The local administrators have to get in while a directory of their realm is down.
+        if cx.store_is_silent && !user.is_administrator() {
+            found.raise(Owned::Unknown, true);
+        }
+        found.search_other_realms(cx, user)?;
+        Ok(found)
+    }
+
+    /// The tokens by which the person can prove who they are: those of this realm, or else those of the realm of their oldest
+    /// token. A younger one may have been handed out for the password alone, by a policy that names its realm.
+    pub(crate) fn proofs(&self) -> Vec<Serial> {
+        let oldest = self.elsewhere.iter().min_by_key(|(_, token)| token.created_at);
+        let Some((_, oldest)) = oldest.filter(|_| self.finished == Owned::Elsewhere) else {
+            return self.here.clone();
+        };
+        let is_trusted = |token: &TokenV1| {
+            token.owner == oldest.owner
+                && (token.realms == oldest.realms
+                    || token.realms.iter().any(|realm| oldest.realms.contains(realm)))
+        };
+        self.elsewhere
+            .iter()
+            .filter(|(_, token)| is_trusted(token))
+            .map(|(serial, _)| serial.clone())
+            .collect()
+    }
+
+    /// Asks the realm's other resolvers, which a request can leave out with `resConf`.
+    fn search_realm(&mut self, cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
+        let configuration = cx.view.configuration();
+        let resolvers = configuration.realms.get(&user.realm).into_iter().flat_map(|realm| &realm.resolvers);
+        for resolver in resolvers.filter(|spec| user.owners().all(|owner| owner.resolver != **spec)) {
+            let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
+            match meant_by_login(cx, resolver, &user.typed)? {
+                Meant::One(UserLookup::Entry(entry)) if entry.user_id == same_id.user_id => {
+                    self.add_member(cx, user, &same_id);
+                    continue;
+                }
+                Meant::One(UserLookup::Entry(entry)) => {
+                    let namesake = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+                    tokens(cx, &namesake)
+                        .iter()
+                        .for_each(|(_, token)| self.raise(Owned::Unknown, is_finished(token)));
+                }
+                Meant::Several => self.raise(Owned::Unknown, true),
+                Meant::One(UserLookup::Absent | UserLookup::Unavailable) => {}
+            }
+            if has_tokens_as(cx, user, &same_id)? {
+                self.add_member(cx, user, &same_id);
+            }
+        }
+        Ok(())
+    }
+
+    fn search_other_realms(&mut self, cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
+        let configuration = cx.view.configuration();
+        let own = configuration.realms.get(&user.realm).map_or(&[][..], |realm| &realm.resolvers);
+        for resolver in configuration.sources.keys().filter(|spec| !own.contains(spec)) {
+            let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
+            if has_tokens_as(cx, user, &same_id)? {
+                tokens(cx, &same_id).into_iter().for_each(|token| self.add(Owned::Elsewhere, token));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the tokens that the person has in a resolver of this realm.
+    fn add_member(&mut self, cx: &mut Context<'_>, user: &KnownUser, owner: &Owner) {
+        let own_realms = realms_of(cx, owner);
+        for (serial, token) in tokens(cx, owner) {
+            let is_elsewhere = !token.realms.contains(&user.realm)
+                && token.realms.iter().any(|realm| own_realms.contains(realm));
+            if token.realms.is_empty() || token.realms.contains(&user.realm) {
+                self.here.push(serial.clone());
+            }
+            self.add(if is_elsewhere { Owned::Elsewhere } else { Owned::Here }, (serial, token));
+        }
+    }
+
+    fn add(&mut self, owned: Owned, (serial, token): (Serial, Arc<TokenV1>)) {
+        self.raise(owned, is_finished(&token));
+        if owned == Owned::Elsewhere && is_finished(&token) {
+            self.elsewhere.push((serial, token));
+        }
+    }
+
+    fn raise(&mut self, owned: Owned, is_finished: bool) {
+        self.any = self.any.max(owned);
+        if is_finished {
+            self.finished = self.finished.max(owned);
+        }
+    }
+}
+
+/// Returns true if the user's id owns tokens in another resolver and may be the same person there. That resolver is asked only
+/// if there are such tokens, so an unrelated outage blocks no login.
+fn has_tokens_as(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
+    if is_local_admins(&other.resolver)
+        || is_local_admins(&user.owner.resolver)
+        || tokens(cx, other).is_empty()
+    {
+        return Ok(false);
+    }
+    if other.user_id.as_str().len() >= UNIQUE_ID_LENGTH {
+        return Ok(true);
+    }
+    // The outage of a resolver outside the realm says nothing about this realm.
+    let was_silent = cx.store_is_silent;
+    let found = user_by_id(cx, other)?;
+    cx.store_is_silent = was_silent;
+    Ok(match found {
+        UserLookup::Entry(entry) => entry.login.to_lowercase() == user.login.to_lowercase(),
+        UserLookup::Absent => false,
+        UserLookup::Unavailable => true,
+    })
+}
+
+fn tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
+    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
+    let read = |key| {
+        let Key::Token(serial) = key else { return None };
+        cx.view.token(&serial).filter(|token| !is_awaited(&token.info)).map(|token| (serial, token))
+    };
+    keys.into_iter().filter_map(read).collect()
+}
+
+fn is_finished(token: &TokenV1) -> bool {
+    token.token_type.rules().unfinished(&token.info).is_none() || token.info.contains_key(WAS_PAIRED)
+}

@@ -1,0 +1,127 @@
+//! The server's keys for LinOTP's app, and who may pair.
+//!
+//! The protocol has no pairing secret: a phone seals its key to the server's public key and names a serial. But the pairing URL
+//! also names a key pair by its number, the partition. Each pairing gets a partition of its own, so its public key is known
+//! only to those who have seen that URL, and serves as the secret.
+
+use data_encoding::BASE64;
+use zeroize::Zeroizing;
+
+use super::unfit;
+use crate::algo::phone::ServerKey;
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decide::policies::{Who, known_owner, value};
+use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
+use crate::decide::stored::settings::set_secret;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::enrollment::PARTITION;
+use crate::record::{InfoValue, TokenV1};
+use crate::secret::hmac_sha256;
+use crate::time::UnixMillis;
+use crate::token_info;
+
+/// LinOTP's key for the partition.
+const PARTITION_KEY: &str = "partition";
+
+/// Our key: until when a phone can be paired, in seconds. Tokens of earlier versions have no such limit.
+pub(crate) const PAIRING_UNTIL: &str = "pairing_until";
+
+/// The first private partition, and their number. All of them fit into a signed 32-bit integer.
+const PRIVATE: u32 = 1 << 30;
+
+/// Name of the cluster secret from which the keys of private partitions are derived.
+const ROOT_KEY: &str = "pairing-root-key";
+
+/// Opens a token for pairing, and returns its partition. Earlier pairing URLs of a private partition become invalid.
+pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Result<u32, Stop> {
+    let named = match known_owner(cx, token)? {
+        Some(owner) => value(cx, &PARTITION, Who::user(&owner))?,
+        None => None,
+    };
+    let partition = match named {
+        Some(number) => {
+            u32::try_from(number).map_err(|_| Refusal::Other(format!("there is no partition {number}")))?
+        }
+        None if format_level(cx) < GUARDS_LEVEL => 0,
+        None => {
+            if cluster_secret(cx, ROOT_KEY)?.is_none() {
+                let root = Zeroizing::new(cx.random.bytes::<32>());
+                put_cluster_secret(cx, ROOT_KEY, &*root)?;
+            }
+            PRIVATE + cx.random.below(PRIVATE)
+        }
+    };
+    let until = cx.facts.now.plus_seconds(cx.view.configuration().settings.pairing_seconds()).seconds();
+    token.info.insert(PARTITION_KEY.into(), InfoValue::Integer(partition.into()));
+    token.info.insert(PAIRING_UNTIL.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    Ok(partition)
+}
+
+/// Closes a token that loses its phone until it is enrolled again, if its key is shared: by now its serial is no secret either.
+pub(super) fn reset(token: &mut TokenV1) {
+    if partition_of(token) < PRIVATE {
+        token.info.insert(PAIRING_UNTIL.into(), InfoValue::Integer(0));
+    }
+}
+
+/// Returns true if the token waits for a phone that has read the URL with this partition, or has its phone already.
+pub(crate) fn accepts(token: &TokenV1, partition: u32, now: UnixMillis) -> bool {
+    let is_in_time = match token_info::integer(&token.info, PAIRING_UNTIL) {
+        Ok(None) => true,
+        Ok(Some(until)) => u64::try_from(until).is_ok_and(|until| now.seconds() <= until),
+        Err(_) => false,
+    };
+    // A phone that works may report its new address at any time.
+    partition == partition_of(token)
+        && (is_in_time || token.token_type.rules().unfinished(&token.info).is_none())
+}
+
+fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
+    if partition < PRIVATE {
+        return Ok(None);
+    }
+    let Some(root) = cluster_secret(cx, ROOT_KEY)? else { return Ok(None) };
+    let seed = Zeroizing::new(hmac_sha256(&root, &[&partition.to_be_bytes()]));
+    ServerKey::new(&seed).map(Some).map_err(unfit)
+}
+
+/// The number of the key pair that a token was paired with.
+pub(in crate::token) fn partition_of(token: &TokenV1) -> u32 {
+    let number = token_info::integer(&token.info, PARTITION_KEY).ok().flatten();
+    number.and_then(|number| u32::try_from(number).ok()).unwrap_or(0)
+}
+
+/// The server's key pair. That of a shared partition is in LinOTP's entry of the configuration, so it can be taken over.
+///
+/// # Errors
+/// If it is not usable.
+pub(crate) fn known_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
+    let name = secret_name(partition);
+    let stored = cx.view.configuration().settings.opened(&name, cx.facts.keyring)?;
+    let Some(stored) = stored else { return derived_key(cx, partition) };
+    let bytes = BASE64.decode(stored.expose().trim().as_bytes()).map(Zeroizing::new);
+    // LinOTP keeps seed and public key behind each other.
+    let seed = bytes.as_ref().ok().and_then(|bytes| bytes.first_chunk::<32>());
+    let key = seed.and_then(|seed| ServerKey::new(seed).ok());
+    match key {
+        Some(key) => Ok(Some(key)),
+        None => Err(Refusal::Other(format!("{name} is no key: 64 bytes in base64 are expected")).into()),
+    }
+}
+
+fn secret_name(partition: u32) -> String {
+    format!("SecretKey.Partition.{partition}")
+}
+
+/// The same; made at its first use.
+pub(in crate::token) fn server_key(cx: &mut Context<'_>, partition: u32) -> Result<ServerKey, Stop> {
+    if let Some(key) = known_key(cx, partition)? {
+        return Ok(key);
+    }
+    let seed = Zeroizing::new(cx.random.bytes::<32>());
+    let key = ServerKey::new(&seed).map_err(unfit)?;
+    let both = Zeroizing::new([&seed[..], key.public()].concat());
+    set_secret(cx, &secret_name(partition), &BASE64.encode(&both))?;
+    set_secret(cx, &format!("PublicKey.Partition.{partition}"), &BASE64.encode(key.public()))?;
+    Ok(key)
+}

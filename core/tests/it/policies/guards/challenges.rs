@@ -1,0 +1,264 @@
+//! A challenge belongs to one login.
+
+use tessera_core::decide::login::plugin::PollTransaction;
+use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::validate::CheckSerial;
+use tessera_core::txn::Dependency;
+
+use super::*;
+use crate::policies::site::{O, answer, request};
+
+impl Site {
+    fn check_t(&mut self, transaction: &str, pass: &str) -> bool {
+        let request = CheckTransaction {
+            transaction_id: Some(transaction.to_owned()),
+            pass: Some(pass.into()),
+            ..CheckTransaction::default()
+        };
+        matches!(self.state.run(&request), Ok(TransactionVerdict::Checked { verdict, .. }) if verdict.accepted)
+    }
+
+    /// Whether a client that polls takes its login for complete.
+    pub(super) fn is_valid(&mut self, transaction: &str) -> bool {
+        let request = CheckStatus {
+            transaction_id: Some(transaction.to_owned()),
+            pass: Some(PIN.into()),
+            ..CheckStatus::default()
+        };
+        self.state.run(&request).unwrap().challenges.iter().any(|status| status.valid)
+    }
+}
+
+#[test]
+fn one_tap_lets_in_only_the_login_that_it_confirms() {
+    for entry in LOGINS {
+        for (thief_at, owner_at) in [("203.0.113.66", "198.51.100.7"), ("same", "same"), ("", "")] {
+            let mut site = site();
+            site.add_phone("r1");
+            let thief = transaction(&site.log_in_at(entry, at_station(request("hans", PIN), thief_at)));
+            let own = site.log_in_at(entry, at_station(request("hans", PIN), owner_at));
+            assert!(site.tap(own.challenges()));
+            let mut collect =
+                |id: &str, at| site.log_in_at(entry, at_station(answer("hans", "", id), at)).accepted;
+            let own = transaction(&own);
+            assert_eq!(
+                [collect(&thief, thief_at), collect(&own, owner_at), collect(&own, owner_at)],
+                [false, true, false],
+                "{entry:?} {thief_at}"
+            );
+        }
+    }
+}
+
+#[test]
+fn two_stations_with_the_same_packet_key_are_two_logins() {
+    let mut site = site();
+    site.add_phone("r1");
+    let packet =
+        |station| at_station(Check { repeat_key: Some("0".to_owned()), ..request("hans", PIN) }, station);
+    let [first, again, other] =
+        ["a", "a", "b"].map(|station| transaction(&site.log_in_at(EntryPoint::Radius, packet(station))));
+    assert_eq!(first, again);
+    assert_ne!(first, other);
+}
+
+#[test]
+fn the_phone_and_the_audit_log_say_where_a_login_comes_from() {
+    for entry in LOGINS {
+        let mut site = site();
+        site.add_phone("r1");
+        let verdict =
+            site.from("192.0.2.1").log_in_at(entry, at_station(request("hans", PIN), "203.0.113.66"));
+        assert_eq!(
+            site.prompt(verdict.challenges()).unwrap().1,
+            "Login request\nhans\n(203.0.113.66 via 192.0.2.1)"
+        );
+        assert!(site.state.last_audit().info.contains("called from 203.0.113.66"), "{entry:?}");
+    }
+}
+
+#[test]
+fn a_confirmation_is_collected_by_its_own_caller_from_any_address() {
+    let mut site = site();
+    site.add_phone("r1");
+    let verdict = site.log_in_at(EntryPoint::Radius, at_station(request("hans", PIN), "home"));
+    assert!(site.tap(verdict.challenges()));
+    let collect = |station| at_station(answer("hans", "", &transaction(&verdict)), station);
+    let mut other_gateway = collect("home");
+    other_gateway.source.gateway = Some("wlan".to_owned());
+    for foreign in [collect("elsewhere"), collect(""), other_gateway] {
+        assert!(!site.log_in_at(EntryPoint::Radius, foreign).accepted);
+    }
+    assert!(site.from("192.0.2.99").log_in_at(EntryPoint::Radius, collect("home")).accepted);
+}
+
+#[test]
+fn a_challenge_is_answered_only_at_its_entry_point() {
+    for opened_at in LOGINS {
+        let mut site = site();
+        site.add_phone("r1");
+        let verdict = site.log_in_at(opened_at, request("hans", PIN));
+        assert!(site.tap(verdict.challenges()));
+        let id = transaction(&verdict);
+        assert_eq!(site.is_valid(&id), opened_at == EntryPoint::Validate);
+        assert_eq!(
+            site.state.run(&PollTransaction(id.clone())).unwrap().is_some(),
+            opened_at == EntryPoint::Plugin
+        );
+        for entry in LOGINS.into_iter().filter(|entry| *entry != opened_at) {
+            assert!(!site.log_in_at(entry, answer("hans", "", &id)).accepted, "{opened_at:?} at {entry:?}");
+        }
+        assert!(site.from("192.0.2.99").log_in_at(opened_at, answer("hans", "", &id)).accepted);
+    }
+}
+
+#[test]
+fn a_challenge_of_the_self_service_is_no_login_and_spares_no_pin() {
+    let mut site = site();
+    site.add_phone("r1");
+    site.allow(GOOD_START);
+    let (mut session, _) = site.enter(Door::Userservice, "hans", "", false).unwrap();
+    let by_code = site.ask(&mut session, "H1");
+    let asked = site.step(&mut session, Move::Ask, Some("P1"), None).asked.unwrap().challenge.unwrap();
+    assert!(site.prompt(asked.tokens()).unwrap().1.starts_with("Selfservice Login Request"));
+    assert!(site.tap(asked.tokens()));
+    let by_phone = asked.transaction_id().as_str();
+    for (id, pass) in [(by_code.as_str(), O[0]), (by_phone, "")] {
+        for entry in LOGINS {
+            assert!(!site.log_in_at(entry, answer("hans", pass, id)).accepted, "{entry:?}");
+        }
+        assert!(!site.check_t(id, pass) && !site.is_valid(id));
+    }
+    assert!(site.step(&mut session, Move::Collect, None, None).accepted);
+}
+
+#[test]
+fn a_request_in_the_blocking_time_gets_an_id_of_its_own() {
+    for sent_by in ["sms", "email"] {
+        let mut site = site();
+        site.add_phone("r1");
+        site.init(&device(sent_by, "S1", "r1")).unwrap();
+        site.allow(GOOD_START);
+        let own = site.verdict("hans", PIN);
+        let (mut session, _) = site.enter(Door::Portal, "hans", "", false).unwrap();
+        let in_portal = site.ask(&mut session, "S1");
+        let by_login = transaction(&site.log_in_at(
+            EntryPoint::Validate,
+            Check { serial: Some("S1".to_owned()), ..request("hans", PIN) },
+        ));
+        assert_eq!(site.state.messages.len(), 1);
+        assert!(site.tap(own.challenges()));
+        let own = transaction(&own);
+        for id in [&in_portal, &by_login, &own] {
+            for step in [Move::Collect, Move::Answer("x".into())] {
+                assert!(!site.step(&mut session, step, None, Some(id)).accepted);
+            }
+        }
+        assert!(!site.log_in_at(EntryPoint::Validate, answer("hans", "", &by_login)).accepted);
+        assert!(site.log_in_at(EntryPoint::Validate, answer("hans", "", &own)).accepted, "{sent_by}");
+    }
+}
+
+#[test]
+fn one_code_answers_one_of_the_logins_that_wait_for_it() {
+    for sent_by in ["sms", "email"] {
+        for answered in 0..2 {
+            let mut site = site();
+            site.init(&device(sent_by, "S1", "r1")).unwrap();
+            let ids = [(); 2].map(|()| transaction(&site.verdict("hans", PIN)));
+            let code = site.received_code();
+            assert!(site.check_t(&ids[answered], &code));
+            assert!(
+                !site.check_t(&ids[1 - answered], &code) && !site.is_valid(&ids[1 - answered]),
+                "{sent_by}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_code_without_a_transaction_completes_no_login_that_polls() {
+    for sent_by in ["sms", "email"] {
+        for owner_asks in [true, false] {
+            let mut site = site();
+            site.init(&device(sent_by, "S1", "r1")).unwrap();
+            if owner_asks {
+                site.log_in_at(EntryPoint::Radius, request("hans", PIN));
+            }
+            let thief = transaction(&site.verdict("hans", PIN));
+            let whole = request("hans", &format!("{PIN}{}", site.received_code()));
+            assert!(site.log_in_at(EntryPoint::Radius, whole).accepted);
+            assert!(!site.is_valid(&thief), "{sent_by}");
+        }
+    }
+}
+
+#[test]
+fn the_code_of_a_namesake_is_no_yes_for_the_user_of_the_default_realm() {
+    for entry in LOGINS {
+        let mut site = site();
+        site.state.add_user("res2", "hans", "another-hans");
+        site.enroll("N1", "his-pin", "hans", "r2");
+        site.policy(p("challenge_response=*"));
+        let id = transaction(&site.log_in_at(entry, request("hans@r2", "his-pin")));
+        assert!(!site.log_in_at(entry, at_station(answer("hans", O[0], &id), "elsewhere")).accepted);
+        assert!(!site.from("198.51.100.7").log_in_at(entry, answer("hans", O[0], &id)).accepted, "{entry:?}");
+        assert!(site.from("127.0.0.1").log_in_at(entry, answer("hans", O[0], &id)).accepted, "its opener");
+    }
+}
+
+#[test]
+fn a_challenge_of_one_realm_spares_no_pin_in_another() {
+    let mut site = site();
+    site.state.change_token("H1", |token| token.realms.clear());
+    site.policy(p("challenge_response=*")).policy(p("otppin=password").named("lax").realm("r12"));
+    let id = transaction(&site.verdict("hans@r12", PASSWORD));
+    site.no_challenge(&answer("hans@r1", O[0], &id));
+    assert!(site.state.run(&answer("hans@r12", O[0], &id)).unwrap().accepted);
+}
+
+#[test]
+fn a_check_by_serial_is_no_yes_for_another_user_and_tells_of_no_one() {
+    let mut site = site();
+    let named = |user: &str, serial: Option<&str>| {
+        CheckSerial(Check { serial: serial.map(str::to_owned), ..request(user, &format!("{PIN}{}", O[0])) })
+    };
+    assert_eq!(site.state.run(&named("eva", Some("H1"))), Ok(Verdict::default()));
+    site.enroll("M1", "x", "max", "r2");
+    site.enroll("M2", "x", "max", "r2");
+    for user in ["eva", "nobody", "max@r2"] {
+        assert_eq!(site.state.run(&named(user, None)), Ok(Verdict::default()), "{user}");
+    }
+    assert!(site.state.run(&named("hans", Some("H1"))).unwrap().accepted);
+}
+
+#[test]
+fn the_label_of_a_request_decides_nothing() {
+    for label in ["userservice/verify", "userservice/login", "admin/login", ""] {
+        let mut site = site();
+        site.state.caller.action = label.to_owned();
+        site.check("hans", O[0], false).check("hans", &format!("{PASSWORD}{}", O[0]), false);
+        site.check("hans", &format!("{PIN}{}", O[0]), true);
+    }
+}
+
+#[test]
+fn members_of_the_previous_format_level_get_no_record_that_they_cannot_read() {
+    let mut site = site();
+    site.state.set_level(4);
+    site.add_phone("r1");
+    site.init(&device("sms", "S1", "r1")).unwrap();
+    let id = transaction(&site.verdict("hans", PIN));
+    let code = site.received_code();
+    for check in [request("hans", PIN), answer("hans", &code, &id)] {
+        let decision = site.state.decide(&check);
+        assert_ne!(decision.reply.unwrap(), Verdict::default());
+        // What a transaction has read travels in the log too.
+        let read = decision.txn.expects.iter().filter_map(|read| match &read.dependency {
+            Dependency::Record(key) => Some(key),
+            Dependency::Index(_) => None,
+        });
+        let newest = read.chain(decision.txn.writes.iter().map(|(key, _)| key)).max().unwrap();
+        assert!(*newest < Key::ChallengeOrigin("".into()), "{newest:?}");
+    }
+}

@@ -1,0 +1,121 @@
+//! Limits on what one user is sent, and on what a challenge stores.
+
+use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::selfservice::enroll::SetUp;
+use tessera_core::decide::tokens::lifecycle::Reset;
+use tessera_core::decision::Refusal;
+use tessera_core::record::IndexKey;
+
+use super::*;
+use crate::policies::site::{O, answer, request, with_option};
+
+impl Site {
+    /// How many of thirty logins, spread over the entry points, are challenged.
+    fn flood(&mut self) -> usize {
+        let entries = LOGINS.into_iter().cycle().take(30);
+        entries.filter(|entry| self.log_in_at(*entry, request("hans", PIN)).challenge.is_some()).count()
+    }
+}
+
+#[test]
+fn a_user_gets_ten_prompts_until_time_passes_or_the_helpdesk_resets_them() {
+    let mut site = site();
+    site.add_phone("r1");
+    site.allow(GOOD_START);
+    assert_eq!(site.flood(), 10);
+    let (session, _) = site.enter(Door::Portal, "hans", "", false).unwrap();
+    let ask = Prove::new(Aim::SignIn, Move::Ask, Some("P1".to_owned()));
+    assert_eq!(site.errand(&session, ask).err(), Some(Refusal::SentTooOften("push prompts")));
+    site.check("hans", &format!("{PIN}{}", O[0]), true).wait(15 * 60);
+    assert_eq!(site.flood(), 10);
+    site.state.run(&Reset { selection: Selection::serial("P1") }).unwrap();
+    assert_eq!(site.flood(), 10);
+}
+
+#[test]
+fn confirmed_prompts_and_answered_messages_do_not_count() {
+    let mut site = site();
+    site.add_phone("r1");
+    site.init(&device("sms", "S1", "r1")).unwrap();
+    for _ in 0..25 {
+        let verdict = site.verdict("hans", PIN);
+        assert_eq!(verdict.challenges().len(), 2);
+        assert!(site.tap(verdict.challenges()));
+    }
+}
+
+#[test]
+fn new_tokens_do_not_reset_the_limit_on_messages() {
+    let mut site = site();
+    site.allow(GOOD_START);
+    let session = site.sign_in(Door::Portal, "eva");
+    for number in 0..30 {
+        let wish = Box::new(Init {
+            token_type: Some("sms".to_owned()),
+            phone: Some(format!("+49 170 {number}")),
+            ..Init::default()
+        });
+        let serial = site.errand(&session, SetUp::Begin { wish, replaces: None }).unwrap().serial;
+        let asked = site.errand(&session, Prove::new(Aim::Try, Move::Ask, Some(serial.to_string())));
+        assert_eq!(asked.is_ok(), number < 10);
+    }
+    assert_eq!(site.state.messages.len(), 10);
+}
+
+#[test]
+fn messages_of_all_channels_count_together_unless_no_provider_takes_them() {
+    let mut site = site();
+    for (sent_by, blocking) in [("sms", "SMSBlockingTimeout"), ("email", "EmailBlockingTimeout")] {
+        site.init(&device(sent_by, sent_by, "r1")).unwrap();
+        site.state.set(blocking, "0");
+    }
+    site.state.silent.insert("A");
+    assert_eq!(site.flood(), 0);
+    site.state.silent.clear();
+    assert_eq!((site.flood(), site.state.messages.len()), (5, 10));
+    site.wait(3600);
+    assert_eq!(site.flood(), 5);
+}
+
+#[test]
+fn notices_are_limited_too() {
+    let mut site = site();
+    site.state.delete(Key::Token("H1".into()));
+    site.allow("enrollTOTP, fresh_factor=0");
+    let session = site.sign_in(Door::Userservice, "hans");
+    for _ in 0..40 {
+        let wish = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
+        site.errand(&session, SetUp::Enroll(wish)).unwrap();
+    }
+    site.state.deliver_later();
+    assert_eq!(site.state.messages.len(), 30);
+}
+
+#[test]
+fn a_flood_of_challenges_replaces_its_own() {
+    let mut site = site();
+    site.policy(p("challenge_response=*"));
+    let own = transaction(&site.from("198.51.100.7").verdict("hans", PIN));
+    assert_eq!(site.from("203.0.113.66").flood(), 30);
+    assert_eq!(site.state.index_len(&IndexKey::ChallengesOfToken("H1".into())), 10);
+    assert!(site.state.run(&answer("hans", O[0], &own)).unwrap().accepted);
+}
+
+#[test]
+fn the_text_of_a_challenge_has_a_limit() {
+    for (token, longest) in [("push", 511), ("sms", 2048)] {
+        let mut site = site();
+        match token {
+            "push" => site.add_phone("r1"),
+            _ => drop(site.init(&device(token, "S1", "r1"))),
+        }
+        for name in ["data", "message"] {
+            let refusal = site
+                .state
+                .run(&with_option(request("hans", PIN), name, &"x".repeat(longest + 1)))
+                .unwrap_err();
+            assert!(refusal.to_string().contains(&format!("{longest} bytes")), "{refusal}");
+        }
+        site.challenge(&with_option(request("hans", PIN), "data", &"x".repeat(longest)));
+    }
+}

@@ -1,0 +1,204 @@
+//! A password alone gets no one in. The thief in these tests has the password and the PIN of hans, and none of his devices.
+
+mod administrators;
+mod challenges;
+mod limits;
+mod model;
+mod pairing;
+mod replay;
+mod waivers;
+
+use tessera_core::decide::authentication::{Source, Station};
+use tessera_core::decide::challenge::ChallengedToken;
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::phone::{DecideFreely, EnrolPhone};
+use tessera_core::decide::login::plugin::{Credential, PluginCheck};
+use tessera_core::decide::login::radius::RadiusLogin;
+use tessera_core::decide::login::second_factor::{SecondFactor, SecondStep};
+use tessera_core::decide::login::validate::{Check, Verdict};
+use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Proven};
+use tessera_core::decide::selfservice::session::Presented;
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
+use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::system::gateway::SetGateway;
+use tessera_core::facts::Administrator;
+use tessera_core::record::{EntryPoint, Key, Record, Stage};
+use tessera_core::settings::security;
+use tessera_core::state::StateRead as _;
+use tessera_core::token::init::{Init, SeedSource, Shown};
+
+use super::site::{Site, init_request, p};
+use crate::phone::{PUBLIC, signed};
+use crate::state::TestState;
+
+const PASSWORD: &str = "pw-hans";
+const PIN: &str = "1234";
+const ADMINS: &str = "linotp_admins";
+const LOGINS: [EntryPoint; 3] = [EntryPoint::Validate, EntryPoint::Radius, EntryPoint::Plugin];
+
+/// The self-service policy that the manual recommends.
+const GOOD_START: &str =
+    "mfa_login, mfa_passOnNoToken, enrollTOTP, enrollTAN, enrollSMS, verify, disable, delete";
+
+/// A site with the settings of a new cluster, two RADIUS clients, and no administrator signed in.
+fn site() -> Site {
+    let mut site = Site::new();
+    for switch in [security::USERSERVICE_FACTOR, security::ADMIN_TOKEN_PIN] {
+        site.state.set(switch, "True");
+    }
+    for (name, address) in [("vpn", "192.0.2.1"), ("wlan", "192.0.2.2")] {
+        let gateway = SetGateway {
+            name: name.to_owned(),
+            addresses: Some(address.to_owned()),
+            ..SetGateway::default()
+        };
+        site.state.run(&gateway).unwrap();
+    }
+    site.provider("sms", "A");
+    site.provider("email", "A");
+    site.state.caller.administrator = None;
+    site
+}
+
+/// The same check from a caller behind the client.
+fn at_station(check: Check, station: &str) -> Check {
+    Check { source: Source { station: Station::new(station), ..Source::default() }, ..check }
+}
+
+/// The transaction that a verdict has opened.
+#[track_caller]
+fn transaction(verdict: &Verdict) -> String {
+    verdict.challenge.as_ref().expect("a challenge").transaction_id().to_string()
+}
+
+/// An enrollment for hans, of a type whose seed is not given.
+fn device(token_type: &str, serial: &str, realm: &str) -> Init {
+    Init {
+        token_type: Some(token_type.to_owned()),
+        seed: SeedSource::default(),
+        phone: Some("+49 170 111".to_owned()),
+        email_address: Some("hans@example.org".to_owned()),
+        ..init_request(serial, PIN, "hans", realm)
+    }
+}
+
+impl Site {
+    /// Sends a check to one of the entry points for logins. A refusal is a no, as it is for clients.
+    fn log_in_at(&mut self, entry: EntryPoint, check: Check) -> Verdict {
+        let verdict = match entry {
+            EntryPoint::Validate => self.state.run(&check),
+            EntryPoint::Plugin => {
+                let request = PluginCheck { credential: Credential::Named(check), works_offline: false };
+                self.state.run(&request).map(|told| told.verdict)
+            }
+            EntryPoint::Radius => self.state.run(&RadiusLogin {
+                gateway: check.source.gateway.unwrap_or_else(|| "vpn".to_owned()),
+                user: check.user.user,
+                password: check.pass,
+                state: check.transaction_id,
+                station: check.source.station.map(|station| station.as_str().to_owned()),
+                repeat_key: check.repeat_key,
+            }),
+            EntryPoint::Portal | EntryPoint::Userservice | EntryPoint::Admin => {
+                panic!("{entry:?} takes no checks")
+            }
+        };
+        verdict.unwrap_or_default()
+    }
+
+    /// The first step of the self-service, with the password of hans.
+    fn enter(&mut self, door: Door, login: &str, otp: &str, at_once: bool) -> Option<(Presented, Stage)> {
+        let typed =
+            Typed { login: login.to_owned(), realm: None, password: PASSWORD.into(), otp: otp.into() };
+        let credentials = if at_once { Credentials::AtOnce(typed) } else { Credentials::Password(typed) };
+        let (issued, stage) = self.state.run(&SignIn { door, credentials }).ok()??;
+        Some((Presented { door, secret: issued.secret }, stage))
+    }
+
+    /// A step of signing in, after which the session may have a new secret.
+    fn step(
+        &mut self,
+        session: &mut Presented,
+        step: Move,
+        serial: Option<&str>,
+        transaction: Option<&str>,
+    ) -> Proven {
+        let prove = Prove::new(Aim::SignIn, step, serial.map(str::to_owned));
+        let proven = self
+            .errand(session, Prove { transaction: transaction.map(str::to_owned), ..prove })
+            .unwrap_or_default();
+        if let Some(issued) = &proven.issued {
+            session.secret = issued.secret.clone();
+        }
+        proven
+    }
+
+    /// Asks for a challenge of one token in a session, and returns its transaction.
+    #[track_caller]
+    fn ask(&mut self, session: &mut Presented, serial: &str) -> String {
+        let asked = self.step(session, Move::Ask, Some(serial), None).asked.unwrap();
+        asked.challenge.unwrap().transaction_id().to_string()
+    }
+
+    /// The second step of an administrator whose password a resolver has accepted.
+    fn administer(&mut self, resolver: &str, otp: &str) -> SecondStep {
+        let administrator = Administrator {
+            login: "hans".to_owned(),
+            folded: None,
+            realm: ADMINS.to_owned(),
+            resolver: TestState::spec(resolver),
+        };
+        self.state.run(&SecondFactor { administrator, otp: Some(otp.into()), transaction: None }).unwrap()
+    }
+
+    /// Gives hans the push token `P1` with the privacyIDEA Authenticator, on which a tap confirms.
+    fn add_phone(&mut self, realm: &str) {
+        let action =
+            "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push, push_confirmation=plain";
+        self.policy(p(action).named("phones"))
+            .policy(p("push_app=privacyidea").named("app").scope("enrollment"));
+        let enrolled = self.state.run(&device("push", "P1", realm)).unwrap();
+        let (_, Shown::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
+        let credential =
+            url.expose().split(['?', '&']).find_map(|pair| pair.strip_prefix("enrollment_credential="));
+        let phone = EnrolPhone {
+            serial: "P1".to_owned(),
+            credential: credential.unwrap().into(),
+            public_key: PUBLIC.to_owned(),
+        };
+        self.state.run(&phone).unwrap();
+        let first = Check {
+            serial: Some("P1".to_owned()),
+            user: UserParams::default(),
+            ..super::site::request("", PIN)
+        };
+        let verdict = self.state.run(&first).unwrap();
+        assert!(self.tap(verdict.challenges()));
+    }
+
+    /// What the phone shows for one of these challenges: its nonce and its text.
+    fn prompt(&self, challenges: &[ChallengedToken]) -> Option<(String, String)> {
+        let asked = challenges.iter().find(|asked| asked.token_type == "push")?;
+        let Record::Challenge(stored) =
+            self.state.record(&Key::Challenge(asked.transaction_id.clone()))?.record
+        else {
+            return None;
+        };
+        let data: serde_json::Value = serde_json::from_str(&stored.data).unwrap();
+        let member = |name: &str| data["question"][name].as_str().unwrap().to_owned();
+        stored.open.then(|| (member("nonce"), member("question")))
+    }
+
+    /// Hans confirms the prompt of this login; false if there is none.
+    fn tap(&mut self, challenges: &[ChallengedToken]) -> bool {
+        let Some((nonce, _)) = self.prompt(challenges) else { return false };
+        let signature = signed(&format!("{nonce}|P1"));
+        let decision = DecideFreely { serial: "P1".to_owned(), nonce, signature, ..DecideFreely::default() };
+        self.state.run(&decision).unwrap().is_taken
+    }
+
+    /// The code in the newest message.
+    fn received_code(&self) -> String {
+        self.state.messages.last().unwrap().content.otp.expose().to_owned()
+    }
+}

@@ -1,0 +1,50 @@
+//! A model of hans and a thief, run against drawn configurations and sequences of requests at all entry points.
+//!
+//! The thief has the password and the PIN, and may also be the namesake of hans in the realm `partners`. The model knows only
+//! which policies name which realm, and what hans has confirmed:
+//!
+//! * The thief gets no success, session, seed or token, except in a realm that a policy names and where hans has no token.
+//! * Hans never has more successes than confirmations.
+//!
+//! `TESSERA_MODEL_WORLDS` draws more worlds than the test does by itself.
+
+mod owner;
+mod thief;
+mod world;
+
+use self::world::World;
+
+const WORLDS: u32 = 200;
+const STEPS: usize = 60;
+
+#[test]
+fn a_password_alone_gets_no_one_in() {
+    let worlds = std::env::var("TESSERA_MODEL_WORLDS").map_or(WORLDS, |number| number.parse().unwrap());
+    let mut reached = std::collections::BTreeSet::new();
+    for seed in 0..worlds {
+        let mut world = World::draw(seed);
+        let (mut owner, mut thief) = (owner::Owner::default(), thief::Thief::default());
+        for _ in 0..STEPS {
+            match world.below(20) {
+                0 => world.change_outage(),
+                1..9 => owner.act(&mut world),
+                _ => thief.act(&mut world),
+            }
+        }
+        reached.append(&mut world.reached);
+    }
+    // A model in which everything is refused would prove nothing.
+    let expected = [
+        "the namesake logs in as himself",
+        "the owner signs in at Admin",
+        "the owner signs in at Plugin",
+        "the owner signs in at Portal",
+        "the owner signs in at Radius",
+        "the owner signs in at Userservice",
+        "the owner signs in at Validate",
+        "the owner taps",
+        "the thief gets a seed in a named realm",
+        "the thief logs in to a named realm",
+    ];
+    assert_eq!(Vec::from_iter(reached), expected);
+}

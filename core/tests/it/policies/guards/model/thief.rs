@@ -1,0 +1,161 @@
+//! The thief. He uses every transaction, session and seed that he was ever given, at every entry point.
+
+use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+
+use super::world::{NAMESAKE_PIN, REALMS, World};
+use crate::policies::guards::*;
+use crate::policies::site::{answer, request};
+use crate::tokens::OTPS;
+
+#[derive(Default)]
+pub(super) struct Thief {
+    /// Transactions, each with the entry point and the request that opened it.
+    transactions: Vec<(String, EntryPoint, Check)>,
+    sessions: Vec<(Presented, &'static str)>,
+    seeds: Vec<String>,
+    /// The counter of the namesake's key fob.
+    counter: usize,
+}
+
+impl Thief {
+    pub(super) fn act(&mut self, world: &mut World) {
+        match world.below(12) {
+            0..3 => self.begin(world),
+            3..7 if !self.transactions.is_empty() => self.go_on(world),
+            7 | 8 if !self.sessions.is_empty() => self.use_session(world),
+            9 => self.administer(world),
+            10 => self.be_namesake(world),
+            _ => self.sign_in(world),
+        }
+    }
+
+    /// Something that he can type.
+    fn guess(&self, world: &mut World) -> String {
+        match self.seeds.last().filter(|_| world.below(2) == 0) {
+            Some(seed) => format!("{}{}", world.pick(&["", PASSWORD]), world.site.code(seed)),
+            None => world.pick(&["", "", "x", PIN, PASSWORD]).to_owned(),
+        }
+    }
+
+    fn begin(&mut self, world: &mut World) {
+        let realm = world.pick(&[world.home, world.home, "office", "wifi", "lab", ADMINS]);
+        let pass = if world.below(4) == 0 {
+            self.guess(world)
+        } else {
+            world.pick(&[world.secret, PASSWORD]).to_owned()
+        };
+        let mut check = world.calling(request(&format!("hans@{realm}"), &pass));
+        check.user.res_conf =
+            world.pick(&[None, None, None, Some("res1"), Some("mirror")]).map(str::to_owned);
+        let entry = world.pick(&LOGINS);
+        self.send(world, entry, check);
+    }
+
+    fn go_on(&mut self, world: &mut World) {
+        let recent = self.transactions.len().saturating_sub(4);
+        let (id, mut entry, first) = world.pick(&self.transactions[recent..]);
+        let mut check = Check {
+            transaction_id: Some(id.clone()),
+            pass: Some(self.guess(world).as_str().into()),
+            ..first
+        };
+        if world.below(3) == 0 {
+            entry = world.pick(&LOGINS);
+            check.user = UserParams::login(world.pick(&["hans", "hans@office", "hans@wifi", "hans@lab"]));
+            check = world.calling(check);
+        }
+        self.send(world, entry, check);
+        if self.seeds.is_empty() {
+            let is_valid = world.site.is_valid(&id);
+            world.require(!is_valid, "a client that polls lets the thief in");
+        }
+    }
+
+    fn send(&mut self, world: &mut World, entry: EntryPoint, check: Check) {
+        let (user, pass) = (&check.user, check.pass.as_ref().unwrap().expose());
+        world.tell(format!("thief sends {pass:?} as {user:?} to {entry:?} for {:?}", check.transaction_id));
+        let (rows, verdict) = (world.site.state.audit.len(), world.site.log_in_at(entry, check.clone()));
+        let realm = world.site.state.audit[rows].realm.to_string();
+        let is_handed_out = world.handed_out.contains(&realm.as_str());
+        if verdict.accepted {
+            world.require(is_handed_out || world.waived.contains(&realm.as_str()), "the thief logs in");
+            world.reached.insert("the thief logs in to a named realm".to_owned());
+        }
+        for asked in verdict.challenges() {
+            world.require(
+                is_handed_out || world.tokens.contains(&asked.serial.as_str()),
+                "the thief gets a token",
+            );
+            if let Some(seed) = asked.seed() {
+                self.seeds.push(seed.to_owned());
+                world.reached.insert("the thief gets a seed in a named realm".to_owned());
+            }
+            self.transactions.push((asked.transaction_id.to_string(), entry, check.clone()));
+        }
+    }
+
+    fn sign_in(&mut self, world: &mut World) {
+        let (door, realm) = (world.pick(&[Door::Portal, Door::Userservice]), world.pick(&REALMS));
+        let otp = if world.below(2) == 0 { self.guess(world) } else { String::new() };
+        let at_once = world.below(4) == 0;
+        world.tell(format!("thief signs in to {realm} at {door:?} with {otp:?}, at once: {at_once}"));
+        let Some((session, stage)) = world.site.enter(door, &format!("hans@{realm}"), &otp, at_once) else {
+            return;
+        };
+        let may_enter = !world.has_mfa_login || world.handed_out.contains(&realm);
+        world.require(stage == Stage::Password || may_enter, "the thief has a session");
+        self.sessions.push((session, realm));
+    }
+
+    fn use_session(&mut self, world: &mut World) {
+        let (guess, serial) = (self.guess(world), world.pick(&world.tokens.clone()));
+        let id = self.transactions.last().map(|(id, ..)| id.clone());
+        let (session, realm) = self.sessions.last_mut().unwrap();
+        let mut gains = false;
+        for step in [Move::Collect, Move::Answer(guess.as_str().into()), Move::Ask] {
+            world.tell(format!("thief tries {step:?} in {realm} with {serial} and {id:?}"));
+            let named = Some(serial).filter(|_| matches!(step, Move::Ask) || world.below(2) == 0);
+            let proven = world.site.step(session, step, named, id.as_deref());
+            gains |= proven.accepted;
+            if let Some(asked) = proven.asked.and_then(|asked| asked.challenge) {
+                let login = request(&format!("hans@{realm}"), "");
+                self.transactions.push((asked.transaction_id().to_string(), EntryPoint::Validate, login));
+            }
+        }
+        gains |= world.site.begin(session, "totp", None).is_ok();
+        world.require(!gains || world.handed_out.contains(realm), "the thief has a second factor or a seed");
+        let delete = ChangeToken { serial: Some(serial.to_owned()), change: Change::Delete };
+        let has_deleted = world.site.errand(session, delete).is_ok();
+        world.require(!has_deleted, "the thief deletes a token");
+    }
+
+    fn administer(&self, world: &mut World) {
+        let otp = self.guess(world);
+        world.tell(format!("thief signs in as an administrator with {otp:?}"));
+        let step = world.site.administer("res1", &otp);
+        world.require(
+            !matches!(step, SecondStep::Right | SecondStep::NotNeeded),
+            "the thief is an administrator",
+        );
+    }
+
+    /// He opens a challenge as himself, and hands it to a client that means the hans of the default realm.
+    fn be_namesake(&mut self, world: &mut World) {
+        let (entry, Some(code)) = (world.pick(&LOGINS), OTPS.get(self.counter)) else { return };
+        let opened = world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", NAMESAKE_PIN));
+        if !opened.challenges().iter().any(|asked| asked.serial.as_str() == "N1") {
+            return;
+        }
+        let foreign = world.calling(answer("hans", code, &transaction(&opened)));
+        self.send(world, entry, foreign);
+        if world
+            .site
+            .from("203.0.113.66")
+            .log_in_at(entry, answer("hans@partners", code, &transaction(&opened)))
+            .accepted
+        {
+            self.counter += 1;
+            world.reached.insert("the namesake logs in as himself".to_owned());
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! A drawn configuration, and the little that the model knows about it.
+
+use std::collections::BTreeSet;
+
+use tessera_core::facts::Random;
+
+use crate::policies::guards::*;
+use crate::tokens::{SEED, init};
+
+/// The realms in which hans exists. The first is the default realm.
+pub(super) const REALMS: [&str; 3] = ["office", "wifi", "lab"];
+pub(super) const NAMESAKE_PIN: &str = "other-pin";
+
+pub(super) struct World {
+    pub(super) site: Site,
+    random: Random,
+    /// The realm of his tokens, and their serials.
+    pub(super) home: &'static str,
+    pub(super) tokens: Vec<&'static str>,
+    /// What he types before an OTP.
+    pub(super) secret: &'static str,
+    pub(super) has_mfa_login: bool,
+    /// Other realms that a policy names to waive the token, and to hand out a token.
+    pub(super) waived: Vec<&'static str>,
+    pub(super) handed_out: Vec<&'static str>,
+    /// The kinds of success that have occurred.
+    pub(super) reached: BTreeSet<String>,
+    /// What has happened so far, for the message of a failure.
+    story: Vec<String>,
+}
+
+impl World {
+    pub(super) fn draw(seed: u32) -> Self {
+        let mut entropy = [0; 32];
+        entropy[..4].copy_from_slice(&seed.to_be_bytes());
+        let mut world = Self {
+            site: site(),
+            random: Random::new(&entropy),
+            home: REALMS[0],
+            tokens: Vec::new(),
+            secret: PIN,
+            has_mfa_login: false,
+            waived: Vec::new(),
+            handed_out: Vec::new(),
+            reached: BTreeSet::new(),
+            story: vec![format!("world {seed}")],
+        };
+        world.draw_realms();
+        world.draw_tokens();
+        world.draw_policies();
+        world
+    }
+
+    /// The resolvers `res1` and `mirror` know hans under one id; `res2` has his namesake.
+    fn draw_realms(&mut self) {
+        self.site.state.delete(Key::Token("H1".into()));
+        self.site.mirror_hans();
+        self.site.state.add_user("res2", "hans", "another-hans");
+        for realm in REALMS {
+            let resolvers =
+                self.pick::<&[&str]>(&[&["res1"], &["mirror"], &["res1", "mirror"], &["mirror", "res1"]]);
+            self.site.state.add_realm(realm, resolvers);
+            self.tell(format!("realm {realm}: {resolvers:?}"));
+        }
+        let resolvers = self.pick::<&[&str]>(&[&["res1"], &["res1", "mirror"], &["res2", "res1"]]);
+        self.site.state.add_realm(ADMINS, resolvers);
+        self.site.state.add_realm("partners", &["res2"]);
+        self.site.state.set("DefaultRealm", REALMS[0]);
+        self.tell(format!("administrators: {resolvers:?}"));
+    }
+
+    fn draw_tokens(&mut self) {
+        self.home = self.pick(&["office", "office", "wifi"]);
+        self.tokens = self
+            .pick::<&[&str]>(&[&["H1"], &["P1"], &["S1"], &["P1", "S1"], &["H1", "P1"], &["H1", "P1", "S1"]])
+            .to_vec();
+        for serial in self.tokens.clone() {
+            match serial {
+                "H1" => self.site.enroll("H1", PIN, "hans", self.home),
+                "P1" => self.site.add_phone(self.home),
+                _ => drop(self.site.init(&device("sms", "S1", self.home)).unwrap()),
+            }
+            // A lock would end the interesting part of a run.
+            self.site.state.change_token(serial, |token| token.fail_count_max = 1000);
+        }
+        self.site.init(&init("N1", SEED, NAMESAKE_PIN, "hans@partners")).unwrap();
+        self.site.wait(1);
+        self.tell(format!("tokens {:?} in {}", self.tokens, self.home));
+    }
+
+    fn draw_policies(&mut self) {
+        self.policy("mfa_login", "authentication", ADMINS);
+        for (action, scope) in [
+            ("passthru", "authentication"),
+            ("passOnNoToken", "authentication"),
+            ("autoenrollment=totp", "enrollment"),
+        ] {
+            let Some(realm) = self.pick(&[None, None, Some("*"), Some("*"), Some("office"), Some("lab")])
+            else {
+                continue;
+            };
+            self.policy(action, scope, realm);
+            if realm != "*" && realm != self.home {
+                if scope == "enrollment" { &mut self.handed_out } else { &mut self.waived }.push(realm);
+            }
+        }
+        let portal = self.pick(&["mfa_login, mfa_passOnNoToken, ", "mfa_login, ", ""]);
+        self.has_mfa_login = !portal.is_empty();
+        self.policy(&format!("{portal}enrollTOTP, verify, delete"), "selfservice", "*");
+        if self.below(2) == 0 {
+            self.secret = PASSWORD;
+            self.policy("otppin=password", "authentication", "office, wifi, lab");
+        }
+        if self.below(4) > 0 {
+            self.policy("challenge_response=*", "authentication", "*");
+        }
+        if self.below(8) == 0 {
+            self.policy("setrealm=office", "authorization", "*");
+        }
+        if self.below(4) == 0 {
+            self.site.state.set("PassOnUserNoToken", "True");
+            self.tell("PassOnUserNoToken".to_owned());
+        }
+    }
+
+    fn policy(&mut self, action: &str, scope: &str, realm: &str) {
+        self.site.policy(p(action).named(&format!("p{}", self.story.len())).scope(scope).realm(realm));
+        self.tell(format!("policy {action} for {realm}"));
+    }
+
+    pub(super) fn change_outage(&mut self) {
+        let down = self.pick(&[None, None, None, Some("res1"), Some("mirror"), Some("res2")]);
+        self.site.state.unavailable = down.map(TestState::spec).into_iter().collect();
+        self.tell(format!("unavailable: {down:?}"));
+    }
+
+    /// A check from an address and a station that owner and thief may share.
+    pub(super) fn calling(&mut self, check: Check) -> Check {
+        let client = self.pick(&["192.0.2.1", "192.0.2.1", "192.0.2.1", "198.51.100.7"]);
+        self.site.from(client);
+        at_station(check, self.pick(&["", "", "", "laptop"]))
+    }
+
+    pub(super) fn below(&mut self, bound: u32) -> u32 {
+        self.random.below(bound)
+    }
+
+    pub(super) fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
+        choices[usize::try_from(self.below(choices.len().try_into().unwrap())).unwrap()].clone()
+    }
+
+    pub(super) fn tell(&mut self, event: String) {
+        self.story.push(event);
+    }
+
+    #[track_caller]
+    pub(super) fn require(&self, holds: bool, violation: &str) {
+        assert!(holds, "{violation}, after:\n{}\n{:?}", self.story.join("\n"), self.site.state.last_audit());
+    }
+}

@@ -1,0 +1,125 @@
+//! Only the phone that has read a token's pairing URL can pair with it, and only for a while.
+
+use data_encoding::BASE64URL_NOPAD;
+use tessera_core::decide::login::phone::Pair;
+use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::selfservice::account::ListTokens;
+use tessera_core::decide::tokens::unpair::Unpair;
+
+use super::*;
+use crate::phone::{PushPhone, QrPhone};
+use crate::policies::site::{O, answer};
+
+const PHONE: QrPhone = QrPhone([1; 32]);
+
+fn with_urls() -> Site {
+    let mut site = site();
+    let names = ["qrtoken_pairing", "qrtoken_challenge", "pushtoken_pairing", "pushtoken_challenge"];
+    site.policy(p(&names.map(|name| format!("{name}_callback_url=https://otp.example.com/")).join(", ")));
+    site
+}
+
+/// The URL of one token with the key and partition of another one's.
+fn with_key_of(url: &str, other: &str) -> String {
+    let read =
+        |url: &str| BASE64URL_NOPAD.decode(url.strip_prefix("lseqr://pair/").unwrap().as_bytes()).unwrap();
+    format!("lseqr://pair/{}", BASE64URL_NOPAD.encode(&[&read(other)[..42], &read(url)[42..]].concat()))
+}
+
+impl Site {
+    fn pairing_url(&mut self, request: &Init) -> String {
+        let enrolled = self.state.run(request).unwrap();
+        let (_, Shown::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
+        url.expose().to_owned()
+    }
+
+    fn pairs(&mut self, token_type: &str, url: &str) -> bool {
+        let response =
+            if token_type == "qr" { PHONE.pair(url) } else { PushPhone([3; 32]).pair(url, "address") };
+        self.state.run(&Pair { response: Some(response) }).is_ok()
+    }
+
+    /// Gives hans the working token `Q1`, and returns its pairing URL.
+    fn add_qr_phone(&mut self) -> String {
+        let url = self.pairing_url(&device("qr", "Q1", "r1"));
+        assert!(self.pairs("qr", &url));
+        let verdict = self.verdict("hans", PIN);
+        let code = PHONE.read(&verdict.challenges()[0].message, 8).2;
+        assert!(self.state.run(&answer("hans", &code, &transaction(&verdict))).unwrap().accepted);
+        url
+    }
+}
+
+#[test]
+fn the_serial_and_another_pairing_url_are_not_enough() {
+    for token_type in ["qr", "push"] {
+        let mut site = with_urls();
+        let own = site.pairing_url(&device(token_type, "T1", "r1"));
+        let other =
+            site.pairing_url(&Init { user: UserParams::login("eva"), ..device(token_type, "T2", "") });
+        assert!(!site.pairs(token_type, &with_key_of(&own, &other)), "{token_type}");
+        assert!(site.pairs(token_type, &own));
+    }
+}
+
+#[test]
+fn a_pairing_url_ends_after_an_hour_or_with_the_next_one() {
+    for token_type in ["qr", "push"] {
+        let mut site = with_urls();
+        let [replaced, late] = [(); 2].map(|()| site.pairing_url(&device(token_type, "T1", "r1")));
+        assert!(!site.pairs(token_type, &replaced));
+        site.wait(3601);
+        assert!(!site.pairs(token_type, &late));
+        let fresh = site.pairing_url(&device(token_type, "T1", "r1"));
+        site.wait(3600);
+        assert!(site.pairs(token_type, &fresh));
+    }
+}
+
+#[test]
+fn an_unpaired_token_with_a_shared_key_waits_for_a_new_enrollment() {
+    let mut site = with_urls();
+    site.state.set("policy_action_validation", "False");
+    site.policy(p("partition=0").named("shared").scope("enrollment"));
+    let url = site.add_qr_phone();
+    site.state.run(&Unpair { selection: Selection::serial("Q1") }).unwrap();
+    assert!(!site.pairs("qr", &url));
+    site.add_qr_phone();
+}
+
+#[test]
+fn an_unpaired_token_is_still_a_second_factor() {
+    let mut site = with_urls();
+    site.state.delete(Key::Token("H1".into()));
+    site.add_qr_phone();
+    site.allow(GOOD_START);
+    site.state.run(&Unpair { selection: Selection::serial("Q1") }).unwrap();
+    assert_eq!(site.enter(Door::Portal, "hans", "", false).unwrap().1, Stage::Password);
+}
+
+#[test]
+fn generated_serials_of_phones_cannot_be_guessed() {
+    let mut site = with_urls();
+    for token_type in ["qr", "push"] {
+        let serial = site.init(&Init { serial: None, ..device(token_type, "", "r1") }).unwrap();
+        assert_eq!(serial.len(), "LSQR0001".len() + 20, "{serial}");
+    }
+}
+
+#[test]
+fn waiting_tokens_are_listed_only_after_the_second_factor() {
+    for action in ["mfa_login, verify", "verify"] {
+        let mut site = with_urls();
+        site.pairing_url(&device("qr", "Q1", "r1"));
+        site.allow(action);
+        let (mut session, stage) = site.enter(Door::Userservice, "hans", "", false).unwrap();
+        assert_eq!(site.errand(&session, ListTokens).unwrap().len(), 1, "{action}");
+        if stage == Stage::Password {
+            site.step(&mut session, Move::Answer(O[0].into()), None, None);
+        } else {
+            site.errand(&session, Prove::new(Aim::Try, Move::Answer(O[0].into()), Some("H1".to_owned())))
+                .unwrap();
+        }
+        assert_eq!(site.errand(&session, ListTokens).unwrap().len(), 2, "{action}");
+    }
+}

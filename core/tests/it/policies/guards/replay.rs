@@ -1,0 +1,65 @@
+//! The last accepted OTP, sent again, is rejected and locks nothing.
+
+use super::*;
+use crate::policies::site::{O, answer};
+
+impl Site {
+    /// Logs in once, sends the same twenty more times, and expects no failure on any token.
+    #[track_caller]
+    fn reconnect(&mut self, pass: &str, serials: &[&str]) {
+        self.check("hans", pass, true);
+        for _ in 0..20 {
+            self.check("hans", pass, false).wait(3600);
+        }
+        assert!(serials.iter().all(|serial| self.failures(serial) == 0), "{serials:?}");
+    }
+}
+
+#[test]
+fn a_client_that_reconnects_locks_no_token_of_the_user() {
+    for (mode, pin) in [("token_pin", PIN), ("password", PASSWORD), ("only_otp", "")] {
+        let mut site = site();
+        site.policy(p(&format!("otppin={mode}")));
+        let totp = Init { seed: SeedSource { given: None, generate: true }, ..device("totp", "T1", "r1") };
+        let url = site.state.run(&totp).unwrap().otpauth_url.unwrap();
+        site.reconnect(&format!("{pin}{}", O[0]), &["H1", "T1"]);
+        let code = site.code(url.expose());
+        site.reconnect(&format!("{pin}{code}"), &["H1", "T1"]);
+    }
+}
+
+#[test]
+fn sent_codes_and_recovery_codes_are_recognized_too() {
+    for sent_by in ["sms", "email"] {
+        let mut site = site();
+        site.init(&device(sent_by, "S1", "r1")).unwrap();
+        site.verdict("hans", PIN);
+        site.reconnect(&format!("{PIN}{}", site.received_code()), &["H1", "S1"]);
+    }
+    let mut site = site();
+    let printed = site.state.run(&device("tan", "R1", "r1")).unwrap();
+    let (_, Shown::Json(codes)) = &printed.detail[0] else { panic!("no codes") };
+    let codes: Vec<String> = serde_json::from_str(codes).unwrap();
+    for number in [7, 2] {
+        site.reconnect(&format!("{PIN}{}", codes[number]), &["H1", "R1"]);
+    }
+}
+
+#[test]
+fn the_answer_to_a_challenge_can_be_repeated_without_a_failure() {
+    let mut site = site();
+    site.policy(p("challenge_response=*"));
+    let sent = answer("hans", O[0], &transaction(&site.verdict("hans", PIN)));
+    assert!(site.state.run(&sent).unwrap().accepted);
+    assert_eq!(site.no_challenge(&sent).failures("H1"), 0);
+}
+
+#[test]
+fn an_old_otp_buys_no_guess_and_clears_no_failure() {
+    let mut site = site();
+    let whole = |counter: usize| format!("{PIN}{}", O[counter]);
+    site.check("hans", &whole(0), true).check("hans", &whole(1), true);
+    assert_eq!(site.check("hans", &format!("0000{}", O[1]), false).failures("H1"), 1, "a guess at the PIN");
+    assert_eq!(site.check("hans", &whole(0), false).failures("H1"), 2, "not the last one");
+    assert_eq!(site.check("hans", &whole(1), false).failures("H1"), 2);
+}

@@ -1,0 +1,203 @@
+//! Rules for users without a token do not apply to a person who has one somewhere.
+
+use tessera_core::decide::selfservice::account::{ListTokens, ShowAccount};
+use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::enroll::SetUp;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::Question;
+
+use super::*;
+use crate::policies::site::{O, answer, request};
+
+/// Actions that let a password in or hand out a token, with their scopes.
+const WAIVERS: [(&str, &str); 4] = [
+    ("passthru", "authentication"),
+    ("passOnNoToken", "authentication"),
+    ("autoenrollment=totp", "enrollment"),
+    ("autoenrollment=sms", "enrollment"),
+];
+
+impl Site {
+    /// Whether a check gets a yes, a seed or the challenge of a new token.
+    fn is_waived(&mut self, check: Check) -> bool {
+        let verdict = self.log_in_at(EntryPoint::Validate, check);
+        verdict.accepted || verdict.challenge.is_some()
+    }
+
+    /// Adds hans, with the same id, to a second resolver.
+    pub(super) fn mirror_hans(&mut self) {
+        self.add_user("mirror", "hans", &[("mobile", "+49 170 111")]);
+    }
+}
+
+#[test]
+fn another_realm_waives_the_token_only_if_the_policy_names_it() {
+    for (action, scope) in WAIVERS {
+        for resolver in ["res1", "mirror"] {
+            for (realm, is_waived) in [("*", false), ("wifi", true)] {
+                let mut site = site();
+                site.mirror_hans();
+                site.state.add_realm("wifi", &[resolver]);
+                site.policy(p(action).scope(scope).realm(realm));
+                assert_eq!(
+                    site.is_waived(request("hans@wifi", PASSWORD)),
+                    is_waived,
+                    "{action} {resolver} {realm}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn another_realm_assigns_no_stock_token_and_forwards_no_login() {
+    let mut site = site();
+    site.state.add_realm("wifi", &["res1"]);
+    site.enroll("STOCK", "", "", "wifi");
+    site.state.change_token("STOCK", |token| token.realms = vec!["wifi".into()]);
+    site.policy(p("autoassignment").scope("enrollment"));
+    site.policy(p("forward_server=https://old.example.org/validate/check, forward_on_no_token").named("old"));
+    site.check("hans@wifi", &format!("{PASSWORD}{}", O[0]), false);
+    assert!(!site.state.asked.iter().any(|question| matches!(question, Question::AskServer { .. })));
+    site.check("eva@wifi", &format!("pw-eva{}", O[0]), true);
+}
+
+#[test]
+fn an_outage_waives_nothing_and_blocks_only_those_it_concerns() {
+    let mut site = site();
+    site.mirror_hans();
+    site.add_user("mirror", "otto", &[]);
+    site.state.add_realm("wifi", &["mirror"]);
+    site.policy(p("passthru")).state.unavailable.insert(TestState::spec("res1"));
+    site.check("hans@wifi", PASSWORD, false).check("otto@wifi", "pw-otto", true);
+}
+
+#[test]
+fn the_same_number_under_another_login_is_another_person() {
+    let mut site = site();
+    site.state.add_user("res2", "otto", "id-hans");
+    site.policy(p("passthru")).check("otto@r2", "otto-password", true);
+}
+
+#[test]
+fn the_same_guid_under_another_login_is_the_same_person() {
+    let (mut site, guid) = (site(), "0f8fad5b-d9cb-469f-a165-70867728950e");
+    site.state.add_user("res1", "anna", guid);
+    site.state.add_user("res2", "a.schmidt", guid);
+    site.policy(p("passthru")).check("a.schmidt@r2", "a.schmidt-password", true);
+    site.enroll("A1", PIN, "anna", "r1");
+    site.check("a.schmidt@r2", "a.schmidt-password", false);
+}
+
+#[test]
+fn naming_a_resolver_hides_no_token() {
+    for (action, scope) in WAIVERS {
+        for id in ["id-hans", "another-id"] {
+            let mut site = site();
+            site.state.add_user("res2", "hans", id);
+            site.state.directory.last_mut().unwrap().password = PASSWORD.to_owned();
+            site.state.add_realm("r1", &["res2", "res1"]);
+            site.policy(p(action).scope(scope).realm("r1"));
+            let mut check = request("hans", PASSWORD);
+            check.user.res_conf = Some("res2".to_owned());
+            assert!(!site.is_waived(check.clone()), "{action} {id}");
+            site.state.unavailable.insert(TestState::spec("res1"));
+            assert!(!site.is_waived(check), "{action} {id}, in an outage");
+        }
+    }
+}
+
+#[test]
+fn naming_a_resolver_makes_no_user_unknown() {
+    let mut site = site();
+    site.state.set("PassOnUserNotFound", "True");
+    let mut check = request("hans@r12", "anything");
+    check.user.res_conf = Some("res2".to_owned());
+    assert!(!site.is_waived(check));
+    site.check("nobody", "anything", true);
+}
+
+#[test]
+fn a_login_cannot_finish_its_token_once_the_user_has_one_in_another_realm() {
+    let mut site = site();
+    site.policy(p("autoenrollment=totp").scope("enrollment"));
+    let begun = site.verdict("eva@r12", "pw-eva");
+    site.enroll("E1", PIN, "eva", "r1");
+    let code = site.code(begun.challenges()[0].seed().unwrap());
+    site.no_challenge(&answer("eva@r12", &code, &transaction(&begun)));
+}
+
+#[test]
+fn the_portal_of_another_realm_asks_for_the_token_first() {
+    for (realm, door) in [("*", Door::Portal), ("r12", Door::Portal), ("*", Door::Userservice)] {
+        let mut site = site();
+        site.policy(p(GOOD_START).scope("selfservice").realm(realm));
+        let (mut session, stage) = site.enter(door, "hans@r12", "", false).unwrap();
+        assert_eq!(stage, Stage::Password);
+        assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::NoSession));
+        assert!(site.step(&mut session, Move::Answer(O[0].into()), None, None).accepted);
+        assert!(site.errand(&session, ShowAccount).unwrap().tokens.is_empty(), "H1 is not managed here");
+        site.begin(&session, "totp", None).unwrap();
+    }
+}
+
+#[test]
+fn the_token_of_another_realm_opens_no_portal_that_is_closed_to_users_without_token() {
+    let mut site = site();
+    site.allow("mfa_login, enrollTOTP");
+    assert!(site.enter(Door::Portal, "hans@r12", O[0], false).is_none());
+}
+
+#[test]
+fn without_mfa_login_another_realm_still_wants_the_token_before_a_change() {
+    let mut site = site();
+    site.allow("enrollTOTP");
+    let (mut session, _) = site.enter(Door::Portal, "hans@r12", "", false).unwrap();
+    assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::StaleFactor));
+    assert!(site.step(&mut session, Move::Answer(O[0].into()), Some("H1"), None).accepted);
+    site.begin(&session, "totp", None).unwrap();
+}
+
+#[test]
+fn rules_for_logins_do_not_open_the_self_service() {
+    for action in ["passthru", "passOnNoToken", "otppin=0"] {
+        let mut site = site();
+        site.state.delete(Key::Token("H1".into()));
+        site.state.set("PassOnUserNoToken", if action == "otppin=0" { "True" } else { "False" });
+        site.policy(p(action)).allow("mfa_login, enrollTOTP");
+        site.check("hans", PASSWORD, true);
+        for (door, otp, at_once) in
+            [(Door::Userservice, "", true), (Door::Userservice, "1", false), (Door::Portal, "1", false)]
+        {
+            assert!(site.enter(door, "hans", otp, at_once).is_none(), "{action} {door:?} {at_once}");
+        }
+    }
+}
+
+#[test]
+fn userservice_needs_a_second_factor_for_changes_unless_that_is_turned_off() {
+    for (setting, action, is_guarded) in
+        [("True", "", true), ("True", ", fresh_factor=0", false), ("False", "", false)]
+    {
+        let mut site = site();
+        site.state.set(security::USERSERVICE_FACTOR, setting);
+        site.allow(&format!("enrollTOTP, delete{action}"));
+        let (session, _) = site.enter(Door::Userservice, "hans", "", false).unwrap();
+        let wish = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
+        let delete = ChangeToken { serial: Some("H1".to_owned()), change: Change::Delete };
+        let refusals =
+            [site.errand(&session, SetUp::Enroll(wish)).err(), site.errand(&session, delete).err()];
+        assert_eq!(
+            refusals,
+            [(); 2].map(|()| is_guarded.then_some(Refusal::StaleFactor)),
+            "{setting}{action}"
+        );
+    }
+}
+
+#[test]
+fn a_user_sees_the_name_of_the_resolver_and_not_its_file() {
+    let mut site = site();
+    let (session, _) = site.enter(Door::Userservice, "hans", "", false).unwrap();
+    assert_eq!(site.errand(&session, ListTokens).unwrap()[0].row.resolver_id, "res1");
+}
