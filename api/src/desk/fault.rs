@@ -36,6 +36,7 @@ pub(crate) fn refused(visit: &Visit, refusal: &Refusal) -> Reply {
         | Refusal::TooManyTokens(_)
         | Refusal::TooManyTokensOfType(_)
         | Refusal::RealmFull(_)
+        | Refusal::SentTooOften(_)
         | Refusal::UnfitPin(_)
         | Refusal::PolicyName(_) => (Kind::Refused, StatusCode::BAD_REQUEST),
     };

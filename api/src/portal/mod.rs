@@ -147,6 +147,8 @@ fn snag(failure: Failure) -> Result<Snag, Failure> {
         Err(failure)
     } else if matches!(refusal, Refusal::UnfitPin(_)) {
         Ok(Snag::Pin)
+    } else if matches!(refusal, Refusal::SentTooOften(_)) {
+        Ok(Snag::TooOften)
     } else if matches!(
         refusal,
         Refusal::TooManyTokens(_) | Refusal::TooManyTokensOfType(_) | Refusal::RealmFull(_)

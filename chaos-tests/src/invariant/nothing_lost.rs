@@ -1,9 +1,9 @@
 //! What the server acknowledged is never lost.
 //!
 //! An acknowledged enrolment is listed, the counter of a token is past every accepted OTP, and its fail counter has
-//! counted every refusal since the last success. The reverse is checked too: a counter or fail counter that is further
-//! than all requests together can explain was made up. Applies to counter-based tokens, whose counter an administrator
-//! can read (`LinOtp.Count`).
+//! counted every refusal since the last success, except those of the last accepted OTP. The reverse is checked too: a
+//! counter or fail counter that is further than all requests together can explain was made up.
+//! Applies to counter-based tokens, whose counter an administrator can read (`LinOtp.Count`).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -54,6 +54,11 @@ fn wrong_fail_counter(serial: &str, attempts: &[&Attempt], shown: Shown) -> Opti
     let at_least = attempts
         .iter()
         .filter(|attempt| attempt.outcome == Outcome::Refused)
+        .filter(|attempt| {
+            attempt
+                .counter()
+                .is_none_or(|counter| i64::try_from(counter.saturating_add(1)) != Ok(shown.next_counter))
+        })
         .filter(|attempt| last_possible_success.is_none_or(|success| success < attempt.started))
         .count();
     let last_success: Option<Duration> = attempts
@@ -123,6 +128,13 @@ mod tests {
         check(&one_unknown, 0, 2, 0);
         check(&one_unknown, 0, 3, 0);
         check(&one_unknown, 0, 1, 1);
+    }
+
+    #[test]
+    fn only_the_last_accepted_otp_is_refused_without_being_counted() {
+        let accepted = attempt(0, 9, 1, Right(3), Accepted);
+        check(&[accepted.clone(), attempt(10, 19, 1, Right(3), Refused)], 4, 0, 0);
+        check(&[accepted, attempt(10, 19, 1, Right(2), Refused)], 4, 0, 1);
     }
 
     #[test]

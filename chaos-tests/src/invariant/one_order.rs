@@ -41,7 +41,7 @@ enum Operation {
     Look(Shown),
 }
 
-/// Next acceptable counter, and refusals since the last success.
+/// Next acceptable counter, and refusals since the last success. The last accepted OTP, sent again, is not counted.
 type Counters = (u64, u64);
 
 impl Specification for HotpToken {
@@ -69,7 +69,10 @@ impl Specification for HotpToken {
                 if accepted.is_some_and(|accepted| accepted != fresh.is_some()) {
                     return None;
                 }
-                Some(fresh.map_or((*next, failures.saturating_add(1)), |after| (after, 0)))
+                let is_last_accepted = next.checked_sub(1).map(Sent::Right) == Some(*sent);
+                Some(fresh.map_or((*next, failures.saturating_add(u64::from(!is_last_accepted))), |after| {
+                    (after, 0)
+                }))
             }
         }
     }
@@ -164,7 +167,7 @@ mod tests {
             attempt(20, 29, 3, Wrong, Refused),
             attempt(40, 49, 3, Right(3), Accepted),
         ];
-        expect(&logins, &[reading(30, 39, 1, 2), reading(50, 59, 4, 0)], 0);
+        expect(&logins, &[reading(30, 39, 1, 1), reading(50, 59, 4, 0)], 0);
     }
 
     #[test]
@@ -202,10 +205,10 @@ mod tests {
     #[test]
     fn an_unknown_outcome_explains_one_acceptance_but_not_two() {
         let unknown = attempt(0, 9, 1, Right(2), Unavailable);
-        expect(&[unknown.clone(), attempt(10, 19, 2, Right(2), Refused)], &[reading(20, 29, 3, 1)], 0);
+        expect(&[unknown.clone(), attempt(10, 19, 2, Right(2), Refused)], &[reading(20, 29, 3, 0)], 0);
         expect(&[unknown.clone(), attempt(10, 19, 2, Right(2), Accepted)], &[reading(20, 29, 3, 0)], 0);
-        // It never took effect, or came after the other and was refused.
-        expect(&[unknown.clone(), attempt(10, 19, 2, Right(2), Accepted)], &[reading(20, 29, 3, 1)], 0);
+        // If it came after the other, it was refused and not counted.
+        expect(&[unknown.clone(), attempt(10, 19, 2, Right(2), Accepted)], &[reading(20, 29, 3, 1)], 1);
         expect(&[unknown, attempt(10, 19, 2, Right(2), Refused)], &[reading(20, 29, 0, 1)], 1);
     }
 

@@ -262,9 +262,9 @@ def check_push(cluster):
         gone_on = list(pool.map(lambda _: cluster.answer("PU1", transaction, ""), range(6)))
         assert gone_on.count(True) == 1, gone_on
 
-    # The same request again does not make the phone ring again.
-    transaction, _ = cluster.challenge("PU1", data="No")
-    assert cluster.challenge("PU1", data="No")[0] == transaction
+    # A repeated request does not make the phone ring again.
+    fields, key = {"serial": "PU1", "pass": PIN, "data": "No"}, {"Idempotency-Key": "declined"}
+    (transaction,) = {cluster.ask("/validate/check_s", fields, headers=key)["detail"]["transactionid"] for _ in range(2)}
     _, _, signed = phone.asked()
     assert phone.decide(transaction, signed, "DENY")
     status = cluster.status(transaction)
@@ -335,12 +335,16 @@ def check_free_push(cluster):
         reply = cluster.ask("/ttype/push", {"nonce": nonce, "serial": "PI1", "signature": signature, **fields})
         return reply["result"]["value"], reply.get("detail")
 
+    transaction, message = cluster.challenge("PI1", calling_station_id="203.0.113.66")
+    (request,) = open_requests()
+    assert request["question"].endswith("(203.0.113.66 via 127.0.0.1)"), request
+    other = next(letter for letter in request["require_presence"].split(",") if letter != message[-1])
+    assert decide(request["nonce"], other, presence_answer=other)[0] is False
+    assert open_requests() == [] and cluster.status(transaction)["reject"]
+
     transaction, message = cluster.challenge("PI1")
     button = message[-1]
     (request,) = open_requests()
-    buttons = request["require_presence"].split(",")
-    other = next(letter for letter in buttons if letter != button)
-    assert decide(request["nonce"], other, presence_answer=other)[0] is False
     assert decide(request["nonce"], button, presence_answer=button)[0] is True
     assert decide(request["nonce"], button, presence_answer=button)[0] is True, "the connection may have broken"
     assert open_requests() == []

@@ -60,7 +60,9 @@ pub(super) async fn a_phone_is_paired_and_signs_in_by_a_poll(browser: &Browser<'
         if call == "login" {
             browser.sign_in().await;
         }
-        let (_, asked) = browser.post(call, token()).await.told();
+        let mut body = token();
+        body["data"] = "a text that the phone must not show".into();
+        let (_, asked) = browser.post(call, body).await.told();
         assert_eq!(asked["replyMode"], json!(["offline", "online"]));
         assert!(
             asked["img_src"].as_str().unwrap().starts_with("data:image/png")

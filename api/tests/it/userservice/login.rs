@@ -77,7 +77,8 @@ pub(super) async fn the_second_factor_takes_three_steps_or_one(browser: &Browser
     assert_eq!((value, detail["tokenList"].as_array().unwrap().len()), (json!(false), 1));
     assert!(detail["message"].as_str().unwrap().ends_with("additional authentication parameter required"));
     assert_eq!(browser.get("usertokenlist", "active=true").await.value(), detail["tokenList"]);
-    assert_eq!(browser.get("userinfo", "").await.value()["realm"], "myrealm");
+    assert_eq!(detail["tokenList"][0]["LinOtp.IdResolver"], "pwres");
+    browser.get("userinfo", "").await.assert_signed_out();
     browser.get("context", "").await.assert_signed_out();
     browser.post("delete", json!({ "serial": "OWN" })).await.assert_signed_out();
     assert!(!browser.post("login", json!({ "serial": "BOBS" })).await.is_yes());
@@ -99,7 +100,7 @@ pub(super) async fn the_second_factor_takes_three_steps_or_one(browser: &Browser
     assert_eq!(browser.get("context", "").await.value(), true);
     for former in [first, second] {
         browser.cookie.replace(("user_selfservice", former));
-        browser.get("userinfo", "").await.assert_signed_out();
+        browser.get("usertokenlist", "").await.assert_signed_out();
     }
     browser.sign_in().await;
     assert!(!browser.post("login", json!({ "serial": "OWN", "otp": OTPS[0] })).await.is_yes(), "used");

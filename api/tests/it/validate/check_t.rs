@@ -121,3 +121,19 @@ async fn roll_out_shows_secret_then_nonce() {
     let shown = admin.get("/admin/show?serial=R1").await.text();
     assert!(!shown.contains(secret), "the shared secret is sealed");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_answer_has_to_come_from_the_station_that_asked() {
+    let server = Server::start().await;
+    ocra(&server).await;
+    let posed = server
+        .post("/validate/check", "user=alice&pass=pin&data=11111111&calling_station_id=laptop")
+        .await
+        .json();
+    let answer =
+        format!("user=alice&pass=243178&state={}", posed["detail"]["transactionid"].as_str().unwrap());
+    for (station, accepted) in [("", false), ("elsewhere", false), ("laptop", true)] {
+        let reply = server.post("/validate/check", &format!("{answer}&calling_station_id={station}")).await;
+        assert_eq!(reply.value(), accepted, "{station}");
+    }
+}

@@ -188,6 +188,8 @@ pub enum Snag {
     PinsDiffer,
     /// A limit on tokens is reached.
     TooMany,
+    /// A limit on prompts or messages is reached.
+    TooOften,
     /// No such token can be taken.
     NotInStock,
     /// Anything else, in the server's words.
@@ -233,6 +235,10 @@ pub(super) fn snag(reader: Reader<'_>, snag: Option<&Snag>) -> Markup {
         Snag::TooMany => (
             "No more ways to log in are allowed. Delete one, or ask your helpdesk.",
             "Mehr Anmeldewege sind nicht erlaubt. Löschen Sie einen, oder fragen Sie Ihren Helpdesk.",
+        ),
+        Snag::TooOften => (
+            "Too many requests or codes were sent to you. Try again later, or ask your helpdesk.",
+            "Es wurden zu viele Anfragen oder Codes gesendet. Versuchen Sie es später, oder fragen Sie Ihren Helpdesk.",
         ),
         Snag::NotInStock => (
             "No free token has this number. Check it and try again.",

@@ -243,6 +243,18 @@ fn the_label_of_a_request_decides_nothing() {
 }
 
 #[test]
+fn a_challenge_from_before_the_upgrade_can_be_answered_after_it() {
+    let mut site = site();
+    site.state.set_level(4);
+    site.add_phone("r1");
+    let verdict = site.verdict("hans", PIN);
+    site.state.set_level(5);
+    assert!(site.tap(verdict.challenges()));
+    let collect = answer("hans", "", &transaction(&verdict));
+    assert_eq!([(); 2].map(|()| site.state.run(&collect).unwrap().accepted), [true, false]);
+}
+
+#[test]
 fn members_of_the_previous_format_level_get_no_record_that_they_cannot_read() {
     let mut site = site();
     site.state.set_level(4);
