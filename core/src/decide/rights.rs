@@ -153,8 +153,20 @@ impl Granted {
     ///
     /// Otherwise anyone with rights in one of its realms could withdraw it from the administrators of the others.
     pub(crate) fn lets_move(&self, action: &str, token: &TokenV1, realms: &[RealmName]) -> Result<(), Stop> {
+        self.lets_place(action, realms)?;
         let left = token.realms.iter().find(|realm| !realms.contains(realm) && !self.has_realm(realm));
         left.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
+    }
+
+    /// Refuses to leave a token without a realm unless the action is granted everywhere: such a token is valid in all realms.
+    pub(crate) fn lets_place(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
+        if realms.is_empty() && *self != Self::Everywhere {
+            return Err(denied(
+                action,
+                "all realms (*), and a token without a realm is valid in all of them",
+            ));
+        }
+        Ok(())
     }
 
     /// Whether the user of a request may be handled.

@@ -128,8 +128,9 @@ impl Init {
         let place = TokenPlace::of(cx, user, &self.user);
         self.set_common(&mut draft.token)?;
         draft.token.realms = self.realms(cx, user, granted);
+        let action = admin::init(token_type.name());
+        granted.lets_place(&action, &draft.token.realms)?;
         if let Some(existing) = existing {
-            let action = admin::init(token_type.name());
             granted.lets_move(&action, existing, &draft.token.realms)?;
         }
         self.set_pin(cx, &place, &serial, &mut draft.token)?;

@@ -30,8 +30,8 @@ impl Request for SetTokenRealms {
         Some(lane(&UserParams::default(), self.serial.as_deref()))
     }
 
-    /// The right is needed in every realm the token is in or enters. A token without a realm is out of reach of rights that
-    /// apply to single realms.
+    /// The right is needed in every realm the token is in or enters. A token without a realm is valid in all of them, so
+    /// that takes the right for all.
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let wanted = self.realms.as_deref().ok_or(Refusal::MissingParameter("realms"))?;
@@ -49,6 +49,7 @@ impl Request for SetTokenRealms {
         if let Some(realm) = token.realms.iter().chain(&realms).find(|realm| !granted.has_realm(realm)) {
             return Err(denied(admin::MANAGE_TOKEN.name, &format!("realm {realm}")));
         }
+        granted.lets_place(admin::MANAGE_TOKEN.name, &realms)?;
         note_tokens(cx, std::slice::from_ref(&serial))?;
         let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
         cx.audit.realm = names.join(",").into();
@@ -110,7 +111,7 @@ mod tests {
         assert!(is_denied(state.run(&realms("A1", "lab"))));
         add_policy(&mut state, "p", "admin", "manageToken", "corp, lab");
         assert_eq!(state.run(&realms("A1", "lab")), Ok(()));
-        assert_eq!(state.run(&realms("A1", "")), Ok(()));
+        add_token(&mut state, "A1", None, &[]);
         assert!(is_denied(state.run(&realms("A1", "lab"))), "a token in no realm is out of reach");
     }
 }

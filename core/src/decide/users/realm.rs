@@ -6,11 +6,13 @@ use std::sync::Arc;
 use super::resolver::load;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
+use crate::decide::rights::granted;
 use crate::decide::stored::settings::{remove_setting, set_plain, stamp};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::required;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
+use crate::policy::catalogue::admin::MANAGE_TOKEN;
 use crate::record::{IndexKey, Key, RealmV1, Record};
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse_spec, spec};
 use crate::settings::DEFAULT_REALM;
@@ -197,9 +199,13 @@ impl Request for DelRealm {
         if !configuration.realms.contains_key(&name) {
             return Ok(false);
         }
+        let granted = granted(cx, &[MANAGE_TOKEN.name])?;
         for key in cx.view.index(&IndexKey::TokensInRealm(name.clone())) {
             let Key::Token(serial) = key else { continue };
             change_token(cx, &serial, |token| token.realms.retain(|realm| *realm != name));
+            if let Some(token) = cx.view.token(&serial) {
+                granted.lets_place(MANAGE_TOKEN.name, &token.realms)?;
+            }
         }
         if configuration.settings.default_realm().as_ref() == Some(&name) {
             remove_setting(cx, DEFAULT_REALM);

@@ -19,6 +19,7 @@ mod guards;
 mod losttoken;
 mod manual;
 mod message;
+mod no_realm;
 mod otppin;
 mod phones;
 mod rights;

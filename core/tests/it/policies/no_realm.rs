@@ -1,0 +1,64 @@
+//! A token without a realm is valid in all realms, so leaving one without takes the right for all.
+
+use tessera_core::context::Request;
+use tessera_core::decide::tokens::lifecycle::Assign;
+use tessera_core::decide::tokens::token_realm::SetTokenRealms;
+use tessera_core::decide::users::realm::DelRealm;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::Administrator;
+use tessera_core::token::init::Init;
+
+use crate::state::TestState;
+use crate::tokens::{SEED, add_policy, alice_with_token, init};
+
+/// Alice has the token `A` in `corp`, and the caller has every right in these realms.
+fn helpdesk(realms: &str) -> TestState {
+    let mut state = alice_with_token();
+    add_policy(&mut state, "helpdesk", "admin", "*", realms);
+    let (login, realm) = ("eve".to_owned(), "linotp_admins".to_owned());
+    state.caller.administrator =
+        Some(Administrator { login, folded: None, realm, resolver: TestState::spec("staff") });
+    state
+}
+
+#[track_caller]
+fn needs_all_realms(request: &impl Request) {
+    let mut state = helpdesk("corp, lab");
+    let refusal = state.run(request).err();
+    assert!(matches!(&refusal, Some(Refusal::NotAllowed(text)) if text.contains("(*)")), "{refusal:?}");
+    assert_eq!(state.token("A").realms.len(), 1);
+    let mut state = helpdesk("*");
+    assert!(state.run(request).is_ok());
+    assert!(state.token("A").realms.is_empty());
+}
+
+#[test]
+fn setting_no_realm_needs_the_right_for_all() {
+    for realms in ["", " , ", "nowhere", "*"] {
+        needs_all_realms(&SetTokenRealms { serial: Some("A".to_owned()), realms: Some(realms.to_owned()) });
+    }
+}
+
+#[test]
+fn assigning_to_no_user_needs_the_right_for_all() {
+    needs_all_realms(&Assign { serials: vec!["A".to_owned()], ..Assign::default() });
+}
+
+#[test]
+fn deleting_the_only_realm_of_a_token_needs_the_right_for_all() {
+    let delete = DelRealm { realm: Some("corp".to_owned()) };
+    needs_all_realms(&delete);
+    let mut state = helpdesk("corp, lab");
+    let both = SetTokenRealms { serial: Some("A".to_owned()), realms: Some("corp,lab".to_owned()) };
+    state.run(&both).unwrap();
+    assert_eq!(state.run(&delete), Ok(true), "the token keeps a realm");
+}
+
+#[test]
+fn a_right_in_a_realm_that_is_gone_enrolls_no_token_for_all() {
+    let unowned = Init { user: Default::default(), ..init("B", SEED, "pin", "") };
+    assert!(matches!(helpdesk("gone").run(&unowned).err(), Some(Refusal::NotAllowed(_))));
+    let mut state = helpdesk("corp");
+    state.run(&unowned).unwrap();
+    assert_eq!(state.token("B").realms.len(), 1);
+}
