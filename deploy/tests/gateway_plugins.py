@@ -57,8 +57,8 @@ class SecurityKey:
         point = self.key.public_key().public_numbers()
         self.cose = bytes.fromhex(f"a5010203262001215820{point.x:064x}225820{point.y:064x}")
 
-    def parts(self, kind, challenge, flags):
-        client = json.dumps({"type": kind, "challenge": challenge, "origin": "https://example.com"}).encode()
+    def parts(self, kind, challenge, flags, origin="https://example.com"):
+        client = json.dumps({"type": kind, "challenge": challenge, "origin": origin}).encode()
         return client, hashlib.sha256(b"example.com").digest() + bytes([flags, 0, 0, 0, 0])
 
     def register(self, challenge):
@@ -71,8 +71,8 @@ class SecurityKey:
             "attestationObject": base64.b64encode(made),
         }
 
-    def sign(self, challenge):
-        client, data = self.parts("webauthn.get", challenge, 0x05)
+    def sign(self, challenge, origin="https://example.com"):
+        client, data = self.parts("webauthn.get", challenge, 0x05, origin)
         signed = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256()))
         return {
             "credentialid": text(self.id),
@@ -161,12 +161,16 @@ def passkeys(nodes, plugin, key):
     (asked,) = plugin.call("validate/triggerchallenge", user="lea")["detail"]["multi_challenge"]
     wish = asked["attributes"]["webAuthnSignRequest"]
     assert (asked["type"], wish["rpId"], wish["allowCredentials"][0]["id"]) == ("webauthn", "example.com", text(key.id))
-    reply = windows.check("ACCEPT", user="lea", transaction_id=asked["transaction_id"], **key.sign(wish["challenge"]))
+    # Windows has no browser, and signs the name of the computer.
+    answer = key.sign(wish["challenge"], "LAPTOP-7")
+    reply = windows.check("ACCEPT", user="lea", transaction_id=asked["transaction_id"], **answer)
     (item,) = reply["auth_items"]["offline"]
     assert item["response"] == {"pubKey": key.cose.hex(), "credentialId": text(key.id), "rpId": "example.com"}
 
     asked = plugin.call("validate/initialize", get=True, type="passkey")["detail"]["passkey"]
-    answer = {"transaction_id": asked["transaction_id"], **key.sign(text(asked["challenge"].encode()))}
+    challenge = text(asked["challenge"].encode())
+    plugin.check("REJECT", transaction_id=asked["transaction_id"], **key.sign(challenge, "https://wiki.example.com"))
+    answer = {"transaction_id": asked["transaction_id"], **key.sign(challenge)}
     for somebody_else in ({"user": "ida"}, {"serial": "ida"}, {"realm": "elsewhere"}):
         plugin.check("REJECT", **somebody_else, **answer)
     assert plugin.check("ACCEPT", **answer)["detail"]["username"] == "lea"

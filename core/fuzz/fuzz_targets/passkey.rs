@@ -8,8 +8,13 @@ use tessera_core::algo::webauthn::Expected;
 const CLIENT_DATA: &[u8] = br#"{"type":"webauthn.create","challenge":"AAAA","origin":"https://example.org"}"#;
 
 fuzz_target!(|parts: (&[u8], &[u8])| {
-    let expected =
-        Expected { rp_id: "example.org", origins: &[], challenge: &[0; 3], is_verification_needed: false };
+    let expected = Expected {
+        rp_id: "example.org",
+        origins: &[],
+        allows_subdomains: true,
+        challenge: &[0; 3],
+        is_verification_needed: false,
+    };
     let (client_data, object) = parts;
     let _ = expected.registration(client_data, object);
     let Ok(credential) = expected.registration(CLIENT_DATA, object) else { return };

@@ -72,6 +72,8 @@ impl Client<'_> {
             purpose: String,
             challenge: String,
             origin: String,
+            #[serde(default, rename = "crossOrigin")]
+            is_in_foreign_frame: bool,
         }
         let sent: Sent = serde_json::from_slice(data).map_err(|_| Fault::ClientData)?;
         if !purposes.contains(&sent.purpose.as_str()) {
@@ -85,7 +87,7 @@ impl Client<'_> {
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         };
         let is_known = if self.facets.is_empty() { is_own() } else { self.facets.contains(&sent.origin) };
-        if is_known { Ok(()) } else { Err(Fault::Origin) }
+        if is_known && !sent.is_in_foreign_frame { Ok(()) } else { Err(Fault::Origin) }
     }
 }
 

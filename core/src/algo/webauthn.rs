@@ -7,6 +7,7 @@
 
 mod cbor;
 mod key;
+pub mod origin;
 
 use data_encoding::BASE64URL_NOPAD;
 use serde::Deserialize;
@@ -81,8 +82,10 @@ impl From<Malformed> for Fault {
 pub struct Expected<'a> {
     /// The domain that the credential is for.
     pub rp_id: &'a str,
-    /// Further origins that may use it, such as `https://portal.example.net`.
+    /// The origins that may use it besides `https://` and the domain, such as `https://portal.example.net`.
     pub origins: &'a [&'a str],
+    /// Whether every site below the domain may use it too.
+    pub allows_subdomains: bool,
     /// The challenge.
     pub challenge: &'a [u8],
     /// Whether the authenticator has to verify its user.
@@ -103,8 +106,10 @@ pub struct Report {
 }
 
 /// A credential that was made.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Credential<'a> {
+    /// The origin that has asked for it.
+    pub origin: String,
     /// Its id.
     pub id: &'a [u8],
     /// Its public key, in CBOR as it came.
@@ -142,7 +147,7 @@ impl Expected<'_> {
     /// # Errors
     /// If it is not the answer to what was asked.
     pub fn registration<'a>(&self, client_data: &[u8], object: &'a [u8]) -> Result<Credential<'a>, Fault> {
-        self.check_client("webauthn.create", client_data)?;
+        let origin = self.check_client("webauthn.create", client_data)?;
         let Attestation { format, certificate, authenticator_data } = Attestation::read(object)?;
         let (report, rest) = self.check_authenticator(authenticator_data)?;
         let (credential, flags) = (rest.bytes, rest.flags);
@@ -160,7 +165,17 @@ impl Expected<'_> {
         let algorithm = Key::read(&mut reader)?.algorithm();
         let public_key = keys.get(..keys.len() - reader.rest().len()).unwrap_or_default();
         end(reader, flags)?;
-        Ok(Credential { id, public_key, algorithm, model: *model, format, certificate, flags, report })
+        Ok(Credential {
+            origin,
+            id,
+            public_key,
+            algorithm,
+            model: *model,
+            format,
+            certificate,
+            flags,
+            report,
+        })
     }
 
     /// Verifies what a browser got from `navigator.credentials.get`, for the credential with this public key.
@@ -185,7 +200,8 @@ impl Expected<'_> {
         if key.has_signed(&message, signature) { Ok(report) } else { Err(Fault::Signature) }
     }
 
-    fn check_client(&self, purpose: &str, client_data: &[u8]) -> Result<(), Fault> {
+    /// Returns the origin.
+    fn check_client(&self, purpose: &str, client_data: &[u8]) -> Result<String, Fault> {
         if client_data.len() > BYTES_MAX {
             return Err(Fault::ClientData);
         }
@@ -195,22 +211,21 @@ impl Expected<'_> {
         }
         let challenge = BASE64URL_NOPAD.decode(sent.challenge.trim_end_matches('=').as_bytes());
         if challenge.is_ok_and(|challenge| challenge == self.challenge) {
-            let is_own = self.covers(&sent.origin) || self.origins.contains(&sent.origin.as_ref());
-            if is_own && !sent.cross_origin { Ok(()) } else { Err(Fault::Origin) }
+            if self.accepts(&sent.origin) && !sent.cross_origin {
+                Ok(sent.origin.into_owned())
+            } else {
+                Err(Fault::Origin)
+            }
         } else {
             Err(Fault::Challenge)
         }
     }
 
-    /// Whether an origin is that of the domain or of one below it. Only this machine may do without TLS.
-    fn covers(&self, origin: &str) -> bool {
-        let (scheme, place) = origin.split_once("://").unwrap_or_default();
-        let host = place.split_once(':').map_or(place, |(host, _)| host);
-        let is_below = |domain: &str| {
-            host.strip_suffix(domain).is_some_and(|before| before.is_empty() || before.ends_with('.'))
-        };
-        let is_safe = scheme == "https" || (scheme == "http" && is_below("localhost"));
-        is_safe && !self.rp_id.is_empty() && is_below(self.rp_id)
+    fn accepts(&self, origin: &str) -> bool {
+        self.origins.contains(&origin)
+            || origin.strip_prefix("https://") == Some(self.rp_id)
+            || (self.allows_subdomains && origin::is_within(origin, self.rp_id))
+            || origin::is_computer_name(origin)
     }
 
     fn check_authenticator<'a>(&self, data: &'a [u8]) -> Result<(Report, Rest<'a>), Fault> {

@@ -7,12 +7,13 @@ mod answer;
 pub(super) mod credential;
 mod login;
 mod options;
+mod origins;
 mod registration;
 
 use serde_json::{Value, json};
 
 pub(crate) use self::answer::Assertion;
-pub(crate) use self::login::{FIRST_FACTOR, Question};
+pub(crate) use self::login::{FIRST_FACTOR, Question, require_allowed_model};
 pub(crate) use self::registration::domain_of;
 
 use super::{

@@ -75,7 +75,7 @@ fn bytes(text: &str) -> Vec<u8> {
 }
 
 const fn asked(challenge: &[u8]) -> Expected<'_> {
-    Expected { rp_id: RP_ID, origins: &[], challenge, is_verification_needed: true }
+    Expected { rp_id: RP_ID, origins: &[], allows_subdomains: true, challenge, is_verification_needed: true }
 }
 
 /// The public key and the report of the registration.
@@ -158,7 +158,7 @@ fn only_the_domain_and_those_below_it_are_covered() {
         ("https://example.org", "", false),
         ("example.org", "example.org", false),
     ] {
-        assert_eq!(Expected { rp_id, ..asked(&[]) }.covers(origin), expected, "{origin} for {rp_id}");
+        assert_eq!(origin::is_within(origin, rp_id), expected, "{origin} for {rp_id}");
     }
 }
 

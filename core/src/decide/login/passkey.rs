@@ -12,7 +12,7 @@ use crate::base64url;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::{Identified, KnownUser, UserParams, tokens_of};
-use crate::decide::policies::{Who, known_owner, united, value};
+use crate::decide::policies::{Who, known_owner, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
@@ -194,14 +194,18 @@ impl CheckPasskey {
         user: &KnownUser,
         serial: &Serial,
     ) -> Result<Verdict, Stop> {
-        let origins = united(cx, &FIDO2_ORIGINS, Who::user(user))?;
+        let Some(token) = cx.view.token(serial) else { return Ok(Verdict::default()) };
         let text = self.transaction_id.clone().unwrap_or_default();
-        let question = Question {
-            challenge: if self.signs_text { base64url::encode(text.as_bytes()) } else { text },
-            user_verification: FIRST_FACTOR.to_owned(),
-            allowed_algorithms: Vec::new(),
-            origins: origins.into_iter().map(String::from).collect(),
-        };
+        let challenge = if self.signs_text { base64url::encode(text.as_bytes()) } else { text };
+        let question =
+            match Question::for_login(cx, (&token, Who::user(user)), challenge, FIRST_FACTOR.to_owned()) {
+                // No signature was checked yet, so the reason is only for the audit trail.
+                Err(Stop::Refuse(refusal)) => {
+                    cx.note(&refusal.to_string());
+                    return Ok(Verdict::default());
+                }
+                question => question?,
+            };
         let data = question.to_data(&json!({}));
         let login = Login {
             posed: Some(Answered { data: &data, by_transaction: true, posed_at: ticket.made_at }),

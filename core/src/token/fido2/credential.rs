@@ -40,6 +40,9 @@ pub(super) struct Stored {
     pub(super) registered_at: String,
     pub(super) transports: Vec<String>,
     pub(super) resident_key: bool,
+    /// Our addition: the site within the domain at which it was registered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) origin: Option<String>,
 }
 
 impl Stored {

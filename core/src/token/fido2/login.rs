@@ -6,6 +6,7 @@ use serde_json::json;
 use super::answer::Assertion;
 use super::credential::{COUNTER, LAST_AT, LAST_VERIFIED, Stored, USER_HANDLE, counter, moment};
 use super::options::Request;
+use super::origins::Origins;
 use crate::algo::webauthn::{Expected, Report};
 use crate::base64url;
 use crate::context::Context;
@@ -14,10 +15,8 @@ use crate::decide::policies::{Who, known_owner, united, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FIDO2_USER_VERIFICATION;
 use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
-use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 use crate::policy::value::Words;
-use crate::record::InfoValue;
-use crate::record::transaction_root;
+use crate::record::{InfoValue, TokenV1, transaction_root};
 use crate::secret::hmac_sha256;
 use crate::token::challenge::{Attribute, validity_seconds};
 use crate::token::{Answered, Attempt, Learned, Posed, Proof, TokenFault, Verification};
@@ -35,9 +34,35 @@ pub(crate) struct Question {
     pub(crate) allowed_algorithms: Vec<i64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) origins: Vec<String>,
+    /// Whether sites below the domain are refused unless they are among `origins`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) refuses_subdomains: bool,
 }
 
 impl Question {
+    /// The question for a login with a token. Every kind of login gets its question here, so that the policies apply to all.
+    ///
+    /// # Errors
+    /// A refusal if the token has no passkey, or one of a model that may not be used.
+    pub(crate) fn for_login(
+        cx: &mut Context<'_>,
+        (token, who): (&TokenV1, Who<'_>),
+        challenge: String,
+        user_verification: String,
+    ) -> Result<Self, Stop> {
+        let stored = stored_of(token)?;
+        require_model(cx, &stored, who)?;
+        let Origins { named, allows_subdomains } = Origins::for_login(cx, who, &stored)?;
+        let refuses_subdomains = !allows_subdomains;
+        Ok(Self {
+            challenge,
+            user_verification,
+            allowed_algorithms: Vec::new(),
+            origins: named,
+            refuses_subdomains,
+        })
+    }
+
     pub(super) fn read(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok()
     }
@@ -71,30 +96,37 @@ pub(super) fn is_allowed(models: &[Box<str>], model: &str) -> bool {
     models.is_empty() || models.iter().any(|allowed| allowed.eq_ignore_ascii_case(model))
 }
 
+fn stored_of(token: &TokenV1) -> Result<Stored, Refusal> {
+    Stored::of(token).map_err(|fault| Refusal::Other(fault.to_string()))
+}
+
+/// Refuses a login with a passkey whose model the policies of scope `authorization` do not allow.
+pub(crate) fn require_allowed_model(cx: &mut Context<'_>, token: &TokenV1, who: Who<'_>) -> Result<(), Stop> {
+    require_model(cx, &stored_of(token)?, who)
+}
+
+fn require_model(cx: &mut Context<'_>, stored: &Stored, who: Who<'_>) -> Result<(), Stop> {
+    if is_allowed(&united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, who)?, &stored.aaguid) {
+        return Ok(());
+    }
+    Err(Refusal::Other(format!("authenticators of model {} may not be used", stored.aaguid)).into())
+}
+
 /// Words a challenge.
 pub(super) fn pose(cx: &mut Context<'_>, trigger: &Trigger<'_>, message: String) -> Result<Posed, Stop> {
-    let stored = Stored::of(trigger.token).map_err(|fault| Refusal::Other(fault.to_string()))?;
+    let stored = stored_of(trigger.token)?;
     let owner = match trigger.auth.user {
         Some(user) => Some(user.clone()),
         None => known_owner(cx, trigger.token)?,
     };
     let who = owner.as_ref().map_or_else(Who::default, Who::user);
-    if !is_allowed(&united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, who)?, &stored.aaguid) {
-        let text = format!("authenticators of model {} may not be used", stored.aaguid);
-        return Err(Refusal::Other(text).into());
-    }
     let wished = value(cx, &FIDO2_USER_VERIFICATION, who)?.and_then(|Words(words)| words.into_iter().next());
     // The same for all passkeys of a transaction, so that a browser can be asked for any of them at once.
     let root = transaction_root(trigger.transaction_id);
-    let question = Question {
-        challenge: base64url::encode(&hmac_sha256(
-            cx.facts.entropy,
-            &[b"passkeys ", root.as_str().as_bytes()],
-        )),
-        user_verification: wished.map_or_else(|| "preferred".to_owned(), String::from),
-        allowed_algorithms: Vec::new(),
-        origins: united(cx, &FIDO2_ORIGINS, who)?.into_iter().map(String::from).collect(),
-    };
+    let challenge =
+        base64url::encode(&hmac_sha256(cx.facts.entropy, &[b"passkeys ", root.as_str().as_bytes()]));
+    let verification = wished.map_or_else(|| "preferred".to_owned(), String::from);
+    let question = Question::for_login(cx, (trigger.token, who), challenge, verification)?;
     let seconds = validity_seconds(&cx.view.configuration().settings, trigger.token);
     let rp_id = stored.rp_id.clone();
     let request = json!(Request {
@@ -132,6 +164,7 @@ pub(super) fn verify(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Ve
     let expected = Expected {
         rp_id: &stored.rp_id,
         origins: &origins,
+        allows_subdomains: !question.refuses_subdomains,
         challenge: &challenge,
         is_verification_needed: question.needs_verification(),
     };

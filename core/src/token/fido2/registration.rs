@@ -8,7 +8,8 @@ use super::answer::Attestation;
 use super::credential::{COUNTER, CREDENTIAL, PHASE, RP_ID, RP_NAME, Stored, USER_HANDLE, moment, set_text};
 use super::login::{Question, is_allowed};
 use super::options::{Creation, Extensions, Known, Person, RelyingParty, Selection, parameters};
-use crate::algo::webauthn::{Algorithm, Expected};
+use super::origins::Origins;
+use crate::algo::webauthn::{Algorithm, Expected, origin};
 use crate::base64url;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
@@ -110,6 +111,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop>
         user_verification: wishes.verification.clone(),
         allowed_algorithms: Algorithm::ALL.map(Algorithm::number).into(),
         origins: wishes.origins,
+        refuses_subdomains: false,
     };
     let seconds = validity_seconds(&cx.view.configuration().settings, &draft.token);
     let wished = Creation {
@@ -176,10 +178,14 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> R
     let answer = Attestation::read(answer)
         .ok_or_else(|| refuse("expected what the browser has returned, as JSON".to_owned()))?;
     let challenge = base64url::decode(&asked.challenge).unwrap_or_default();
-    let origins: Vec<&str> = asked.origins.iter().map(String::as_str).collect();
+    let owner = owner_of(cx, draft)?;
+    // Not those of the first step, which may be days old: the operator may have named the sites since.
+    let Origins { named, allows_subdomains } = Origins::for_registration(cx, Who::user(&owner), &rp_id)?;
+    let origins: Vec<&str> = named.iter().map(String::as_str).collect();
     let expected = Expected {
         rp_id: &rp_id,
         origins: &origins,
+        allows_subdomains,
         challenge: &challenge,
         is_verification_needed: asked.needs_verification(),
     };
@@ -188,7 +194,6 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> R
     if made.id != answer.id {
         return Err(refuse("it names another passkey than the one in it".to_owned()));
     }
-    let owner = owner_of(cx, draft)?;
     let model = model_name(&made.model);
     if !is_allowed(&united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, Who::user(&owner))?, &model) {
         return Err(Refusal::Other(format!("authenticators of model {model} may not be enrolled")).into());
@@ -203,6 +208,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> R
         credential_id: id.clone(),
         public_key: base64url::encode(made.public_key),
         sign_count: made.report.counter,
+        origin: Some(made.origin).filter(|site| origin::is_within(site, &rp_id)),
         rp_id,
         aaguid: model,
         attestation_format: made.format.to_owned(),

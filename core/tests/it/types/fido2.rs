@@ -15,21 +15,21 @@ use crate::state::TestState;
 use crate::tokens::{add_policy, check_request, init, run};
 
 /// The usual users, and a domain for passkeys.
-fn state() -> TestState {
+pub(super) fn state() -> TestState {
     let mut state = TestState::with_users();
     state.set_level(GUARDS_LEVEL);
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=example.org", "*");
     state
 }
 
-fn request(serial: &str, answer: Option<String>) -> Init {
+pub(super) fn request(serial: &str, answer: Option<String>) -> Init {
     let plain = init(serial, "", "pin", "alice");
     Init { token_type: Some("fido2".to_owned()), seed: Default::default(), attestation: answer, ..plain }
 }
 
 /// What the browser is asked for.
 #[track_caller]
-fn wished(state: &mut TestState, serial: &str) -> Value {
+pub(super) fn wished(state: &mut TestState, serial: &str) -> Value {
     let enrolled = state.run(&request(serial, None)).unwrap();
     match enrolled.detail.as_slice() {
         [("registerrequest", Shown::Json(text))] => serde_json::from_str(text).unwrap(),
@@ -69,7 +69,7 @@ fn answer(state: &mut TestState, transaction: &str, answer: &str) -> bool {
 }
 
 #[track_caller]
-fn log_in(state: &mut TestState, device: &mut Authenticator) -> bool {
+pub(super) fn log_in(state: &mut TestState, device: &mut Authenticator) -> bool {
     let (transaction, wished) = challenge(state);
     let signed = device.get(&wished);
     answer(state, &transaction, &signed)
@@ -233,7 +233,10 @@ fn models_can_be_limited() {
 }
 
 /// Without a name, and without a PIN.
-fn with_passkey_alone(state: &mut TestState, device: &mut Authenticator) -> (String, PasskeyVerdict) {
+pub(super) fn with_passkey_alone(
+    state: &mut TestState,
+    device: &mut Authenticator,
+) -> (String, PasskeyVerdict) {
     let asked = state.run(&BeginPasskey::default()).unwrap();
     let wished = serde_json::json!({ "rpId": asked.rp_id, "challenge": asked.challenge });
     let answer = SecretText::new(device.get(&wished));

@@ -2,6 +2,7 @@
 
 mod dpw;
 mod fido2;
+mod fido2_origins;
 mod forward;
 mod motp;
 mod ocra2;

@@ -124,6 +124,9 @@ pub(crate) fn answer(
         return factor::check(cx, auth, &[serial], typed, Some(transaction)).map(Some);
     }
     pending::register(cx, user, &serial, typed.expose())?;
+    if let Some(registered) = cx.view.token(&serial) {
+        crate::token::fido2::require_allowed_model(cx, &registered, Who::user(user))?;
+    }
     challenge::close(cx, asked, false);
     let token = Some(UsedToken::noted(cx, &serial, token.token_type));
     Ok(Some(Verdict { token, ..passed(cx, "passkey registered") }))

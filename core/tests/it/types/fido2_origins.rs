@@ -1,0 +1,128 @@
+//! `fido2`: the origins at which passkeys are accepted, and the policies that apply to every kind of login.
+
+use super::fido2::{log_in, request, state, wished, with_passkey_alone};
+use crate::authenticator::Authenticator;
+use crate::state::TestState;
+use crate::tokens::add_policy;
+
+const OTP: &str = "https://otp.example.org";
+const WIKI: &str = "https://wiki.example.org";
+
+fn restricted() -> TestState {
+    let mut state = state();
+    state.set("security.passkey_origins", "True");
+    state
+}
+
+fn name_origins(state: &mut TestState, origins: &str) {
+    add_policy(state, "origins", "enrollment", &format!("fido2_origins={origins}"), "*");
+}
+
+/// The device, if its registration at this origin is accepted.
+fn register(state: &mut TestState, origin: &str) -> Option<Authenticator> {
+    let mut device = Authenticator::new(1);
+    origin.clone_into(&mut device.origin);
+    let wished = wished(state, "F1");
+    state.run(&request("F1", Some(device.create(&wished)))).ok().map(|_| device)
+}
+
+/// Logs in with and without a user name at each origin.
+#[track_caller]
+fn expect(state: &mut TestState, device: &mut Authenticator, cases: &[(&str, bool)]) {
+    for (origin, accepted) in cases {
+        (*origin).clone_into(&mut device.origin);
+        state.change_usage("F1", |usage| usage.fail_count = 0);
+        assert_eq!(log_in(state, device), *accepted, "{origin}");
+        assert_eq!(
+            with_passkey_alone(state, device).1.verdict.accepted,
+            *accepted,
+            "{origin} without a name"
+        );
+    }
+}
+
+#[test]
+fn without_a_named_site_a_passkey_works_where_it_was_registered() {
+    let mut state = restricted();
+    name_origins(&mut state, "https://portal.example.net");
+    let mut device = register(&mut state, OTP).unwrap();
+    let others = [("https://otp.example.org:8443", false), ("https://a.otp.example.org", false)];
+    expect(&mut state, &mut device, &[(OTP, true), (WIKI, false), ("https://example.org", true)]);
+    expect(&mut state, &mut device, &others);
+    expect(
+        &mut state,
+        &mut device,
+        &[("https://portal.example.net", true), ("https://example.org:8443", false)],
+    );
+}
+
+#[test]
+fn once_a_site_is_named_only_named_ones_count() {
+    let by_policy: fn(&mut TestState) = |state| name_origins(state, "https://OTP.example.org:443/");
+    let by_setting: fn(&mut TestState) = |state| state.set("selfservice.url", "https://otp.example.org/mfa");
+    for name in [by_policy, by_setting] {
+        let mut state = restricted();
+        let mut device = register(&mut state, WIKI).unwrap();
+        name(&mut state);
+        expect(&mut state, &mut device, &[(OTP, true), (WIKI, false), ("https://example.org", true)]);
+
+        let mut state = restricted();
+        name(&mut state);
+        assert!(register(&mut state, WIKI).is_none());
+        assert!(register(&mut state, OTP).is_some());
+    }
+}
+
+#[test]
+fn a_foreign_site_counts_only_while_it_is_named() {
+    let mut state = restricted();
+    name_origins(&mut state, "https://portal.example.net");
+    let mut device = register(&mut state, "https://portal.example.net").unwrap();
+    name_origins(&mut state, "https://other.example.net");
+    expect(&mut state, &mut device, &[("https://portal.example.net", false), (WIKI, false)]);
+}
+
+#[test]
+fn an_upgraded_cluster_accepts_subdomains_until_the_setting_is_on() {
+    let mut state = state();
+    let mut device = register(&mut state, OTP).unwrap();
+    expect(&mut state, &mut device, &[(WIKI, true)]);
+    state.set("security.passkey_origins", "True");
+    expect(&mut state, &mut device, &[(WIKI, false), (OTP, true)]);
+}
+
+#[test]
+fn windows_signs_a_bare_name_which_no_browser_does() {
+    for mut state in [state(), restricted()] {
+        name_origins(&mut state, OTP);
+        let foreign = [
+            "",
+            "null",
+            "NULL",
+            "http://example.org",
+            "http://LAPTOP-7",
+            "https://example.net",
+            "https://example.org:x@example.net",
+            "android:apk-key-hash:AAAA",
+            "chrome-extension://abc",
+            "file://",
+            "//example.org",
+        ];
+        for origin in foreign {
+            assert!(register(&mut state, origin).is_none(), "{origin}");
+        }
+        let mut device = register(&mut state, "example.org").unwrap();
+        expect(&mut state, &mut device, &[("LAPTOP-7", true), ("BÜRO_2", true), (OTP, true)]);
+        expect(&mut state, &mut device, &foreign.map(|origin| (origin, false)));
+    }
+}
+
+#[test]
+fn the_allowed_models_apply_without_a_user_name() {
+    let mut state = state();
+    let mut device = register(&mut state, OTP).unwrap();
+    for (model, accepted) in [("x", false), ("07070707-0707-0707-0707-070707070707", true)] {
+        add_policy(&mut state, "m", "authorization", &format!("fido2_allowed_authenticators={model}"), "*");
+        assert_eq!(with_passkey_alone(&mut state, &mut device).1.verdict.accepted, accepted);
+    }
+}
