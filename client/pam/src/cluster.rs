@@ -20,6 +20,8 @@ const PATIENCE: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_millis(500);
 const PHONE_PAUSE: Duration = Duration::from_secs(1);
 const PHONE_PATIENCE: Duration = Duration::from_secs(60);
+/// The longest remote host that is sent, in bytes: the limit of a DNS name and of RADIUS's Calling-Station-Id.
+const STATION_BYTES_MAX: usize = 253;
 /// The authorities that the system trusts: Debian, Red Hat, SUSE.
 const SYSTEM_CAS: [&str; 3] =
     ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"];
@@ -28,19 +30,28 @@ const SYSTEM_CAS: [&str; 3] =
 pub(crate) struct Cluster<'a> {
     options: &'a Options,
     user: &'a str,
+    /// Where the login comes from. To the cluster all logins of this host have the same address.
+    station: Option<String>,
     client: Client,
     /// Always there, until it is shut down.
     runtime: Option<Runtime>,
 }
 
 impl<'a> Cluster<'a> {
-    pub(crate) fn new(options: &'a Options, user: &'a str) -> Result<Self, Failure> {
+    pub(crate) fn new(
+        options: &'a Options,
+        user: &'a str,
+        remote_host: Option<&str>,
+    ) -> Result<Self, Failure> {
         // Before any file is read, and a refusal: whoever runs a program such as `su` can keep it short of files.
         let runtime = Builder::new_current_thread()
             .enable_all()
             .build()
             .map_err(|error| Failure::Refused(told(&error)))?;
-        Ok(Self { options, user, client: client(options, &options.urls)?, runtime: Some(runtime) })
+        let station = remote_host.filter(|host| !host.is_empty());
+        let station =
+            station.map(|host| host.split_at(host.floor_char_boundary(STATION_BYTES_MAX)).0.to_owned());
+        Ok(Self { options, user, station, client: client(options, &options.urls)?, runtime: Some(runtime) })
     }
 
     /// Asks until there is a verdict. All attempts have one key, so the OTP counts once however many nodes get it.
@@ -117,6 +128,7 @@ impl<'a> Cluster<'a> {
             resolver: self.options.resolver.clone(),
             transaction_id: transaction.map(str::to_owned),
             idempotency_key: Some(format!("{:032x}", u128::from_le_bytes(key))),
+            extra: self.station.iter().map(|host| ("calling_station_id".to_owned(), host.clone())).collect(),
             ..CheckRequest::user(self.user, pass.expose())
         }))
     }
@@ -186,4 +198,31 @@ fn authorities(options: &Options) -> Result<Option<Vec<u8>>, Failure> {
     let texts: Result<Vec<_>, _> =
         files.iter().map(|path| fs::read(path).map_err(|error| unreadable(path, error))).collect();
     Ok(Some(texts?.join(&b'\n')))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_request_names_the_remote_host_if_there_is_one() {
+        let options = Options::read(["url=http://127.0.0.1:1"].into_iter()).ok().unwrap();
+        let (long, cut) = ("ü".repeat(200), "ü".repeat(126));
+        for (host, sent) in [
+            (Some("198.51.100.7"), Some("198.51.100.7")),
+            (Some(&long), Some(&cut)),
+            (Some(""), None),
+            (None, None),
+        ] {
+            let cluster = Cluster::new(&options, "alice", host).ok().unwrap();
+            let expected =
+                Vec::from_iter(sent.map(|host| ("calling_station_id".to_owned(), host.to_owned())));
+            for transaction in [None, Some("1234")] {
+                assert_eq!(
+                    cluster.request(&Secret::new("pin".to_owned()), transaction).ok().unwrap().0.extra,
+                    expected
+                );
+            }
+        }
+    }
 }

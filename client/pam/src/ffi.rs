@@ -4,7 +4,7 @@ use std::ffi::{CStr, CString, c_char, c_int};
 
 use pam::constants::{PAM_PROMPT_ECHO_OFF, PAM_PROMPT_ECHO_ON, PamFlag, PamResultCode};
 use pam::conv::Conv;
-use pam::items::{AuthTok, Item};
+use pam::items::{AuthTok, Item, RHost};
 use pam::module::{PamHandle, PamHooks};
 use zeroize::Zeroizing;
 
@@ -62,6 +62,10 @@ impl Host for PamHandle {
 
     fn password(&self) -> Option<Typed> {
         Some(self.get_item::<AuthTok<'_>>().ok()??.as_bytes().to_vec().into())
+    }
+
+    fn remote_host(&self) -> Option<String> {
+        Some(self.get_item::<RHost<'_>>().ok()??.0.to_string_lossy().into_owned())
     }
 
     fn set_password(&mut self, password: &[u8]) -> Result<(), Failure> {

@@ -21,6 +21,8 @@ pub(crate) trait Host {
     fn ask(&self, prompt: &str, echoes: bool) -> Result<Typed, Failure>;
     /// What an earlier module has asked for.
     fn password(&self) -> Option<Typed>;
+    /// `PAM_RHOST`: where the login comes from, if the program has set it.
+    fn remote_host(&self) -> Option<String>;
     /// Leaves a password for later modules.
     fn set_password(&mut self, password: &[u8]) -> Result<(), Failure>;
 }
@@ -29,7 +31,7 @@ pub(crate) fn run(host: &mut impl Host, options: &Options, user: &str) -> Result
     if user.is_empty() {
         return Err(Failure::refused("there is no login name"));
     }
-    let cluster = Cluster::new(options, user)?;
+    let cluster = Cluster::new(options, user, host.remote_host().as_deref())?;
     let typed = match host.password().filter(|_| options.uses_first_pass) {
         Some(typed) => typed,
         None => host.ask(&options.prompt, false)?,
