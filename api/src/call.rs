@@ -1,6 +1,8 @@
 //! How every request passes through this crate: read it, identify the caller, run it on the node, render the result. Handlers
 //! see a [`Call`] and know nothing of cookies, statuses and metrics.
 
+mod audit;
+
 use std::future::Future;
 use std::net::IpAddr;
 use std::pin::{Pin, pin};
@@ -17,15 +19,14 @@ use http_body_util::BodyExt as _;
 use tessera_core::configuration::Configuration;
 use tessera_core::context;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::rejected::Rejected;
 use tessera_core::decide::rights::selection::{ChangesTokens, InParts, Selection};
-use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
 use tessera_node::telemetry::{Served, request_span};
 use tessera_node::{Node, Pinned, RunError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tracing::Instrument as _;
 
+use self::audit::Audit;
 use crate::auth::admission::{self, Denied};
 use crate::auth::client::{Evidence, written};
 use crate::auth::session::Session;
@@ -34,8 +35,9 @@ use crate::auth::watch::Watch;
 use crate::desk::{Pulse, Visit, fault};
 use crate::endpoint::{Access, Endpoint, Methods, Takes};
 use crate::error::{self, Failure, HttpErrors};
-use crate::guard::{self, Findings, Guarded};
+use crate::guard::{self, Findings, RefusalTime};
 use crate::limits::Refusals;
+use crate::limits::writes::Writes;
 use crate::metrics::{Limit, Metrics};
 use crate::params::{BodyKind, Params, decode, invalid};
 use crate::patience::Patience;
@@ -75,6 +77,8 @@ pub(crate) struct Shared {
     pub(crate) imports: Arc<Semaphore>,
     /// Clients and users refused too often.
     pub(crate) refusals: Refusals,
+    /// What clients have written to the log without a verified credential.
+    pub(crate) writes: Writes,
     /// What user stores said about administrators.
     pub(crate) watch: Watch,
     /// How the cluster is, for the foot of pages.
@@ -154,9 +158,7 @@ impl Call {
             "the route table names another right: {}",
             self.caller.action
         );
-        let request = Guarded { request, refusals: &self.shared.refusals, findings: &self.findings };
-        let (reply, about) = self.shared.node.run_login(&request, caller).await.map_err(Failure::Run)?;
-        self.findings.add(about);
+        let reply = guard::run(&self.shared, &self.findings, request, caller).await.map_err(Failure::Run)?;
         reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })
     }
 
@@ -215,6 +217,7 @@ impl Call {
             "the route table names another right: {}",
             self.caller.action
         );
+        debug_assert!(self.access.is_administrative(), "this path has no limit on writes");
         let listed = self.shared.node.run_list(request, self.caller.clone()).await;
         let (reply, pinned) = listed.map_err(Failure::Run)?;
         Ok((reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })?, pinned))
@@ -337,11 +340,12 @@ async fn answer(
     let Ok(repeat_key) = repeat_key(&parts) else {
         return plain_page(StatusCode::BAD_REQUEST, UNUSABLE_REPEAT_KEY);
     };
-    let mut concerned = guard::concerned(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
+    let (findings, mut concerned) =
+        guard::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
     if let Some(page) = guard::turned_away(shared, &concerned) {
         return page;
     }
-    let findings = Arc::new(Findings::new(!concerned.is_empty()));
+    let (findings, refusal_time) = (Arc::new(findings), RefusalTime::of(endpoint, &params));
     let mut call = Call {
         shared: shared.clone(),
         user_cookie: UserCookie::read(&shared.settings, &parts, &params),
@@ -384,6 +388,9 @@ async fn answer(
         Err(failure) => Box::pin(audit.failed(shared, failure, errors)).await,
     };
     let reply = guard::settle(shared, concerned, &findings, reply.ending).unwrap_or(reply);
+    if let Some(time) = refusal_time {
+        time.wait(shared, &findings, reply.ending).await;
+    }
     admission::refresh(shared, session.as_ref(), reply)
 }
 
@@ -522,67 +529,5 @@ fn caller(
         administrator: None,
         request_id: id.0,
         latin1: params.is_latin1(),
-    }
-}
-
-/// What it takes to record a refusal after the handler has consumed the call.
-#[derive(Default)]
-struct Audit {
-    caller: Caller,
-    serial: String,
-    user: UserParams,
-    /// Whether the call belongs to `/api/v2`, where a missing right has its own status.
-    modern: bool,
-}
-
-impl Audit {
-    /// Empty for calls whose parameters cannot be refused, which are the frequent ones.
-    fn of(call: &Call, endpoint: &Endpoint) -> Self {
-        if !endpoint.access.needs_session() {
-            return Self::default();
-        }
-        let serial = call.params.text("serial").unwrap_or_default().to_owned();
-        let modern = endpoint.metrics.path.starts_with("/api/v2/");
-        Self { caller: call.caller.clone(), serial, user: call.audited_user(), modern }
-    }
-
-    /// The refusal with the `id` and status of its reply; one that never reached the node is audited first. Other failures are
-    /// replies already.
-    async fn refused(
-        &self,
-        shared: &Shared,
-        failure: Failure,
-    ) -> Result<(Refusal, u64, Option<StatusCode>), Reply> {
-        match failure {
-            Failure::Run(error) => Err(error::run_error(&error)),
-            Failure::Refused { refusal, id } => Ok((refusal, id, None)),
-            Failure::Status { refusal, status } => Ok((refusal, 1, Some(status))),
-            Failure::Unread(refusal) => {
-                let (serial, user) = (self.serial.clone(), self.user.clone());
-                let rejected = Rejected { refusal: refusal.clone(), serial, user };
-                let audited = shared.node.run(rejected, self.caller.clone()).await;
-                audited.map_err(|error| error::run_error(&error)).map(|_| (refusal, 1, None))
-            }
-        }
-    }
-
-    /// The reply to a failure of a page.
-    async fn failed_page(self, shared: &Shared, failure: Failure, visit: &Visit) -> Reply {
-        match self.refused(shared, failure).await {
-            Ok((refusal, ..)) => fault::refused(visit, &refusal),
-            Err(reply) => reply,
-        }
-    }
-
-    /// The reply to a failure of a call.
-    async fn failed(self, shared: &Shared, failure: Failure, errors: HttpErrors<'_>) -> Reply {
-        let (refusal, id, status) = match self.refused(shared, failure).await {
-            Ok(refused) => refused,
-            Err(reply) => return reply,
-        };
-        let forbidden = self.modern && matches!(refusal, Refusal::NotAllowed(_));
-        let status = status.or(forbidden.then_some(StatusCode::FORBIDDEN));
-        let status = status.or((refusal == Refusal::NoSession).then_some(StatusCode::UNAUTHORIZED));
-        errors.reply(error::code(&refusal), &error::message(&refusal), id, status)
     }
 }

@@ -1,51 +1,98 @@
-//! Turns away whoever is refused too often: first by what the request says, before it is decided, and again once deciding it
-//! has shown whom it is about.
+//! Applies the limits to a request: first by what it says, before it is decided, and again once deciding it has shown whom it is
+//! about and what it writes ([`guarded`]).
 
-use std::collections::BTreeSet;
+mod guarded;
+
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use http::Method;
 use http::request::Parts;
 use tessera_core::configuration::Configuration;
-use tessera_core::context::{Context, Request};
-use tessera_core::decision::{LoginSubject, Refusal, Stop};
+use tessera_core::decision::LoginSubject;
 use tessera_core::facts::Caller;
-use tessera_core::policy::catalogue::access::SystemRight;
-use tessera_core::user::{Owner, TransactionId, UserId};
+use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::user::{Owner, RealmName, UserId};
+use tokio::time::Instant;
 
+pub(crate) use self::guarded::run;
 use crate::call::{Call, Shared, client, user_of};
 use crate::endpoint::Endpoint;
-use crate::limits::{self, Refusals, Who};
+use crate::limits::{self, Who, writes};
+use crate::metrics::Limit;
 use crate::params::Params;
 use crate::reply::{Ending, Reply};
 
-/// Whose refusals a request may add to; nobody's unless it allows guessing.
-pub(crate) fn concerned(
+/// The least time that a refused login takes where passwords are checked.
+const REFUSAL_TIME: Duration = Duration::from_millis(100);
+/// What each byte of the password adds to that: the cost of the SHA-2 schemes of `crypt(3)` grows with the length.
+const REFUSAL_TIME_PER_BYTE: Duration = Duration::from_micros(400);
+/// Longer passwords are not checked.
+const PASSWORD_BYTES_MAX: u32 = 512;
+
+/// Whom the limits count a request against, and what deciding it has shown.
+#[derive(Debug)]
+pub(crate) struct Findings {
+    /// The client's address and networks; empty if it is trusted.
+    client: Vec<Who>,
+    /// Whether the request allows guessing and its client is not trusted.
+    is_guarded: bool,
+    found: Mutex<Found>,
+}
+
+#[derive(Debug, Default)]
+struct Found {
+    /// The users and tokens that it was about.
+    about: Vec<Who>,
+    /// Whose credential was verified.
+    verified: Option<Who>,
+    has_issued_challenge: bool,
+    /// Why it was not decided.
+    stopped: Option<Stopped>,
+}
+
+/// A limit that has stopped a decision, and the time to wait.
+#[derive(Clone, Copy, Debug)]
+enum Stopped {
+    Refusals(Who, Duration),
+    Writes(Duration),
+}
+
+impl Findings {
+    pub(crate) fn new(client: Vec<Who>, concerned: &[Who]) -> Self {
+        Self { client, is_guarded: !concerned.is_empty(), found: Mutex::default() }
+    }
+
+    fn found(&self) -> MutexGuard<'_, Found> {
+        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Begins the findings of a request, and says whose refusals it may add to: nobody's unless it allows guessing.
+pub(crate) fn begin(
     shared: &Shared,
     configuration: &Configuration,
     endpoint: &Endpoint,
     (peer, parts): (IpAddr, &Parts),
     caller: &Caller,
     params: &Params,
-) -> Vec<Who> {
-    // A page with an empty form is no answer, so it must not count as a success either.
-    if !endpoint.guarded || (endpoint.is_page && parts.method != Method::POST) {
-        return Vec::new();
-    }
-    let has_guess = || ["password", "otp", "otp1"].iter().any(|name| params.filled(name).is_some());
-    if limits::is_guessed_by_users(endpoint.metrics.path) && !has_guess() {
-        return Vec::new();
-    }
-    let (path, user) = (endpoint.metrics.path, user_of(params));
-    let of = |client: &str| shared.refusals.concerned(client, path, params, &user, &configuration.settings);
-    let named = of(&caller.client);
-    if named.is_empty() && params.control().client.is_some() {
+) -> (Findings, Vec<Who>) {
+    let mut networks = shared.refusals.client(&caller.client);
+    if networks.is_empty() && params.control().client.is_some() {
         // An address named in a parameter exempts nobody from the limits.
-        return of(&client(shared, configuration, (peer, parts), None).to_string());
+        networks = shared.refusals.client(&client(shared, configuration, (peer, parts), None).to_string());
     }
-    named
+    let path = endpoint.metrics.path;
+    let has_guess = || ["password", "otp", "otp1"].iter().any(|name| params.filled(name).is_some());
+    let is_guess = endpoint.guarded
+        && (!endpoint.is_page || parts.method == Method::POST)
+        && (!limits::is_guessed_by_users(path) || has_guess());
+    let concerned = match is_guess {
+        true => shared.refusals.concerned(&networks, path, params, &user_of(params), &configuration.settings),
+        false => Vec::new(),
+    };
+    (Findings::new(networks, &concerned), concerned)
 }
 
 /// The reply if any of these was refused too often.
@@ -59,74 +106,10 @@ pub(crate) fn turned_away(shared: &Shared, all: &[Who]) -> Option<Reply> {
 pub(crate) fn caller_turned_away(call: &Call, concerned: &mut Vec<Who>) -> Option<Reply> {
     let administrator = call.caller.administrator.as_ref().filter(|_| !concerned.is_empty())?;
     let user_id = UserId::from(administrator.login.as_str());
-    let own = LoginSubject::User(Owner { resolver: administrator.resolver.clone(), user_id });
-    let own = limits::decided(&BTreeSet::from([own]));
-    let page = turned_away(&call.shared, &own);
-    concerned.extend(own);
-    page
-}
-
-/// What deciding a request has shown.
-#[derive(Debug)]
-pub(crate) struct Findings {
-    /// Whether the request allows guessing; if not, nobody has to wait.
-    is_guarded: bool,
-    about: Mutex<BTreeSet<LoginSubject>>,
-    /// Who of them has to wait, and how long.
-    waits: Mutex<Option<(Who, Duration)>>,
-}
-
-impl Findings {
-    pub(crate) fn new(is_guarded: bool) -> Self {
-        Self { is_guarded, about: Mutex::default(), waits: Mutex::default() }
-    }
-
-    pub(crate) fn add(&self, mut about: BTreeSet<LoginSubject>) {
-        self.about.lock().unwrap_or_else(PoisonError::into_inner).append(&mut about);
-    }
-}
-
-/// A request that stays undecided if it turns out to be about somebody refused too often.
-///
-/// So nobody learns whether a guess was right, and no OTP is used up for a withheld answer.
-pub(crate) struct Guarded<'a, R> {
-    pub(crate) request: R,
-    pub(crate) refusals: &'a Refusals,
-    pub(crate) findings: &'a Findings,
-}
-
-// The request supplies whatever the trait has a default for. A test checks the constants.
-#[deny(clippy::missing_trait_methods)]
-impl<R: Request> Request for Guarded<'_, R> {
-    type Reply = R::Reply;
-
-    const AUDITED: bool = R::AUDITED;
-    const LISTS: bool = R::LISTS;
-    const SLOW: bool = R::SLOW;
-    const QUESTIONS_MAX: usize = R::QUESTIONS_MAX;
-    const RIGHT: Option<SystemRight> = R::RIGHT;
-
-    fn undelivered(reply: R::Reply, challenge: &TransactionId) -> R::Reply {
-        R::undelivered(reply, challenge)
-    }
-
-    fn lane(&self) -> Option<String> {
-        self.request.lane()
-    }
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<R::Reply, Stop> {
-        let decided = self.request.decide(cx);
-        if !self.findings.is_guarded {
-            return decided;
-        }
-        // This also applies if the result is only a question: a server asked about a password or an OTP considers it used.
-        let waits = self.refusals.waiting(&limits::decided(&cx.about));
-        *self.findings.waits.lock().unwrap_or_else(PoisonError::into_inner) = waits;
-        if waits.is_some() {
-            return Err(Refusal::Other("refused too often, not decided".to_owned()).into());
-        }
-        decided
-    }
+    let own =
+        limits::decided(&LoginSubject::User(Owner { resolver: administrator.resolver.clone(), user_id }));
+    concerned.push(own);
+    turned_away(&call.shared, &[own])
 }
 
 /// Counts how a request ended; returns the reply that takes the place of its own if it was not decided.
@@ -139,38 +122,89 @@ pub(crate) fn settle(
     findings: &Findings,
     ending: Ending,
 ) -> Option<Reply> {
-    if concerned.is_empty() {
-        return None;
+    let mut found = findings.found();
+    match found.stopped {
+        Some(Stopped::Refusals(who, time)) => {
+            shared.refusals.recognise(&concerned, who);
+            concerned.retain(|who| matches!(who, Who::Client(..)));
+            shared.refusals.count(&concerned, &[]);
+            shared.metrics.turned_away(who.into());
+            return Some(limits::wait(who, time));
+        }
+        Some(Stopped::Writes(time)) => {
+            shared.metrics.turned_away(Limit::Writes);
+            return Some(writes::wait(time));
+        }
+        None if concerned.is_empty() => return None,
+        None => {}
     }
-    let waits = *findings.waits.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some((who, time)) = waits {
-        shared.refusals.recognise(&concerned, who);
-        concerned.retain(|who| matches!(who, Who::Client(..)));
-        shared.refusals.settle(&concerned, Ending::Rejected);
-        shared.metrics.turned_away(who.into());
-        return Some(limits::wait(who, time));
+    let mut subjects = std::mem::take(&mut found.about);
+    for who in &subjects {
+        if !concerned.contains(who) {
+            concerned.push(*who);
+        }
     }
-    let mut decided = limits::decided(&findings.about.lock().unwrap_or_else(PoisonError::into_inner));
-    decided.retain(|who| !concerned.contains(who));
-    concerned.extend(decided);
-    shared.refusals.settle(&concerned, ending);
+    match (ending, found.verified) {
+        (Ending::Ok, Some(owner)) => shared.refusals.refund(&concerned, owner),
+        // An empty form, a poll or a login that a policy waives proves nothing.
+        (Ending::Ok, None) | (Ending::Unavailable, _) => {}
+        (Ending::Rejected | Ending::Refused, verified) => {
+            // The PIN was right. A login server that polls for the answer never sends a credential that would take this back.
+            if found.has_issued_challenge && !subjects.is_empty() {
+                concerned.retain(|who| !matches!(who, Who::Client(..)));
+            }
+            subjects.extend(verified.filter(|owner| !subjects.contains(owner)));
+            shared.refusals.count(&concerned, &subjects);
+        }
+    }
     None
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Gives refused logins the same duration whether or not a resolver has checked a password, which it does only for users who
+/// exist. The self-service has a delay of its own.
+pub(crate) struct RefusalTime {
+    earliest: Instant,
+    is_administrator: bool,
+}
 
-    /// A constant not taken from the request would keep the trait's default.
-    #[test]
-    fn a_guarded_request_has_all_constants_of_its_own() {
-        let constants = |text: &str, head: &str| -> BTreeSet<String> {
-            let body = text.split_once(head).unwrap().1.split("\n}").next().unwrap();
-            let names = body.lines().filter_map(|line| line.trim().strip_prefix("const ")?.split_once(':'));
-            names.map(|(name, _)| name.to_owned()).collect()
+impl RefusalTime {
+    /// For a login of a user that begins now.
+    pub(crate) fn of_user(password_bytes: usize) -> Self {
+        let bytes = u32::try_from(password_bytes).unwrap_or(u32::MAX).min(PASSWORD_BYTES_MAX);
+        Self {
+            earliest: Instant::now() + REFUSAL_TIME + REFUSAL_TIME_PER_BYTE * bytes,
+            is_administrator: false,
+        }
+    }
+
+    /// For a request that begins now; `None` if it is no login.
+    pub(crate) fn of(endpoint: &Endpoint, params: &Params) -> Option<Self> {
+        let path = endpoint.metrics.path;
+        if !endpoint.guarded || limits::is_guessed_by_users(path) {
+            return None;
+        }
+        let is_administrator = limits::is_admin_login(path);
+        let password = params.text(if is_administrator { "password" } else { "pass" });
+        Some(Self { is_administrator, ..Self::of_user(password.map_or(0, str::len)) })
+    }
+
+    /// Waits if the login was refused. Successes and challenges are never delayed.
+    pub(crate) async fn wait(self, shared: &Shared, findings: &Findings, ending: Ending) {
+        if !matches!(ending, Ending::Rejected | Ending::Refused) || findings.found().has_issued_challenge {
+            return;
+        }
+        let configuration = shared.node.configuration();
+        // For local administrators a hash is computed whether they exist or not.
+        let checks_passwords = match self.is_administrator {
+            true => configuration
+                .realms
+                .get(&RealmName::from(ADMIN_REALM))
+                .is_some_and(|realm| realm.resolvers.len() > 1),
+            false => configuration.policies.checks_passwords(),
         };
-        let wanted = constants(include_str!("../../core/src/context.rs"), "pub trait Request");
-        assert!(wanted.len() >= 4, "{wanted:?}");
-        assert_eq!(constants(include_str!("guard.rs"), "Request for Guarded"), wanted);
+        if checks_passwords {
+            // On the heap, so that other logins do not carry room for a timer.
+            Box::pin(tokio::time::sleep_until(self.earliest)).await;
+        }
     }
 }

@@ -97,6 +97,7 @@ pub fn services(api: Api) -> Result<(Routes, Radius), prometheus::Error> {
     let shared = call::Shared {
         node: api.node,
         refusals: limits::Refusals::new(api.settings.limits.clone()),
+        writes: limits::writes::Writes::new(api.settings.limits.clone()),
         watch: auth::watch::Watch::new(api.settings.membership_age),
         settings: api.settings,
         metrics: metrics::Metrics::new()?,

@@ -29,7 +29,7 @@ pub(crate) struct Metrics {
     requests: IntCounterVec,
     duration: HistogramVec,
     in_flight: IntGauge,
-    turned_away: [IntCounter; 4],
+    turned_away: [IntCounter; 6],
     blur: discreet::Blur,
     readings: load::Readings,
     pub(crate) drops: Drops,
@@ -46,13 +46,17 @@ pub(crate) enum Limit {
     Size,
     /// Time to answer.
     Time,
+    /// Changes of the state without a verified credential.
+    Writes,
+    /// Audit rows of such requests. The request was answered, and its row left out.
+    Audit,
 }
 
 impl From<Who> for Limit {
     fn from(who: Who) -> Self {
         match who {
             Who::Client(..) => Self::Client,
-            Who::User(_) => Self::User,
+            Who::Name(_) | Who::User(_) => Self::User,
         }
     }
 }
@@ -105,8 +109,8 @@ impl Metrics {
             &["limit"],
         )?;
         registry.register(Box::new(turned_away.clone()))?;
-        let turned_away =
-            ["client", "user", "size", "time"].map(|limit| turned_away.with_label_values(&[limit]));
+        let turned_away = ["client", "user", "size", "time", "writes", "audit"]
+            .map(|limit| turned_away.with_label_values(&[limit]));
         let (blur, readings) = (discreet::Blur::default(), load::Readings::default());
         Ok(Self {
             drops: Drops::new(&registry)?,
@@ -127,10 +131,12 @@ impl Metrics {
     }
 
     pub(crate) fn turned_away(&self, limit: Limit) {
-        let [client, user, size, time] = &self.turned_away;
+        let [client, user, size, time, writes, audit] = &self.turned_away;
         match limit {
             Limit::Client => client,
             Limit::User => user,
+            Limit::Writes => writes,
+            Limit::Audit => audit,
             Limit::Size => size,
             Limit::Time => time,
         }

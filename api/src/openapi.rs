@@ -188,8 +188,10 @@ impl Line {
                 json!({ "description": "The API key is not for this, or (`/api/v2`) a right is missing.", "content": failed }),
             );
         }
-        if limits::guards(self.path) {
-            add(429, page("Too many refusals; `Retry-After` says how many seconds to wait."));
+        let may_change_without_credential =
+            matches!(self.access, Access::Open | Access::User) && self.methods != Methods::Get;
+        if limits::guards(self.path) || may_change_without_credential {
+            add(429, page("Too many refusals or changes; `Retry-After` says how many seconds to wait."));
         }
         if self.doc.repeatable {
             add(422, page("The Idempotency-Key was used for another request."));

@@ -142,6 +142,12 @@ impl Connectors {
             Question::UserById { resolver, user_id } => {
                 Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
             }
+            // A directory would take its time over it, and so reveal that the user exists.
+            Question::CheckPassword { password, .. }
+                if password.expose().len() > crate::password::PASSWORD_BYTES_MAX =>
+            {
+                Answer::Verdict(false)
+            }
             Question::CheckPassword { resolver, user_id, password } => {
                 let verdict =
                     self.resolver(resolver, keyring).await?.check_password(user_id, password).await?;

@@ -10,7 +10,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record};
 use crate::secret::SecretText;
 use crate::user::UserEntry;
-use crate::user::{Serial, TransactionId};
+use crate::user::{Owner, Serial, TransactionId};
 use crate::view::View;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -77,6 +77,10 @@ pub struct Context<'a> {
     pub effects: Vec<Effect>,
     /// As in [`crate::decision::Decision::about`].
     pub about: BTreeSet<LoginSubject>,
+    /// Whose credential was verified: a token's answer or a password. A login that a policy waives verifies none.
+    pub verified: Option<LoginSubject>,
+    /// Whether the decision is committed; see [`Self::skip_commit`].
+    pub(crate) commits: bool,
     /// Whether a user store did not answer: it may know a user who seems to be unknown or to have no token.
     pub store_is_silent: bool,
     /// The client's address that policies see instead of the caller's, for questions about somebody else's login.
@@ -97,10 +101,37 @@ impl Context<'_> {
 
     /// Notes that a login uses this token: a guess at it is a guess at its owner.
     pub fn note_login_with(&mut self, serial: &Serial) {
-        let Some(token) = self.view.token(serial) else { return };
-        let subject =
-            token.owner.clone().map_or_else(|| LoginSubject::Token(serial.clone()), LoginSubject::User);
-        self.about.insert(subject);
+        let subject = self.subject_of(serial);
+        self.about.extend(subject);
+    }
+
+    /// Notes that a token has answered correctly.
+    pub(crate) fn note_verified(&mut self, serial: &Serial) {
+        self.verified = self.subject_of(serial);
+    }
+
+    fn subject_of(&mut self, serial: &Serial) -> Option<LoginSubject> {
+        let token = self.view.token(serial)?;
+        Some(token.owner.clone().map_or_else(|| LoginSubject::Token(serial.clone()), LoginSubject::User))
+    }
+
+    /// Whether the decision writes more than its audit row and the copy of its reply.
+    #[must_use]
+    pub fn changes_state(&self) -> bool {
+        self.view.written_keys().any(|key| !matches!(key, Key::Reply(_)))
+    }
+
+    /// Whether the decision issues a challenge.
+    #[must_use]
+    pub fn issues_challenge(&self) -> bool {
+        let is_new = |key: &Key| self.view.unrecorded().record(key).is_none();
+        self.view.written_keys().any(|key| matches!(key, Key::Challenge(_)) && is_new(key))
+    }
+
+    /// Keeps the decision out of the log, with its audit row, unless it [changes the state](Self::changes_state). The node then
+    /// decides on the newest committed state instead.
+    pub const fn skip_commit(&mut self) {
+        self.commits = false;
     }
 
     /// The answer to a question, or the instruction to get it.
@@ -155,8 +186,17 @@ impl Context<'_> {
     /// # Errors
     /// As [`Self::ask`]; a defect if the answer is of another kind.
     pub fn ask_verdict(&mut self, question: Question) -> Result<bool, Stop> {
+        let owner = if let Question::CheckPassword { resolver, user_id, .. } = &question {
+            Some(Owner { resolver: resolver.spec.clone(), user_id: user_id.clone() })
+        } else {
+            None
+        };
         let problem = match self.ask(question)?.verdict()? {
-            Ok(verdict) => return Ok(*verdict),
+            Ok(false) => return Ok(false),
+            Ok(true) => {
+                self.verified = owner.map(LoginSubject::User).or(self.verified.take());
+                return Ok(true);
+            }
             Err(problem) => problem.to_owned(),
         };
         self.note(&problem);

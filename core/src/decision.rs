@@ -26,6 +26,9 @@ pub struct Decision<R> {
     pub reply: Result<R, Refusal>,
     /// What has to be committed.
     pub txn: Txn,
+    /// If false, the transaction is empty and stays out of the log. The reply is then valid only if it was decided on the newest
+    /// committed state.
+    pub commits: bool,
     /// What to do after the commit.
     pub effects: Vec<Effect>,
     /// Who or what the login was for, successful or not; empty if the request is not a login or nobody was found.

@@ -156,6 +156,11 @@ impl<'a> View<'a> {
             .collect()
     }
 
+    /// The keys that are to be stored or removed.
+    pub(crate) fn written_keys(&self) -> impl Iterator<Item = &Key> {
+        self.writes.iter().map(|(key, _)| key)
+    }
+
     /// Whether the pending writes include a sealed secret.
     pub(crate) fn writes_sealed(&self) -> bool {
         self.writes.iter().any(|(key, record)| record.as_ref().is_some_and(|record| record.has_sealed(key)))

@@ -339,12 +339,18 @@ impl<S: Replica, O: Outside> Runner<S, O> {
             None => None,
         };
         let mut state = if job.lists { Box::pin(self.newest(deadline)).await? } else { self.store.view() };
+        let mut is_newest = job.lists;
         for _ in 0..ATTEMPTS_MAX {
-            let Decision { reply, txn, effects, about } =
+            let Decision { reply, txn, commits, effects, about } =
                 self.decide(job, caller, &*state, &mut progress).await?;
             let deadline = progress.deadline;
-            if job.lists && txn.writes.is_empty() && txn.history.is_empty() {
-                // The barrier has brought the listing up to date; there is nothing to commit.
+            if !commits && !is_newest {
+                // No commit will check the preconditions, or notice that the cluster has no quorum.
+                (state, is_newest) = (Box::pin(self.newest(deadline)).await?, true);
+                continue;
+            }
+            if !commits || (job.lists && txn.writes.is_empty() && txn.history.is_empty()) {
+                // The barrier has brought the state up to date; there is nothing to commit.
                 return Ok(Committed { reply, effects, about, state, turns: progress.turns });
             }
             let login = Login::of(&txn.history);

@@ -19,7 +19,7 @@ use tessera_core::secret::SecretText;
 use tessera_node::RunError;
 
 use super::admission::Admitted;
-use crate::guard::{self, Findings, Guarded};
+use crate::guard::{self, Findings, RefusalTime};
 use crate::reply::Ending;
 use crate::request_id::RequestId;
 
@@ -70,11 +70,15 @@ impl Admitted {
             ..UserParams::login(&login.user)
         };
         let client = self.peer.ip().to_string();
-        let concerned = shared.refusals.behind_gateway(&client, &user, &shared.node.configuration().settings);
+        let networks = shared.refusals.client(&client);
+        let concerned =
+            shared.refusals.behind_gateway(&networks, &user, &shared.node.configuration().settings);
         if guard::turned_away(shared, &concerned).is_some() {
             return Ok(RadiusAnswer::Reject);
         }
-        let findings = Findings::new(!concerned.is_empty());
+        let findings = Findings::new(networks, &concerned);
+        let refusal_time =
+            RefusalTime::of_user(login.password.as_ref().map_or(0, |typed| typed.expose().len()));
         let caller = Caller {
             client,
             action: ACTION.to_owned(),
@@ -83,6 +87,7 @@ impl Admitted {
         };
         let answer = self.answer(login, &caller, &findings).await;
         guard::settle(shared, concerned, &findings, ending(&answer));
+        refusal_time.wait(shared, &findings, ending(&answer)).await;
         answer
     }
 
@@ -107,11 +112,7 @@ impl Admitted {
         caller: &Caller,
         findings: &Findings,
     ) -> Result<Verdict, RunError> {
-        let shared = &self.server.shared;
-        let request = Guarded { request, refusals: &shared.refusals, findings };
-        let (verdict, about) = shared.node.run_login(&request, caller).await?;
-        findings.add(about);
-        Ok(verdict.unwrap_or_default())
+        Ok(guard::run(&self.server.shared, findings, request, caller).await?.unwrap_or_default())
     }
 
     fn write(&self, request: &Packet<'_>, answer: &RadiusAnswer) -> Option<Vec<u8>> {

@@ -12,6 +12,7 @@ mod concurrent;
 mod consistency;
 mod desk;
 mod everywhere;
+mod floods;
 mod gateways;
 mod gettoken;
 mod health;

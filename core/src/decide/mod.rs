@@ -94,8 +94,8 @@ pub fn decide<R: Request>(
     match step {
         Step::Ask(questions) => Step::Ask(questions),
         Step::Defect(defect) => Step::Defect(defect),
-        Step::Done(Decision { reply, txn, effects, about }) => kept_reply(reply, kept)
-            .map_or_else(Step::Defect, |reply| Step::Done(Decision { reply, txn, effects, about })),
+        Step::Done(Decision { reply, txn, commits, effects, about }) => kept_reply(reply, kept)
+            .map_or_else(Step::Defect, |reply| Step::Done(Decision { reply, txn, commits, effects, about })),
     }
 }
 
@@ -116,6 +116,8 @@ pub fn decide_by(
         history: Vec::new(),
         effects: Vec::new(),
         about: BTreeSet::new(),
+        verified: None,
+        commits: true,
         store_is_silent: false,
         imagined_client: None,
         in_self_service: false,
@@ -148,6 +150,10 @@ pub fn decide_by(
 }
 
 fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decision<()> {
+    if !cx.commits && !cx.changes_state() {
+        let txn = Txn { now: cx.facts.now, ..Txn::default() };
+        return Decision { reply, txn, commits: false, effects: cx.effects, about: cx.about };
+    }
     let Context { mut view, facts, audit, rows, history, effects, about, .. } = cx;
     if view.writes_sealed() {
         // If the current key changes meanwhile, this is decided again: no secret is ever sealed under a former key.
@@ -157,7 +163,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     let rows = rows.map(|row| HistoryRow::Audit(complete(row, facts)));
     let history = rows.chain(history).collect();
     let (expects, writes) = view.finish();
-    Decision { reply, txn: Txn { now: facts.now, expects, writes, history }, effects, about }
+    Decision { reply, txn: Txn { now: facts.now, expects, writes, history }, commits: true, effects, about }
 }
 
 fn complete(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {

@@ -13,6 +13,7 @@ pub mod exchange;
 pub mod form;
 pub mod forward;
 pub mod items;
+mod passwords;
 pub mod query;
 pub mod radius;
 #[cfg(test)]

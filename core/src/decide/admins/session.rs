@@ -13,8 +13,8 @@ use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
 use crate::decide::pin::is_unreadable;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::facts::{Administrator, Question};
-use crate::record::{Key, Record, RevocationV1};
-use crate::resolver_name::is_local_admins;
+use crate::record::{Key, Record, ResolverKind, RevocationV1};
+use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admins, spec};
 use crate::secret::{Keyring, Purpose, SealError, SecretText, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -144,7 +144,13 @@ impl AdminLogin {
             Ok(text) => SecretText::from(text),
             Err(_) => return Err(Stop::Defect(Defect::Seal(SealError::Damaged(admin.password.key)))),
         };
-        cx.ask_verdict(Question::VerifyPasswordHash { hash, password: self.password.clone() })
+        let is_right =
+            cx.ask_verdict(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
+        if is_right {
+            let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
+            cx.verified = Some(LoginSubject::User(Owner { resolver, user_id: self.login.as_str().into() }));
+        }
+        Ok(is_right)
     }
 }
 

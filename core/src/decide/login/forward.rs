@@ -75,7 +75,11 @@ fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<V
             return Ok(Some(Verdict::default()));
         }
     };
-    Ok(Some(conclude(cx, &reply)))
+    let verdict = conclude(cx, &reply);
+    if verdict.accepted {
+        cx.verified = Some(crate::decision::LoginSubject::User(user.owner.clone()));
+    }
+    Ok(Some(verdict))
 }
 
 /// The servers with their secrets opened. Servers whose secret is missing or was sealed in another cluster are left out.

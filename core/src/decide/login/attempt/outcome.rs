@@ -128,6 +128,7 @@ impl Round<'_> {
                 cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
             }
             cx.audit.success = true;
+            cx.note_verified(&candidate.serial);
             verdict.token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
             let text = match self.login.auth.user {
                 Some(user) => {

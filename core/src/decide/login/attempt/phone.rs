@@ -46,6 +46,7 @@ impl Round<'_> {
         challenge::replace_data(cx, found, data);
         cx.audit.success = true;
         detail(cx, "confirmed on the phone");
+        cx.note_verified(&candidate.serial);
         let token = Some(UsedToken::noted(cx, &candidate.serial, candidate.token.token_type));
         Some(Verdict { accepted: true, token, ..Verdict::default() })
     }

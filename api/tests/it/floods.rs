@@ -1,0 +1,270 @@
+//! What clients without a verified credential can write to the log, and what takes a refusal back.
+
+use std::net::{Ipv4Addr, UdpSocket};
+use std::time::{Duration, Instant};
+
+use axum::body::Body;
+use http::header::{CONTENT_TYPE, COOKIE};
+use http::{Request, StatusCode};
+use tessera_api::{Api, ApiSettings, Limits, Serving, services};
+use tessera_core::algo::radius::dictionary::USER_NAME;
+use tessera_core::algo::radius::{ACCESS_REJECT, ACCESS_REQUEST, Draft};
+use tokio::sync::watch;
+
+use crate::server::{Admin, Answer, OTPS, Server};
+
+/// `openssl passwd -5 -salt tessera demo`.
+const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
+const CLIENT: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
+
+/// The administrator comes from the loopback address, which stays trusted.
+fn settings(client_refusals: u64, user_refusals: u64) -> ApiSettings {
+    ApiSettings {
+        limits: Limits { client_refusals, user_refusals, ..Limits::default() },
+        disabled_controllers: Vec::new(),
+        serves_getsession: true,
+        serves_privacyidea: true,
+        ..ApiSettings::default()
+    }
+}
+
+/// Alice has the token `H1`, and Bob none. Both have the password `demo`.
+async fn site(server: &Server) -> Admin<'_> {
+    let file = server.folder.path().join("passwd");
+    let users = std::fs::read_to_string(&file).unwrap().replace(":x:", &format!(":{HASH}:"));
+    std::fs::write(file, users).unwrap();
+    let admin = server.admin().await;
+    server.realm(&admin).await;
+    admin.enroll("H1", "user=alice").await;
+    policy(&admin, "enrollment", "fido2_rp_id=example.org").await;
+    admin
+}
+
+async fn policy(admin: &Admin<'_>, scope: &str, action: &str) {
+    admin
+        .post("/system/setPolicy", &format!("name={scope}&scope={scope}&realm=*&user=*&action={action}"))
+        .await
+        .value();
+}
+
+async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &str) -> Answer {
+    let request = Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+    server.send_from(from, request.header(COOKIE, cookie).body(Body::from(form.to_owned())).unwrap()).await
+}
+
+/// Counts the transactions of a node against an allowance that refills while the test runs.
+struct Meter<'a> {
+    server: &'a Server,
+    before: u64,
+    began: Instant,
+}
+
+impl<'a> Meter<'a> {
+    fn start(server: &'a Server) -> Self {
+        Self { server, before: Self::commits(server), began: Instant::now() }
+    }
+
+    fn commits(server: &Server) -> u64 {
+        server.node.store().metrics().commits
+    }
+
+    #[track_caller]
+    fn expect_at_most(&self, each_minute: u64, what: &str) {
+        // The node's own jobs commit now and then.
+        let allowed = each_minute + (self.began.elapsed().as_secs() + 1) * (each_minute + 60) / 60 + 2;
+        let written = Self::commits(self.server) - self.before;
+        assert!(written <= allowed, "{what}: {written} transactions, {allowed} allowed");
+    }
+}
+
+/// The table of rights has every route, and a test of its own makes sure of that.
+#[tokio::test(flavor = "multi_thread")]
+async fn no_route_writes_without_limit_for_a_client_without_credentials() {
+    let server = Server::with(settings(2, 2)).await;
+    site(&server).await;
+    let lines = include_str!("rights/table.txt").lines().filter(|line| line.starts_with(['G', 'P']));
+    for (number, line) in (0x0a00_0001_u32..).zip(lines) {
+        let columns: Vec<&str> = line.split_whitespace().collect();
+        let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[3]);
+        let meter = Meter::start(&server);
+        // As the table has it, empty, and with an invented session and a text that is not UTF-8.
+        let invented =
+            ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
+        for (form, cookie) in [(sent, ""), ("", ""), invented].repeat(12) {
+            let request =
+                Request::builder().method(method).uri(format!("{path}?{form}")).header(COOKIE, cookie);
+            let Ok(request) = request.body(Body::empty()) else { continue };
+            server.send_from(Ipv4Addr::from(number), request).await;
+        }
+        meter.expect_at_most(4 + 1, line);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_flood_holds_up_no_probe_and_no_login_and_hides_no_failure() {
+    let server = Server::with(settings(10, 60)).await;
+    let admin = site(&server).await;
+    let meter = Meter::start(&server);
+    for _ in 0..50 {
+        assert_eq!(post(&server, CLIENT, "/validate/ok", "", "").await.value(), true);
+        assert_eq!(post(&server, CLIENT, "/admin/show", "", "").await.status, StatusCode::UNAUTHORIZED);
+    }
+    meter.expect_at_most(2, "probes");
+    for (user, otp, accepted) in [("mallory", "1", false), ("alice", OTPS[0], true)] {
+        let answer = post(&server, CLIENT, "/validate/check", &format!("user={user}&pass={otp}"), "").await;
+        assert_eq!(answer.value(), accepted);
+        let rows = admin.get(&format!("/audit/search?user={user}&action=validate/check")).await.json();
+        assert_eq!(rows["total"], 1, "{rows}");
+    }
+    let metrics = server.get("/metrics").await.text();
+    assert!(metrics.contains("limit=\"audit\"}") && !metrics.contains("limit=\"audit\"} 0"), "{metrics}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn verified_logins_have_no_limit_and_waived_ones_are_answered_beyond_it() {
+    let server = Server::with(settings(2, 2)).await;
+    let admin = site(&server).await;
+    admin.post("/admin/init", "type=spass&user=alice&pin=secret").await.value();
+    policy(&admin, "authentication", "passOnNoToken").await;
+    let log_in = async |form: &str| {
+        for _ in 0..400 {
+            assert_eq!(post(&server, CLIENT, "/validate/check", form, "").await.value(), true);
+        }
+    };
+    let before = Meter::commits(&server);
+    log_in("user=alice&pass=secret").await;
+    assert!(Meter::commits(&server) - before >= 400, "each has its audit row");
+    let meter = Meter::start(&server);
+    log_in("user=bob&pass=anything").await;
+    meter.expect_at_most(120, "waived logins");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_opened_by_a_password_writes_within_the_limit_of_its_user() {
+    let server = Server::with(settings(600, 60)).await;
+    let admin = site(&server).await;
+    let cases = [
+        ("mfa_login", "/userservice/usertokenlist"),
+        ("mfa_login", "/userservice/login"),
+        ("setDescription", "/userservice/usertokenlist"),
+        ("enrollHMAC", "/userservice/enroll"),
+    ];
+    for (last, (rights, path)) in (1..).zip(cases) {
+        let from = Ipv4Addr::new(192, 0, 2, last);
+        policy(&admin, "selfservice", rights).await;
+        let login = if path.ends_with("enroll") { "bob" } else { "alice" };
+        let opened =
+            post(&server, from, "/userservice/login", &format!("login={login}&password=demo"), "").await;
+        let session = opened.cookie("user_selfservice").unwrap();
+        let (form, cookie) = (format!("session={session}&type=hmac"), format!("user_selfservice={session}"));
+        let meter = Meter::start(&server);
+        for _ in 0..500 {
+            post(&server, from, path, &form, &cookie).await;
+        }
+        // Changes and mere audit rows have an allowance each.
+        meter.expect_at_most(2 * 120, path);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn invented_names_at_a_radius_client_write_within_a_limit() {
+    const SECRET: &str = "sixteen-letters!";
+    let server = Server::start().await;
+    let admin = site(&server).await;
+    admin
+        .post("/system/setRadiusClient", &format!("name=vpn&address=127.0.0.1&secret={SECRET}"))
+        .await
+        .value();
+    let mut settings = settings(2, 2);
+    settings.limits.trusted.clear();
+    let (_, mut radius) = services(Api { node: server.node.clone(), settings }).unwrap();
+    let gateway = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
+    gateway.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
+    let (phase, serving) = watch::channel(Serving::Normal);
+    let served = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
+    let meter = Meter::start(&server);
+    for number in 0..100 {
+        let mut request = Draft::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
+        request.add(USER_NAME, format!("user{number}").as_bytes()).unwrap();
+        request.add_password(b"000000").unwrap();
+        gateway.send(&request.finish()).await.unwrap();
+        let mut reply = [0; 2];
+        tokio::time::timeout(Duration::from_secs(30), gateway.recv(&mut reply)).await.unwrap().unwrap();
+        assert_eq!(reply, [ACCESS_REJECT, number]);
+    }
+    meter.expect_at_most(4, "RADIUS");
+    phase.send_replace(Serving::Stopped);
+    served.await.unwrap();
+}
+
+/// Sends twenty guesses with another request after each, and expects that few more than `allowed` are checked.
+async fn expect_no_more_guesses(server: &Server, allowed: u64, guess: [&str; 2], between: [&str; 2]) {
+    let (began, mut checked) = (Instant::now(), 0);
+    for round in 0..20 {
+        for [path, form] in [guess, between] {
+            let answer = post(server, CLIENT, path, &form.replace('#', &round.to_string()), "").await;
+            checked += u64::from([path, form] == guess && answer.status != StatusCode::TOO_MANY_REQUESTS);
+        }
+    }
+    let most = allowed + 1 + (began.elapsed().as_secs() + 1) * (allowed + 1) / 60;
+    assert!(checked <= most, "{checked} guesses at {guess:?} with {between:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_that_verifies_no_credential_takes_no_refusal_back() {
+    let server = Server::with(settings(0, 3)).await;
+    let guess = ["/manage/login", "username=admin&password=wrong"];
+    expect_no_more_guesses(&server, 3, guess, ["/manage/login", "username=admin"]).await;
+
+    let server = Server::with(settings(3, 0)).await;
+    policy(&site(&server).await, "authentication", "passOnNoToken").await;
+    let guess = ["/validate/check", "user=alice&pass=#"];
+    expect_no_more_guesses(&server, 3, guess, ["/validate/check", "user=bob&pass=1"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_credential_takes_refusals_back_only_for_its_owner() {
+    let server = Server::with(settings(3, 3)).await;
+    site(&server).await.post("/admin/init", "type=spass&user=bob&pin=secret").await.value();
+    let own = ["/validate/check", "user=bob&pass=secret"];
+    for _ in 0..10 {
+        assert_eq!(post(&server, CLIENT, own[0], "user=bob&pass=typo", "").await.value(), false);
+        assert_eq!(post(&server, CLIENT, own[0], own[1], "").await.value(), true);
+        let sign_in = async |password| {
+            post(&server, CLIENT, "/admin/login", &format!("username=admin&password={password}"), "")
+                .await
+                .status
+        };
+        assert_eq!(sign_in("typo").await, StatusCode::UNAUTHORIZED);
+        assert_eq!(sign_in("correct+horse").await, StatusCode::OK);
+    }
+    expect_no_more_guesses(&server, 3, ["/validate/check", "user=user#&pass=1"], own).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn challenges_do_not_hold_up_a_login_server() {
+    let server = Server::with(settings(3, 60)).await;
+    let admin = site(&server).await;
+    admin.enroll("H2", "user=bob&pin=secret").await;
+    policy(&admin, "authentication", "challenge_response=hmac").await;
+    for _ in 0..6 {
+        let answer = post(&server, CLIENT, "/validate/check", "user=bob&pass=secret", "").await.json();
+        assert!(answer["detail"]["transactionid"].is_string(), "{answer}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn where_passwords_are_checked_a_refusal_takes_as_long_for_an_unknown_user() {
+    let server = Server::start().await;
+    let admin = site(&server).await;
+    for action in ["passthru", "otppin=1"] {
+        policy(&admin, "authentication", action).await;
+        for (user, length, least) in [("nobody", 8, 100), ("alice", 8, 100), ("nobody", 500, 300)] {
+            let began = Instant::now();
+            let answer =
+                server.post("/validate/check", &format!("user={user}&pass={}", "x".repeat(length))).await;
+            assert_eq!(answer.value(), false);
+            assert!(began.elapsed() >= Duration::from_millis(least), "{action} {user} {length}");
+        }
+    }
+}
