@@ -38,6 +38,7 @@ pub mod secret;
 pub mod seed;
 pub mod serial;
 pub mod settings;
+mod sizes;
 pub mod spreadsheet;
 pub mod state;
 #[cfg(test)]

@@ -11,6 +11,7 @@ const BREAKS_UNQUOTED: &[char] = &[',', ';', '\t', '\n', '\r'];
 
 /// The text with an apostrophe before everything that would be a formula, which makes spreadsheets treat it as text.
 ///
+/// Control characters other than tabs and line breaks become spaces, because a terminal that prints the file would obey them.
 /// Numbers, including telephone numbers, stay as they are. The caller must quote a text that contains a comma.
 #[must_use]
 pub fn harmless(text: &str) -> String {
@@ -24,6 +25,7 @@ pub fn harmless_unquoted(text: &str) -> String {
 }
 
 fn guarded(text: &str, breaks: &[char]) -> String {
+    let text = text.replace(|c: char| c.is_control() && !BREAKS.contains(&c), " ");
     let mut out = String::with_capacity(text.len());
     if text.starts_with(['\t', '\r']) {
         out.push('\'');
@@ -80,6 +82,15 @@ mod tests {
             ("x,-1,+49 (170) 12-34", "x,-1,+49 (170) 12-34"),
         ] {
             assert_eq!((harmless(text).as_str(), harmless_unquoted(text).as_str()), (text, expected));
+        }
+    }
+
+    #[test]
+    fn control_characters_become_spaces() {
+        for (text, expected) in
+            [("a\u{1b}[2Jb", "a [2Jb"), ("\u{9b}1m\0\u{7f}", " 1m  "), ("\u{8}=1", "' =1")]
+        {
+            assert_eq!((harmless(text).as_str(), harmless_unquoted(text).as_str()), (expected, expected));
         }
     }
 

@@ -161,6 +161,11 @@ impl<'a> View<'a> {
         self.writes.iter().map(|(key, _)| key)
     }
 
+    /// The records that are to be stored.
+    pub(crate) fn written(&self) -> impl Iterator<Item = (&Key, &Record)> {
+        self.writes.iter().filter_map(|(key, record)| Some((key, record.as_ref()?)))
+    }
+
     /// Whether the pending writes include a sealed secret.
     pub(crate) fn writes_sealed(&self) -> bool {
         self.writes.iter().any(|(key, record)| record.as_ref().is_some_and(|record| record.has_sealed(key)))

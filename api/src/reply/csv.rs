@@ -18,7 +18,7 @@ pub(crate) fn apostrophes_doubled(text: &str) -> String {
     harmless_unquoted(text).replace('\'', "''")
 }
 
-/// A table with a header line: every field in single quotes followed by `; `, with blanks for line breaks in values.
+/// A table with a header line: every field in single quotes followed by `; `, with spaces for line breaks and other control characters.
 ///
 /// No rows give an empty body. Pass texts of users through [`apostrophes_doubled`]. Each row has the names of its fields; those
 /// of the first are the header.
@@ -46,7 +46,7 @@ where
 fn line<S: AsRef<str>>(text: &mut String, fields: impl IntoIterator<Item = S>) {
     for field in fields {
         text.push('\'');
-        text.extend(field.as_ref().chars().map(|c| if matches!(c, '\n' | '\r') { ' ' } else { c }));
+        text.extend(field.as_ref().chars().map(|c| if c.is_control() && c != '\t' { ' ' } else { c }));
         text.push_str("'; ");
     }
     text.push('\n');
@@ -59,9 +59,9 @@ mod tests {
     #[test]
     fn every_field_is_quoted_and_followed_by_a_semicolon() {
         let field = |name: &str, text: &str| (name.to_owned(), text.to_owned());
-        let row = vec![field("Serial", "A1"), field("Desc", "two\nlines")];
+        let row = vec![field("Serial", "A1"), field("Desc", "two\nlines\u{1b}")];
         let reply = token_table(false, [Ok(row)].into_iter());
-        assert_eq!(&reply.body[..], b"'Serial'; 'Desc'; \n'A1'; 'two lines'; \n");
+        assert_eq!(&reply.body[..], b"'Serial'; 'Desc'; \n'A1'; 'two lines '; \n");
         assert_eq!(
             reply.headers.get(CONTENT_DISPOSITION).unwrap(),
             "attachment; filename=linotp-tokendata.csv"

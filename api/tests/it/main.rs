@@ -28,6 +28,7 @@ mod reference;
 mod reporting;
 mod rights;
 mod server;
+mod sizes;
 mod system;
 mod transport;
 mod userservice;

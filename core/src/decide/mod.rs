@@ -36,6 +36,7 @@ use crate::configuration::Configuration;
 use crate::decision::{Decision, Defect, Refusal, Step, Stop};
 use crate::facts::{Facts, Random};
 use crate::policy::catalogue::access::SystemRight;
+use crate::sizes;
 use crate::state::StateRead;
 use crate::txn::Txn;
 use crate::view::View;
@@ -125,6 +126,7 @@ pub fn decide_by(
     };
     let allowed = terms.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
     let decided = allowed.and_then(|()| rules(&mut cx));
+    let decided = decided.and_then(|()| check_sizes(&cx));
     let reply = match decided.and_then(|()| reports::reporting::note_changes(&mut cx)) {
         Ok(()) => Ok(()),
         Err(Stop::Ask(question)) => {
@@ -147,6 +149,11 @@ pub fn decide_by(
         cx.note("the request was not UTF-8 and was read as Latin-1");
     }
     Step::Done(finish(cx, reply, terms.is_audited))
+}
+
+/// The node's own requests have no client. They only rewrite what is stored, and a refusal would stop an upgrade or a key rotation.
+fn check_sizes(cx: &Context<'_>) -> Result<(), Stop> {
+    if cx.facts.caller.client.is_empty() { Ok(()) } else { Ok(sizes::check_writes(&cx.view)?) }
 }
 
 fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decision<()> {

@@ -186,6 +186,7 @@ impl ImportBatch {
         init.set_common(&mut draft.token)?;
         token_type.rules().enroll(cx, &init, &mut draft)?;
         check_seed(token_type, &draft)?;
+        crate::sizes::check_token(&draft.token, stored.as_deref())?;
         if let (Some(stored), Some(seed)) = (&stored, &draft.seed)
             && has_seed(cx, &serial, stored, seed)?
         {

@@ -1,0 +1,53 @@
+//! No call stores a text of unlimited size.
+
+use crate::server::Server;
+
+/// In each form `@` stands for a text of 300,000 bytes.
+const FORMS: &[(&str, &str)] = &[
+    ("/admin/init", "type=sms&user=alice&phone=@"),
+    ("/admin/init", "type=voice&user=alice&phone=@"),
+    ("/admin/init", "type=email&user=alice&email_address=a%40@.org"),
+    ("/admin/init", "type=remote&remote.server=https://otp.example.org&remote.user=@"),
+    ("/admin/init", "type=radius&radius.server=radius.example.org&radius.user=a&radius.secret=@"),
+    ("/admin/init", "type=motp&otpkey=0123456789abcdef&otppin=@"),
+    ("/admin/init", "type=spass&pin=@&encryptpin=true"),
+    ("/admin/init", "type=spass&scope={\"path\":[\"@\"]}"),
+    ("/admin/set", "serial=H1&phone=@"),
+    ("/system/setConfig", "note=@"),
+    ("/system/setConfig", "key=note&value=1&description=@"),
+    ("/system/setConfig", "key=note&value=1&type=@"),
+    ("/system/setRealm", "realm=@&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres"),
+    ("/system/setPolicy", "name=p&scope=authentication&realm=*&action=passthru&user=@"),
+    (
+        "/system/setProvider",
+        "name=p&type=sms&class=smsprovider.HttpSMSProvider.HttpSMSProvider&config={}&timeout=@",
+    ),
+    ("/system/setRadiusClient", "name=vpn&address=192.0.2.1&secret=@"),
+];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn oversized_texts_are_refused() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    server.realm(&admin).await;
+    admin.enroll("H1", "user=alice").await;
+    for (path, form) in FORMS {
+        let answer = admin.post(path, &form.replace('@', &"1".repeat(300_000))).await.json();
+        assert_ne!(answer["result"]["value"], true, "{path} {form}");
+        assert!(answer["result"]["status"] == false || answer["result"]["value"] == false, "{path} {form}");
+    }
+    let phone =
+        async |digits| admin.post("/admin/init", &format!("type=sms&phone={}", "1".repeat(digits))).await;
+    assert_eq!(phone(64).await.value(), true);
+    let (_, message, _) = phone(65).await.error();
+    assert!(message.contains("'phone': it has 65 bytes, and the limit is 64"), "{message}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_description_brings_no_control_characters_into_csv() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    admin.enroll("H1", "description=a%1B%5B2Jb").await;
+    let csv = admin.get("/admin/show?outform=csv").await.text();
+    assert!(csv.contains("a [2Jb") && !csv.contains('\u{1b}'), "{csv}");
+}
