@@ -2,7 +2,7 @@
 //!
 //! | the decision | beyond the limit |
 //! |---|---|
-//! | is an administrator's, or a success with a verified credential | has none |
+//! | is an administrator's, or a successful login with a verified credential | has none |
 //! | writes only an audit row | is answered as usual, without the row |
 //! | changes the state | is discarded, and the client has to wait |
 
@@ -153,9 +153,11 @@ impl Attempt {
         }
         let end = if self.stopped.is_some() { End::Refused } else { end };
         let is_success = end == End::Replied && cx.audit.success;
+        // A sign-in to the self-service names no subject. It may take only a password, and stores a session each time.
+        let is_login = self.verified.is_some_and(|owner| self.about.contains(&owner));
         let write = match end {
             End::Open => return,
-            End::Replied if is_success && self.verified.is_some() => {
+            End::Replied if is_success && is_login => {
                 // The challenge that this login answers has been counted.
                 if !std::mem::replace(&mut self.is_refunded, true) {
                     shared.writes.refund(&findings.client, change);

@@ -167,6 +167,35 @@ async fn a_session_opened_by_a_password_writes_within_the_limit_of_its_user() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_password_alone_gets_a_limited_number_of_challenges_and_sessions_from_the_portal() {
+    let server = Server::with(settings(600, 60)).await;
+    let admin = site(&server).await;
+    admin.post("/admin/init", "type=sms&serial=S1&user=alice&phone=12345").await.value();
+    policy(&admin, "selfservice", "mfa_login").await;
+    let sign_in =
+        async |from| post(&server, from, "/selfservice/login", "username=alice&password=demo", "").await;
+    let cookie = format!("__Host-tessera={}", sign_in(CLIENT).await.cookie("__Host-tessera").unwrap());
+    let request = Request::get("/selfservice/confirm").header(COOKIE, &cookie).body(Body::empty()).unwrap();
+    let page = server.send_from(CLIENT, request).await.text();
+    let csrf = page.split("name=\"csrf_token\" value=\"").nth(1).unwrap().split('"').next().unwrap();
+    let (ask, meter) = (format!("do=ask&serial=S1&csrf_token={csrf}"), Meter::start(&server));
+    for _ in 0..500 {
+        post(&server, CLIENT, "/selfservice/confirm", &ask, &cookie).await;
+    }
+    assert!(Meter::commits(&server) - meter.before >= 100, "the requests were decided");
+    meter.expect_at_most(2 * 120, "challenges");
+
+    policy(&admin, "selfservice", "history").await;
+    let (other, meter) = (Ipv4Addr::new(192, 0, 2, 2), Meter::start(&server));
+    for _ in 0..600 {
+        if sign_in(other).await.status == StatusCode::TOO_MANY_REQUESTS {
+            return;
+        }
+    }
+    meter.expect_at_most(120, "sessions");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn invented_names_at_a_radius_client_write_within_a_limit() {
     const SECRET: &str = "sixteen-letters!";
     let server = Server::start().await;
