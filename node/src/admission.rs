@@ -342,7 +342,9 @@ pub(crate) async fn watch_place(node: Node) {
                 return node.fail(Fatal::Removed);
             }
             Some(NodeEntry::Member(member))
-                if !leaderless && *member.raft_addr != *store.place().raft_addr =>
+                if !leaderless
+                    && (*member.raft_addr != *store.place().raft_addr
+                        || *member.api_url != *store.place().api_url) =>
             {
                 let caller = Caller { action: "cluster/join".to_owned(), ..Caller::default() };
                 if let Ok(Err(refusal)) = node.run(own_registration(&node), caller).await {
