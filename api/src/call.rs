@@ -83,6 +83,8 @@ pub(crate) struct Shared {
     pub(crate) watch: Watch,
     /// How the cluster is, for the foot of pages.
     pub(crate) pulse: Pulse,
+    /// The number of serious findings, for the foot of pages.
+    pub(crate) doctor: crate::desk::doctor::DoctorCache,
     /// The `/openapi.json` document, once the route table is complete.
     pub(crate) description: OnceLock<serde_json::Value>,
 }

@@ -19,6 +19,7 @@ mod crowd;
 mod describe;
 mod desk;
 mod dispatch;
+mod doctor;
 mod endpoint;
 pub mod error;
 mod gettoken;
@@ -105,6 +106,7 @@ pub fn services(api: Api) -> Result<(Routes, Radius), prometheus::Error> {
         uploads: Uploads::new(memory),
         imports: Arc::new(Semaphore::new(imports)),
         pulse: desk::Pulse::default(),
+        doctor: desk::doctor::DoctorCache::default(),
         description: OnceLock::new(),
     };
     let shared = Arc::new(shared);

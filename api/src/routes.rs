@@ -244,6 +244,7 @@ fn system(table: Table) -> Table {
             provider::set_default_provider,
             &provider::SET_DEFAULT_PROVIDER,
         )
+        .add_listing("/system/doctor", Get, to(&access::READ), crate::doctor::doctor, &crate::doctor::DOCTOR)
         .add("/system/setSupport", Post, DECIDED, support::set_support, &support::SET_SUPPORT)
         .add("/system/getSupportInfo", Any, SESSION, support::get_support_info, &support::GET_SUPPORT_INFO)
         .add("/system/isSupportValid", Any, SESSION, support::is_support_valid, &support::IS_SUPPORT_VALID)
@@ -425,6 +426,7 @@ fn pages(table: Table) -> Table {
         .add_page("/manage/administrators", Any, DECIDED, desk::administrators::administrators)
         .add_page("/manage/keys", Any, DECIDED, desk::keys::keys)
         .add_page("/manage/subscription", Any, DECIDED, desk::subscription::subscription)
+        .add_page("/manage/doctor", Get, to(&access::READ), desk::doctor::page)
         .add_page("/manage/cluster", Get, local(&cluster::READ), desk::cluster::page)
         .add_page("/manage/cluster/add", Get, local(&cluster::MEMBERS), desk::cluster::add::page)
         .add_page("/manage/cluster/token", Post, to(&cluster::MEMBERS), desk::cluster::add::invite)

@@ -29,6 +29,17 @@ async function does(address, ...words) {
   for (const word of words) await admin.presses(word);
 }
 
+test("the navigation leads to serious findings, and a finding to its policy", async () => {
+  await cluster.call("/system/setPolicy", { name: "until_friday", scope: "authentication", action: "passthru", realm: REALM, user: "*" });
+  await does("/manage/doctor", "[0-9]+ serious findings");
+  await page.getByRole("listitem").filter({ hasText: "Policy until_friday" }).getByRole("link", { name: "Open" }).click();
+  await page.waitForURL("**/manage/policies/until_friday");
+  await cluster.call("/system/delPolicy", { name: "until_friday" });
+  await does("/manage/settings", "Doctor");
+  await admin.reads("admin_without_token");
+  assert.equal(await page.getByText("until_friday").count(), 0);
+});
+
 test("a token is given away, renamed, put right and taken back", async () => {
   const seed = await office.equip("hmac", "KEY1", "");
   await does("/manage/tokens/KEY1", "Assign");

@@ -43,6 +43,7 @@ const PAGES = {
   radius: "/manage/radius?ask=create",
   subscription: "/manage/subscription",
   reports: "/manage/reports",
+  doctor: "/manage/doctor",
   cluster: "/manage/cluster",
   "cluster-add": "/manage/cluster/add",
   "cluster-keys": "/manage/cluster/keys",

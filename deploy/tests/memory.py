@@ -243,6 +243,7 @@ GET  /.well-known/webauthn
 GET  /u2f/valid_facets
 GET  /u2f/valid_facets/{realm}        realm=people
 GET  /admin/why                       user=user1&realm=people
+GET  /system/doctor
 GET  /system/getRadiusClients
 POST /admin/invite                    user=user1&realm=people
 POST /admin/verify                    serial=T0000001&otp=000000

@@ -11,9 +11,10 @@ pub mod seal;
 use std::collections::BTreeMap;
 
 use tessera_core::audit::HistoryRow;
-use tessera_core::audit::search::Query;
+use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::facts::LongList;
+use tessera_core::time::UnixMillis;
 use tessera_raft::cluster::{HistoryError, HistoryHead};
 use tessera_raft::history::{ChainedRow, HistoryReader};
 use tokio::task::spawn_blocking;
@@ -29,6 +30,8 @@ pub use tessera_raft::history::SearchResult;
 
 /// This many numbers take about a megabyte; callers that keep more for long take turns.
 const NUMBERS_MAX: u64 = 100_000;
+/// How backups appear in the audit trail: taken with the command, and in the browser.
+const BACKUPS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 
 /// Why a search has no answer.
 #[derive(Debug, thiserror::Error)]
@@ -81,6 +84,23 @@ impl Node {
     pub fn known_trail(&self) -> Trail {
         let (head, history) = (self.store().view().history(), self.store().history());
         Trail { node: self.clone(), history, head, key: self.audit_key() }
+    }
+
+    /// When the last backup was taken; `None` if the audit trail on this node has none, or cannot be searched.
+    pub async fn last_backup(&self) -> Option<UnixMillis> {
+        let exactly = |column, texts: &[&str]| Condition {
+            column,
+            any_of: texts.iter().map(|text| Pattern::exactly(text)).collect(),
+        };
+        let query = Query {
+            conditions: vec![exactly(Column::Action, &BACKUPS), exactly(Column::Success, &["1"])],
+            descending: true,
+            take: 1,
+            ..Query::default()
+        };
+        let trail = self.known_trail();
+        let found = trail.search(query).await.ok()?;
+        trail.rows(found.numbers).await.ok()?.first().map(|found| found.row.at)
     }
 }
 

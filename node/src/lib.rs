@@ -12,8 +12,10 @@ pub mod audit;
 mod autopilot;
 mod background;
 pub mod backup;
+mod certificates;
 pub mod config;
 mod confirmation;
+mod doctor;
 pub mod entropy;
 pub mod file;
 mod heap;
@@ -43,6 +45,7 @@ mod upgrade;
 mod vitals;
 
 pub use autopilot::{Condition, Members, Refused};
+pub use certificates::Certificates;
 pub use config::NodeConfig;
 pub use heap::in_place;
 pub use import::{ImportJob, ImportStopped, Report, TokenFile};

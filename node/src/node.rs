@@ -27,6 +27,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use crate::admission::note_removal;
+use crate::certificates::Certificates;
 use crate::config::{NodeConfig, TimingProfile};
 use crate::keyring::NodeKeys;
 use crate::keys::{self, ClusterKeys, KeyCheck, KeyFileError};
@@ -51,6 +52,7 @@ pub struct Node {
 struct Inner {
     runner: Runner<Store, Connectors>,
     config: NodeConfig,
+    certificates: Certificates,
     fatal: watch::Sender<Option<Fatal>>,
     stopping: watch::Sender<bool>,
     leaving: watch::Sender<bool>,
@@ -155,7 +157,7 @@ impl Node {
             store.shutdown().await;
             return Err(StartError::WrongKeys(Fatal::WrongKeys));
         }
-        let node = Self::assemble(store, config, node_keys, metrics);
+        let node = Self::assemble(store, config, node_keys, metrics, &tls);
         // This only hands each request to a task of its own, and could not get its queue a second time.
         node.spawn(admission::answer_joins(node.clone()));
         node.start_job("admission", admission::enter);
@@ -175,7 +177,13 @@ impl Node {
         Ok(node)
     }
 
-    fn assemble(store: Store, config: NodeConfig, keys: NodeKeys, metrics: NodeMetrics) -> Self {
+    fn assemble(
+        store: Store,
+        config: NodeConfig,
+        keys: NodeKeys,
+        metrics: NodeMetrics,
+        tls: &NodeTls,
+    ) -> Self {
         let node = &config.node;
         let runner = Runner {
             store,
@@ -193,6 +201,7 @@ impl Node {
         let inner = Inner {
             runner,
             config,
+            certificates: Certificates::new(tls.expiry),
             fatal: watch::Sender::new(None),
             stopping: watch::Sender::new(false),
             leaving: watch::Sender::new(false),
@@ -298,6 +307,15 @@ impl Node {
         self.inner.runner.reply(&OwnRights, caller).await
     }
 
+    /// The reply to a request that changes nothing; works as [`Self::permits`] does.
+    pub(crate) async fn reply_locally<R: Request>(
+        &self,
+        request: &R,
+        caller: &Caller,
+    ) -> Result<Result<R::Reply, Refusal>, RunError> {
+        self.inner.runner.reply(request, caller).await
+    }
+
     /// Delivers a message and forgets it; returns whether anybody took it.
     pub(crate) async fn deliver(&self, message: &Outgoing) -> bool {
         self.inner.runner.deliver(message).await
@@ -326,6 +344,12 @@ impl Node {
 
     pub(crate) fn keys(&self) -> &NodeKeys {
         &self.inner.runner.keys
+    }
+
+    /// The certificates in use.
+    #[must_use]
+    pub fn certificates(&self) -> &Certificates {
+        &self.inner.certificates
     }
 
     pub(crate) fn backup_turns(&self) -> Arc<Semaphore> {

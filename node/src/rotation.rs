@@ -165,7 +165,8 @@ pub(crate) async fn watch_key_file(node: Node) {
     let mut rounds = 0_u32;
     loop {
         let vitals = Vitals::of(node.store()).announcement();
-        node.store().announce(format!("{} {vitals}", node.keys().announcement()));
+        let certificates = node.certificates().announcement();
+        node.store().announce(format!("{} {vitals} {certificates}", node.keys().announcement()));
         tokio::time::sleep(KEY_FILE_INTERVAL).await;
         let reading = (node.clone(), path.clone());
         let read = spawn_blocking(move || reading.0.keys().reload(&reading.1)).await;

@@ -19,6 +19,8 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::CertifiedKey;
+use tessera_core::decide::system::doctor::{self, CertificateExpiry};
+use tessera_core::time::UnixMillis;
 use time::{Duration, OffsetDateTime};
 use x509_parser::extensions::GeneralName;
 use zeroize::Zeroizing;
@@ -32,7 +34,7 @@ const CA_VALIDITY: Duration = Duration::days(3650);
 /// Validity of a node's certificate.
 const NODE_VALIDITY: Duration = Duration::days(825);
 /// From this many days before the end of a certificate on, starting a node warns.
-pub const EXPIRY_WARNING_DAYS: i64 = 30;
+pub const EXPIRY_WARNING_DAYS: i64 = doctor::EXPIRY_WARNING_DAYS;
 /// A longer file is not a PEM file.
 const PEM_BYTES_MAX: u64 = 256 * 1024;
 
@@ -252,6 +254,8 @@ pub struct NodeTls {
     pub private_key_pem: Zeroizing<Vec<u8>>,
     /// Days until the node's certificate or the CA's ends, whichever comes first.
     pub days_left: i64,
+    /// When the two certificates expire.
+    pub expiry: CertificateExpiry,
 }
 
 impl std::fmt::Debug for NodeTls {
@@ -289,7 +293,8 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
         return Err(TlsError::OtherNode { certificate: files.certificate.clone(), expected });
     }
     let days_left = days_left(node).min(days_left(&ca));
-    Ok(NodeTls { ca_pem, certificate_pem, private_key_pem, days_left })
+    let expiry = CertificateExpiry { ca: expires_at(&ca), node: expires_at(node), https: None };
+    Ok(NodeTls { ca_pem, certificate_pem, private_key_pem, days_left, expiry })
 }
 
 /// The certificates of a PEM file, at least one.
@@ -310,6 +315,8 @@ pub struct ServerTls {
     pub private_key_pem: Zeroizing<Vec<u8>>,
     /// Days until the certificate ends.
     pub days_left: i64,
+    /// When the certificate expires; `None` if it cannot be parsed.
+    pub expires_at: Option<UnixMillis>,
     /// The host names it is for; `*` may stand for the first label.
     pub hosts: Vec<String>,
 }
@@ -344,7 +351,8 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
     check_key(certificate, private_key, &chain, &private_key_pem)?;
     let days_left = chain.first().map_or(0, days_left);
     let hosts = chain.first().map(names).unwrap_or_default();
-    Ok(ServerTls { certificate_pem, private_key_pem, days_left, hosts })
+    let expires_at = chain.first().and_then(expires_at);
+    Ok(ServerTls { certificate_pem, private_key_pem, days_left, expires_at, hosts })
 }
 
 /// Reads the authorities that clients' certificates have to come from.
@@ -403,6 +411,11 @@ fn names(certificate: &CertificateDer<'_>) -> Vec<String> {
         Some((*name).to_owned())
     };
     names.value.general_names.iter().filter_map(dns).collect()
+}
+
+fn expires_at(certificate: &CertificateDer<'_>) -> Option<UnixMillis> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    Some(UnixMillis::from_seconds(u64::try_from(parsed.validity().not_after.timestamp()).unwrap_or(0)))
 }
 
 fn days_left(certificate: &CertificateDer<'_>) -> i64 {

@@ -26,7 +26,7 @@ pub(crate) const PARAMS: &[Param] = &[
 ];
 
 /// Calls that change nothing and tell no secret.
-const LOOKS: [&str; 34] = [
+const LOOKS: [&str; 35] = [
     "admin/show",
     "admin/userlist",
     "admin/check_serial",
@@ -38,6 +38,7 @@ const LOOKS: [&str; 34] = [
     "manage/*",
     "api/v2/*",
     "validate/check_status",
+    "system/doctor",
     "system/getConfig",
     "system/getDefaultRealm",
     "system/getPolicy*",

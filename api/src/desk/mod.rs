@@ -8,6 +8,7 @@ pub(crate) mod administrators;
 pub(crate) mod assets;
 pub(crate) mod audit;
 pub(crate) mod cluster;
+pub(crate) mod doctor;
 pub(crate) mod enrol;
 pub(crate) mod events;
 pub(crate) mod fault;
@@ -63,6 +64,7 @@ pub(crate) struct Desk {
     place: Place,
     administrator: String,
     health: Option<frame::Health>,
+    serious_findings: usize,
 }
 
 impl Desk {
@@ -74,6 +76,10 @@ impl Desk {
         let health = match rights.has_anywhere("cluster/read") {
             true => Some(call.shared.pulse.health(&call.shared.node).await),
             false => None,
+        };
+        let serious_findings = match rights.has_anywhere("system/read") {
+            true => call.shared.doctor.serious(call).await,
+            false => 0,
         };
         Ok(Self {
             language: call.visit.language,
@@ -88,6 +94,7 @@ impl Desk {
                 .map(|who| who.login.clone())
                 .unwrap_or_default(),
             health,
+            serious_findings,
         })
     }
 
@@ -124,6 +131,7 @@ impl Desk {
             administrator: &self.administrator,
             csrf: &self.csrf,
             health: self.health,
+            serious_findings: self.serious_findings,
             notice,
         };
         desk_page(frame.page(title, content))

@@ -25,12 +25,13 @@ const LINOTP: [&str; 14] = [
 ];
 
 /// What we have added under LinOTP's paths.
-const OURS: [&str; 12] = [
+const OURS: [&str; 13] = [
     "/admin/invite",
     "/admin/verify",
     "/admin/why",
     "/audit/key",
     "/audit/trail",
+    "/system/doctor",
     "/system/explainPolicy",
     "/system/getPolicy/{file}",
     "/system/delRadiusClient",

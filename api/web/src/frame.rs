@@ -4,6 +4,7 @@ use maud::{DOCTYPE, Markup, html};
 
 use crate::asset::{SCRIPTS, STYLES};
 use crate::language::Language;
+use crate::manage::doctor;
 use crate::part::state::Look;
 use crate::part::{Form, Icon, Tone, hidden};
 use crate::say;
@@ -170,6 +171,8 @@ pub struct Desk<'a> {
     pub csrf: &'a str,
     /// How the cluster is, for those who may know.
     pub health: Option<Health>,
+    /// How many serious weaknesses the doctor has found; 0 for those who may not know.
+    pub serious_findings: usize,
     /// What was just done.
     pub notice: Option<Notice<'a>>,
 }
@@ -308,6 +311,7 @@ impl Desk<'_> {
         let other = if language == Language::English { Language::German } else { Language::English };
         html! {
             div.foot {
+                (doctor::alarm(language, self.serious_findings))
                 @if let Some(health) = self.health { a href="/manage/cluster" { (health.show(language)) } }
                 form method="post" action="/manage/logout" {
                     (hidden("csrf_token", self.csrf))

@@ -11,6 +11,7 @@ mod completion;
 mod config;
 mod connection;
 mod dev;
+mod doctor;
 mod help;
 mod key;
 mod known;
@@ -80,6 +81,8 @@ enum Command {
     /// Shows how the numbers of tokens have changed.
     #[command(subcommand)]
     Report(report::Report),
+    /// Checks the configuration and the cluster for weaknesses, and says how to fix each.
+    Doctor(doctor::Doctor),
     /// Says what keeps a user from logging in.
     Why(why::Why),
     /// Enrols, lists and changes tokens.
@@ -139,6 +142,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Audit(audit) => connection::block_on(audit.run(connection)),
         Command::Monitor(monitor) => connection::block_on(monitor.run(connection)),
         Command::Report(report) => connection::block_on(report.run(connection)),
+        Command::Doctor(doctor) => connection::block_on(doctor.run(connection)),
         Command::Why(why) => connection::block_on(why.run(connection)),
         Command::Token(token) => connection::block_on(token.run(connection)),
         Command::Realm(realm) => connection::block_on(realm.run(connection)),

@@ -11,7 +11,6 @@ use anyhow::Context as _;
 use clap::Args;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_api::{Api, ApiSettings, Limits, Network, Pem, Radius, Serving, Tls};
-use tessera_node::config::HttpTls;
 use tessera_node::tls::ServerTls;
 use tessera_node::{Fatal, Node, NodeConfig, keep_at, telemetry, tls};
 use tokio::net::TcpSocket;
@@ -194,8 +193,8 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     radius_ports.give_to(&mut radius, node.config(), https.as_ref())?;
     let (phase, serving) = watch::channel(Serving::Normal);
     if let Some(https) = https.clone() {
-        let files = node.config().http.tls.clone();
-        tokio::spawn(keep_at("certificate for HTTPS", move || follow_renewals(https.clone(), files.clone())));
+        let node = node.clone();
+        tokio::spawn(keep_at("certificate for HTTPS", move || follow_renewals(https.clone(), node.clone())));
     }
     let mut listeners = JoinSet::new();
     listeners.spawn(radius.serve(patience, serving.clone()));
@@ -254,15 +253,19 @@ fn pem(material: &ServerTls) -> Pem<'_> {
 }
 
 /// Loads renewed certificates when cert-manager or an ACME client replaces the files.
-async fn follow_renewals(https: Tls, files: Option<HttpTls>) {
-    let Some(files) = files else { return };
+async fn follow_renewals(https: Tls, node: Node) {
+    let Some(files) = &node.config().http.tls else { return };
     let mut used = None;
     loop {
         // While only one of the two files has been replaced, they do not match; the next check finds both.
         if let Ok(material) = tls::load_server(&files.certificate, &files.private_key)
             && used.as_ref() != Some(&material.certificate_pem)
         {
-            match https.renew(pem(&material)) {
+            let renewed = https.renew(pem(&material));
+            if renewed.is_ok() {
+                node.certificates().set_https(material.expires_at);
+            }
+            match renewed {
                 Ok(()) if used.is_some() => {
                     tracing::info!(
                         certificate.days = material.days_left,

@@ -13,6 +13,7 @@ mod backup;
 mod check_config;
 mod contract;
 mod dev;
+mod doctor;
 mod files;
 #[path = "../../../connectors/tests/it/freeradius.rs"]
 mod freeradius;

@@ -1,5 +1,6 @@
 //! The configuration of the cluster: settings, policies, message providers, RADIUS clients, licence.
 
+pub mod doctor;
 pub mod gateway;
 pub mod maintenance;
 pub mod monitoring;

@@ -2,10 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::decide::cluster::rotation::current_key;
 use tessera_core::decision::Refusal;
-use tessera_core::time::UnixMillis;
 use tessera_web::manage::cluster::safety::{Safety, Same, Trail};
 
 use super::Sight;
@@ -13,8 +11,6 @@ use crate::call::Call;
 use crate::desk::Desk;
 use crate::error::Failure;
 
-/// How backups appear in the audit trail: taken with the command, and in the browser.
-const BACKUPS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 /// Rows of the audit trail that are checked at a time, …
 const ROWS: usize = 20_000;
 /// … and for how long somebody waits for it.
@@ -24,7 +20,7 @@ pub(super) async fn found(call: &Call, desk: &Desk, sight: &Sight) -> Result<Saf
     let state = call.shared.node.store().view();
     Ok(Safety {
         same: same(call, sight),
-        backup: last_backup(call).await.map(|at| desk.when(call, at)),
+        backup: call.shared.node.last_backup().await.map(|at| desk.when(call, at)),
         key: current_key(&*state).map(|(key, _)| key.0),
         trail: match call.params.number("check")? {
             Some(from) => checked(call, from).await?,
@@ -44,23 +40,6 @@ fn same(call: &Call, sight: &Sight) -> Same {
     } else {
         Same::Yes(call.shared.node.config().cluster.checkpoint_interval)
     }
-}
-
-/// When the last backup was taken. One that does not stand in the audit trail any more is not known.
-async fn last_backup(call: &Call) -> Option<UnixMillis> {
-    let exactly = |column, texts: &[&str]| Condition {
-        column,
-        any_of: texts.iter().map(|text| Pattern::exactly(text)).collect(),
-    };
-    let query = Query {
-        conditions: vec![exactly(Column::Action, &BACKUPS), exactly(Column::Success, &["1"])],
-        descending: true,
-        take: 1,
-        ..Query::default()
-    };
-    let trail = call.shared.node.known_trail();
-    let found = trail.search(query).await.ok()?;
-    trail.rows(found.numbers).await.ok()?.first().map(|found| found.row.at)
 }
 
 /// Looks at every row from this one on, for as long as somebody may wait.

@@ -65,7 +65,8 @@ pub struct Cluster<'a> {
 }
 
 /// A few nodes by their numbers: "node 3", "nodes 1 and 3".
-pub(crate) fn named(language: Language, nodes: &[u64]) -> String {
+#[must_use]
+pub fn named(language: Language, nodes: &[u64]) -> String {
     let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
     let and = language.say(" and ", " und ");
     let listed = match ids.split_last() {

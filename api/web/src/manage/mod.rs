@@ -4,6 +4,7 @@ pub mod administrators;
 pub mod audit;
 pub mod cluster;
 pub mod deletion;
+pub mod doctor;
 pub mod enrol;
 pub mod fault;
 pub mod gateways;

@@ -26,11 +26,20 @@ pub enum Tab {
     Subscription,
     /// Numbers of tokens and users.
     Reports,
+    /// Weaknesses of the configuration and the cluster.
+    Doctor,
 }
 
 impl Tab {
-    const ALL: [Self; 6] =
-        [Self::Settings, Self::Administrators, Self::Keys, Self::Radius, Self::Subscription, Self::Reports];
+    const ALL: [Self; 7] = [
+        Self::Settings,
+        Self::Administrators,
+        Self::Keys,
+        Self::Radius,
+        Self::Subscription,
+        Self::Reports,
+        Self::Doctor,
+    ];
 
     /// Its address.
     #[must_use]
@@ -42,6 +51,7 @@ impl Tab {
             Self::Radius => "/manage/radius",
             Self::Subscription => "/manage/subscription",
             Self::Reports => "/manage/reports",
+            Self::Doctor => "/manage/doctor",
         }
     }
 
@@ -55,6 +65,7 @@ impl Tab {
             Self::Radius => "RADIUS",
             Self::Subscription => language.say("Subscription", "Subskription"),
             Self::Reports => language.say("Reports", "Berichte"),
+            Self::Doctor => language.say("Doctor", "Diagnose"),
         }
     }
 

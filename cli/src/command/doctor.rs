@@ -1,0 +1,52 @@
+//! `tessera doctor`: the weaknesses of the configuration and the cluster, each with its fix.
+
+use clap::Args;
+use tessera_client::{Finding, Severity};
+
+use super::connection::Connection;
+use crate::exit::Failed;
+use crate::output::{self, Format};
+
+#[derive(Args, Debug)]
+#[command(after_help = "Exit code 1 if a finding is serious, 0 if there are only warnings or none.\n\n\
+    Examples:\n  tessera doctor\n  tessera doctor --json")]
+pub(crate) struct Doctor {}
+
+impl Doctor {
+    pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
+        let connected = connection.connect().await?;
+        let report = connected.client.doctor().await?;
+        match connection.format() {
+            Format::Json => output::json(&report)?,
+            Format::Text => {
+                report.findings.iter().for_each(print);
+                output::line(&summary(&report.findings));
+            }
+        }
+        connected.finish()?;
+        if report.ok { Ok(()) } else { Err(Failed("serious weaknesses were found".to_owned()).into()) }
+    }
+}
+
+fn print(finding: &Finding) {
+    let severity = match finding.severity {
+        Severity::Serious => "SERIOUS",
+        Severity::Warning => "warning",
+    };
+    output::line(&format!("{severity} {}", finding.code));
+    output::line(&format!("  {}", finding.message));
+    output::line(&format!("  Fix: {}", finding.fix));
+    if let Some(command) = &finding.command {
+        output::line(&format!("    {command}"));
+    }
+    output::line("");
+}
+
+fn summary(findings: &[Finding]) -> String {
+    if findings.is_empty() {
+        return "no weaknesses found".to_owned();
+    }
+    let serious = findings.iter().filter(|finding| finding.severity == Severity::Serious).count();
+    let warnings = findings.len() - serious;
+    format!("{serious} serious, {warnings} {}", if warnings == 1 { "warning" } else { "warnings" })
+}

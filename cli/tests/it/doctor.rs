@@ -1,0 +1,118 @@
+//! `tessera doctor` against real nodes: following the printed fixes removes the findings.
+
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::site::{PASSWORD, Site, until};
+use crate::support::{stderr, stdout, tessera};
+
+/// An operator's shell with a kept session, which outlasts the policy that requires a second factor.
+struct Shell<'a>(&'a Site);
+
+impl Shell<'_> {
+    fn command(&self, line: &str) -> std::process::Output {
+        let program = tessera(&[]).get_program().to_owned();
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!("tessera() {{ \"$0\" \"$@\"; }}; {line}")]).arg(program);
+        shell.env_clear().env("HOME", self.0.path("operator")).env("TESSERA_URL", self.0.urls.join(","));
+        shell.current_dir(&self.0.folder).output().unwrap()
+    }
+
+    #[track_caller]
+    fn run(&self, line: &str) -> String {
+        let output = self.command(line);
+        assert!(output.status.success(), "{line}: {}", stderr(&output));
+        stdout(&output)
+    }
+
+    /// The exit code and the findings.
+    fn doctor(&self) -> (Option<i32>, Vec<Value>) {
+        let output = self.command("tessera doctor --json");
+        let report: Value =
+            serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", stderr(&output)));
+        assert_eq!(report["ok"], output.status.success());
+        (output.status.code(), report["findings"].as_array().unwrap().clone())
+    }
+}
+
+fn codes(findings: &[Value]) -> Vec<&str> {
+    let mut codes: Vec<&str> = findings.iter().map(|finding| finding["code"].as_str().unwrap()).collect();
+    codes.sort_unstable();
+    codes
+}
+
+/// Commands, and the finding that each causes.
+const WEAKNESSES: [(&str, &str); 13] = [
+    ("config set PassOnUserNotFound True", "pass_on_user_not_found"),
+    ("config set PassOnUserNoToken True", "pass_on_user_no_token"),
+    ("config delete security.userservice_factor", "userservice_factor_off"),
+    ("config delete security.passkey_origins", "passkey_origins_off"),
+    ("config delete security.admin_token_pin", "admin_token_pin_off"),
+    ("policy set a --scope authentication --action passthru", "passthru"),
+    ("policy set b --scope authentication --action passOnNoToken", "pass_on_no_token"),
+    ("policy set c --scope enrollment --action autoenrollment=totp", "autoenrollment"),
+    (
+        "policy set d --scope enrollment --action autoassignment_without_password",
+        "autoassignment_without_password",
+    ),
+    ("policy set e --scope selfservice --action mfa_passOnNoToken", "selfservice_pass_on_no_token"),
+    ("policy set f --scope selfservice --action enrollTOTP", "selfservice_without_mfa"),
+    ("policy set g --scope selfservice --action fresh_factor=0", "fresh_factor_off"),
+    ("radius client add vpn --address 192.0.2.10 --allow-unsigned", "radius_unsigned"),
+];
+
+#[test]
+fn each_printed_fix_removes_its_finding() {
+    let place = tempfile::tempdir().unwrap();
+    let mut site = Site::start(place.path(), "site", 3);
+    let shell = Shell(&site);
+    shell.run(&format!("tessera login --user admin --password '{PASSWORD}'"));
+    shell.run("tessera backup new-key backup.key");
+    until("all three nodes vote", || !codes(&shell.doctor().1).contains(&"no_spare_voter"));
+    let mut expected = vec!["admin_mfa_missing", "admin_without_token", "no_recent_backup", "plain_http"];
+    assert_eq!(codes(&shell.doctor().1), expected, "a new cluster");
+
+    for (command, code) in WEAKNESSES {
+        shell.run(&format!("tessera {command}"));
+        expected.push(code);
+    }
+    expected.sort_unstable();
+    let (exit_code, findings) = shell.doctor();
+    assert_eq!((exit_code, codes(&findings)), (Some(1), expected.clone()));
+    let text = shell.command("tessera doctor");
+    assert_eq!(text.status.code(), Some(1));
+    for line in [
+        "SERIOUS passthru\n  Policy a (passthru) lets",
+        "\n    tessera policy delete a\n",
+        "\nwarning plain_http\n",
+    ] {
+        assert!(stdout(&text).contains(line), "{line}: {}", stdout(&text));
+    }
+
+    for finding in &findings {
+        let Some(command) = finding["command"].as_str() else { continue };
+        shell.run(command);
+        expected.retain(|code| finding["code"] != *code);
+        assert_eq!(codes(&shell.doctor().1), expected, "{command}");
+    }
+    // A development cluster has no HTTPS, which is a warning on a loopback address.
+    let (exit_code, findings) = shell.doctor();
+    assert_eq!((exit_code, codes(&findings)), (Some(0), vec!["plain_http"]));
+
+    // The nodes move behind a proxy that terminates TLS.
+    site.stop();
+    for id in 1..=3 {
+        let file = site.path(&format!("node-{id}/node.toml"));
+        let config = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(file, config.replace("url = \"http://", "url = \"https://")).unwrap();
+    }
+    site.resume();
+    let shell = Shell(&site);
+    until("nothing is found", || stdout(&shell.command("tessera doctor")) == "no weaknesses found\n");
+
+    site.kill(3);
+    until("the lost node is reported", || {
+        stdout(&shell.command("tessera doctor")).contains("Unreachable: node 3")
+    });
+}

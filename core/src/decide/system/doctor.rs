@@ -1,0 +1,75 @@
+//! The checks of `tessera doctor`: weaknesses of a live configuration, as typed findings.
+//!
+//! [`CheckConfiguration`] covers what is replicated and small. [`check_tokens`] reads every token, so the node runs it on a
+//! blocking thread. [`check_cluster`] judges what the node has found out about the members.
+
+mod administrators;
+mod cluster;
+mod finding;
+mod policies;
+#[cfg(test)]
+mod tests;
+mod tokens;
+
+pub use self::cluster::{
+    BACKUP_DAYS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, NodeFacts, check_cluster,
+};
+pub use self::finding::{
+    Administrators, Certificate, Finding, PolicyRisk, SafeDefault, Severity, SharedResolver, Tokens,
+};
+pub use self::tokens::check_tokens;
+use crate::configuration::Configuration;
+use crate::context::{Context, Request};
+use crate::decision::Stop;
+use crate::policy::catalogue::access::SystemRight;
+
+/// `system/doctor`: writes the audit row for a look at the findings. The checks write none, because every page repeats them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ViewFindings;
+
+impl Request for ViewFindings {
+    type Reply = ();
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        cx.audit.success = true;
+        Ok(())
+    }
+}
+
+/// Checks settings, policies, administrators and RADIUS clients. Changes nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CheckConfiguration;
+
+impl Request for CheckConfiguration {
+    type Reply = Vec<Finding>;
+    const AUDITED: bool = false;
+    const LISTS: bool = true;
+    /// Resolvers in the realm of administrators list their users.
+    const SLOW: bool = true;
+    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
+        let configuration = cx.view.configuration();
+        let mut findings = open_settings(&configuration);
+        findings.extend(policies::risky_actions(&configuration));
+        findings.extend(administrators::without_second_factor(cx)?);
+        findings.extend(policies::missing_defaults(&configuration));
+        findings.extend(unsigned_radius_clients(&configuration));
+        Ok(findings)
+    }
+}
+
+fn open_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding> {
+    let unknown = settings.passes_unknown_users().then_some(Finding::PassOnUserNotFound);
+    let without_token = settings.passes_users_without_token().then_some(Finding::PassOnUserNoToken);
+    unknown.into_iter().chain(without_token).collect()
+}
+
+/// TLS authenticates every packet, so the exception does no harm there.
+fn unsigned_radius_clients(configuration: &Configuration) -> impl Iterator<Item = Finding> {
+    let clients = configuration.gateways.iter();
+    clients
+        .filter(|client| client.record.allows_unsigned && client.certificate().is_none())
+        .map(|client| Finding::UnsignedRadius(client.name.clone()))
+}

@@ -1,0 +1,104 @@
+//! Checks that every administrator needs a second factor and has one.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::finding::{Administrators, Finding};
+use super::policies::{is_unconditional, unused_name, value};
+use super::tokens::is_second_factor;
+use crate::context::Context;
+use crate::decide::directory::search_users;
+use crate::decision::Stop;
+use crate::policy::catalogue::authentication::MFA_LOGIN;
+use crate::policy::query::{Lookup, Match, Precedence};
+use crate::policy::{Directory, Identity, PolicySet, Subject};
+use crate::record::{IndexKey, Key};
+use crate::resolver_name::{ADMIN_REALM, is_local_admins, name_of};
+use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
+
+/// Why the password is enough for an administrator.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Gap {
+    NoPolicy,
+    OverriddenBy(PolicyName),
+    NoToken,
+}
+
+/// Keeps conditions from asking other resolvers, which would take a question for each administrator.
+struct OwnResolverOnly;
+
+impl Directory for OwnResolverOnly {
+    fn find(&mut self, _: &str, _: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
+        Ok(None)
+    }
+}
+
+/// Every user in the realm of administrators can sign in, so all of them are checked.
+pub(super) fn without_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
+    let configuration = cx.view.configuration();
+    let Some(realm) = configuration.realms.get(&RealmName::from(ADMIN_REALM)) else { return Ok(Vec::new()) };
+    let mut findings = Vec::new();
+    for resolver in &realm.resolvers {
+        let Some(users) = search_users(cx, resolver, &[])? else {
+            findings.push(Finding::AdminsUnchecked(name_of(resolver).into()));
+            continue;
+        };
+        let mut gaps: BTreeMap<Gap, Vec<&str>> = BTreeMap::new();
+        for user in &users {
+            let token_gap = (!has_token(cx, resolver, user)).then_some(Gap::NoToken);
+            for gap in policy_gap(&configuration.policies, resolver, user).into_iter().chain(token_gap) {
+                gaps.entry(gap).or_default().push(&user.login);
+            }
+        }
+        for (gap, logins) in gaps {
+            let administrators = match is_local_admins(resolver) {
+                true => Administrators::Local(logins.into_iter().map(Into::into).collect()),
+                false => {
+                    Administrators::InResolver { resolver: name_of(resolver).into(), count: logins.len() }
+                }
+            };
+            findings.push(match gap {
+                Gap::NoPolicy => {
+                    let new_policy = unused_name(&configuration.policies, "admin_mfa");
+                    Finding::AdminMfaMissing { administrators, new_policy }
+                }
+                Gap::OverriddenBy(policy) => Finding::AdminMfaOverridden { administrators, policy },
+                Gap::NoToken => Finding::AdminWithoutToken(administrators),
+            });
+        }
+    }
+    Ok(findings)
+}
+
+/// `None` if `mfa_login` is on for an administrator from every address at all times.
+fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -> Option<Gap> {
+    let folded = user.ignores_case.then(|| user.login.to_lowercase());
+    let identity = Identity {
+        login: &user.login,
+        folded: folded.as_deref(),
+        realm: Some(ADMIN_REALM),
+        resolver: Some(name_of(resolver)),
+        entry: Some(user),
+    };
+    // Without a client and a time, these are the policies that apply from any address at any time.
+    let subject = Subject { user: Some(identity), realm: Some(ADMIN_REALM), client: None, moment: None };
+    let lookup = Lookup { selection: Precedence::Lazy, ..Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name) };
+    // A policy that cannot be parsed fails the sign-in, so the password alone is not enough.
+    let matches = policies.select(&lookup, &subject, &mut OwnResolverOnly).ok()?;
+    let closeness = |found: &Match<'_>| (found.user, found.realm);
+    let (on, off): (Vec<Match<'_>>, Vec<Match<'_>>) =
+        matches.into_iter().partition(|found| value(found.policy, &MFA_LOGIN) == Some(true));
+    let Some(required) = on.iter().filter(|found| is_unconditional(found.policy)).map(closeness).max() else {
+        return Some(Gap::NoPolicy);
+    };
+    let overriding = off.iter().find(|found| closeness(found) >= required)?;
+    Some(Gap::OverriddenBy(overriding.policy.name.clone()))
+}
+
+fn has_token(cx: &mut Context<'_>, resolver: &ResolverSpec, user: &UserEntry) -> bool {
+    let owner = Owner { resolver: resolver.clone(), user_id: user.user_id.clone() };
+    cx.view.index(&IndexKey::TokensOfOwner(owner)).iter().any(|key| {
+        let Key::Token(serial) = key else { return false };
+        cx.view.token(serial).is_some_and(|token| is_second_factor(&token))
+    })
+}

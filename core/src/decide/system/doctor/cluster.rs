@@ -1,0 +1,113 @@
+//! Checks of the members and the backups.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use super::finding::{Certificate, Finding};
+use crate::policy::forward::host_and_port;
+use crate::time::UnixMillis;
+
+/// A certificate with fewer days left is reported.
+pub const EXPIRY_WARNING_DAYS: i64 = 30;
+/// A backup is recent for this many days.
+pub const BACKUP_DAYS_MAX: u64 = 7;
+const DAY_SECONDS: u64 = 86_400;
+
+/// When the certificates that a node uses expire; `None` if it has no such certificate or does not report it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CertificateExpiry {
+    /// The cluster's CA.
+    pub ca: Option<UnixMillis>,
+    /// The node's certificate for mutual TLS.
+    pub node: Option<UnixMillis>,
+    /// The certificate for HTTPS.
+    pub https: Option<UnixMillis>,
+}
+
+/// A member of the cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NodeFacts {
+    /// Its id.
+    pub id: u64,
+    /// Whether it votes.
+    pub is_voter: bool,
+    /// Whether it answered.
+    pub is_reachable: bool,
+    /// The URL under which clients reach it.
+    pub url: String,
+    /// Its certificates.
+    pub certificates: CertificateExpiry,
+}
+
+/// What a node has found out about its cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterFacts {
+    /// Cluster time.
+    pub now: UnixMillis,
+    /// The members.
+    pub nodes: Vec<NodeFacts>,
+    /// How many more voters may fail.
+    pub spare_voters: usize,
+    /// The last backup in the audit log.
+    pub last_backup: Option<UnixMillis>,
+}
+
+/// Checks transport, certificates, backups and redundancy.
+#[must_use]
+pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
+    let mut findings: Vec<Finding> = plain_http(&cluster.nodes).into_iter().collect();
+    findings.extend(expiring_certificates(cluster));
+    if cluster.last_backup.is_none_or(|at| at.plus_seconds(BACKUP_DAYS_MAX * DAY_SECONDS) < cluster.now) {
+        findings.push(Finding::NoRecentBackup(cluster.last_backup));
+    }
+    let mut unreachable: Vec<&NodeFacts> = cluster.nodes.iter().filter(|node| !node.is_reachable).collect();
+    if cluster.spare_voters == 0 {
+        findings.push(Finding::NoSpareVoter {
+            voters: cluster.nodes.iter().filter(|node| node.is_voter).count(),
+            unreachable: unreachable.iter().filter(|node| node.is_voter).map(|node| node.id).collect(),
+        });
+        unreachable.retain(|node| !node.is_voter);
+    }
+    if !unreachable.is_empty() {
+        findings.push(Finding::NodesUnreachable(unreachable.iter().map(|node| node.id).collect()));
+    }
+    findings
+}
+
+/// The URL counts and not the listener, because a proxy in front of the node may terminate TLS.
+fn plain_http(nodes: &[NodeFacts]) -> Option<Finding> {
+    let plain: Vec<(u64, &str)> =
+        nodes.iter().filter_map(|node| Some((node.id, node.url.strip_prefix("http://")?))).collect();
+    (!plain.is_empty()).then(|| Finding::PlainHttp {
+        nodes: plain.iter().map(|(id, _)| *id).collect(),
+        is_loopback: plain.iter().all(|(_, address)| is_loopback(address)),
+    })
+}
+
+fn is_loopback(address: &str) -> bool {
+    let authority = address.split('/').next().unwrap_or_default();
+    host_and_port(authority).is_some_and(|(host, _)| {
+        host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
+    })
+}
+
+/// Nodes often share a certificate, and always the CA, so equal dates make one finding.
+fn expiring_certificates(cluster: &ClusterFacts) -> impl Iterator<Item = Finding> {
+    let mut users: BTreeMap<(Certificate, UnixMillis), Vec<u64>> = BTreeMap::new();
+    for member in &cluster.nodes {
+        let CertificateExpiry { ca, node, https } = member.certificates;
+        for (certificate, end) in
+            [(Certificate::Ca, ca), (Certificate::Node, node), (Certificate::Https, https)]
+        {
+            if let Some(end) = end {
+                users.entry((certificate, end)).or_default().push(member.id);
+            }
+        }
+    }
+    users.into_iter().filter_map(|((certificate, expires_at), nodes)| {
+        let seconds = i128::from(expires_at.seconds()) - i128::from(cluster.now.seconds());
+        let days_left = i64::try_from(seconds.div_euclid(DAY_SECONDS.into())).ok()?;
+        let finding = Finding::CertificateExpiry { certificate, nodes, expires_at, days_left };
+        (days_left < EXPIRY_WARNING_DAYS).then_some(finding)
+    })
+}

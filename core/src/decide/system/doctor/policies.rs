@@ -1,0 +1,191 @@
+//! Checks of the active policies. A policy counts whomever it applies to: a single user without a second factor is enough.
+
+use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
+use crate::configuration::Configuration;
+use crate::policy::catalogue::{Action, authentication, enrollment, selfservice};
+use crate::policy::condition::Class;
+use crate::policy::condition::user::Extent;
+use crate::policy::items::Items;
+use crate::policy::value::{ActionValue, IntOrDuration, words};
+use crate::policy::{Policy, PolicySet, Scope};
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::PolicyName;
+
+/// The words of `autoenrollment` that name token types.
+const AUTOENROLLED: [&str; 5] = ["*", "sms", "email", "totp", "fido2"];
+/// The rights to enroll a token that is a fixed password.
+const STATIC_RIGHTS: [&str; 2] = ["enrollPW", "enrollSPASS"];
+
+/// A risk, and the actions that cause it.
+type Risky<'a> = (PolicyRisk, Vec<&'a str>);
+
+/// The value that a policy gives an action by name.
+pub(super) fn value<T: ActionValue>(policy: &Policy, action: &Action<T>) -> Option<T> {
+    let items = policy.items().ok().filter(|_| policy.scope == Some(action.scope))?;
+    T::read(items.get(action.name)?)
+}
+
+fn is_on(policy: &Policy, action: &Action<bool>) -> bool {
+    value(policy, action) == Some(true)
+}
+
+fn active(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
+    policies.iter().map(|policy| &**policy).filter(|policy| policy.fields.active)
+}
+
+fn has_any_client(policy: &Policy) -> bool {
+    policy.fields.client.trim() == "*"
+}
+
+fn has_any_time(policy: &Policy) -> bool {
+    policy.fields.time.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
+}
+
+/// Whether a policy applies to every client address at all times.
+pub(super) fn is_unconditional(policy: &Policy) -> bool {
+    has_any_client(policy) && has_any_time(policy)
+}
+
+/// A name that no policy has, because `policy set` replaces an existing policy.
+pub(super) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
+    let mut name = PolicyName::from(stem);
+    let mut number = 1_usize;
+    while policies.get(&name).is_some() {
+        number += 1;
+        name = PolicyName::from(format!("{stem}_{number}"));
+    }
+    name
+}
+
+/// The policies that accept a password alone, or hand out a token for it.
+pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let policies = &configuration.policies;
+    let mfa_logins: Vec<&Policy> =
+        active(policies).filter(|policy| is_on(policy, &selfservice::MFA_LOGIN)).collect();
+    for policy in active(policies) {
+        let Ok(items) = policy.items() else { continue };
+        let mut risks = login_risks(policy, items);
+        if policy.scope == Some(Scope::Selfservice) {
+            let has_mfa_login = mfa_logins.iter().any(|mfa_login| covers(mfa_login, policy));
+            risks.extend(selfservice_risks(policies, policy, items, has_mfa_login));
+        }
+        findings.extend(risks.into_iter().map(|(risk, actions)| Finding::Policy {
+            name: policy.name.clone(),
+            is_whole_policy: items.iter().count() == actions.len(),
+            actions: actions.into_iter().map(Box::from).collect(),
+            shared: ignores_other_realms(&risk).then(|| shared_resolver(configuration, policy)).flatten(),
+            risk,
+        }));
+    }
+    findings
+}
+
+fn login_risks(policy: &Policy, items: &Items) -> Vec<Risky<'static>> {
+    let mut risks = Vec::new();
+    let passthru = authentication::PASSTHRU.name;
+    // This action counts by its presence, so `*` turns it on too.
+    if policy.scope == Some(Scope::Authentication) && policy.grants(passthru) {
+        let names_logins = policy.user().is_ok_and(|users| matches!(users.extent(), Extent::Logins(_)));
+        let named = items.get(passthru).map(|_| passthru);
+        let actions = items.has_star().then_some("*").into_iter().chain(named).collect();
+        risks.push((PolicyRisk::Passthru { names_logins }, actions));
+    }
+    for (action, risk) in [
+        (&authentication::PASS_ON_NO_TOKEN, PolicyRisk::PassOnNoToken),
+        (&enrollment::AUTOASSIGNMENT_WITHOUT_PASSWORD, PolicyRisk::AutoassignmentWithoutPassword),
+    ] {
+        if is_on(policy, action) {
+            risks.push((risk, vec![action.name]));
+        }
+    }
+    let types = value(policy, &enrollment::AUTOENROLLMENT);
+    if types.is_some_and(|types| words(&types).any(|word| AUTOENROLLED.contains(&word))) {
+        risks.push((PolicyRisk::Autoenrollment, vec![enrollment::AUTOENROLLMENT.name]));
+    }
+    if value(policy, &enrollment::PARTITION).is_some() {
+        risks.push((PolicyRisk::SharedPairingKey, vec![enrollment::PARTITION.name]));
+    }
+    risks
+}
+
+fn selfservice_risks<'a>(
+    policies: &PolicySet,
+    policy: &Policy,
+    items: &'a Items,
+    has_mfa_login: bool,
+) -> Vec<Risky<'a>> {
+    let mut risks = Vec::new();
+    if is_on(policy, &selfservice::MFA_PASS_ON_NO_TOKEN) {
+        risks.push((PolicyRisk::SelfservicePassOnNoToken, vec![selfservice::MFA_PASS_ON_NO_TOKEN.name]));
+    }
+    let granted = || items.iter().map(|(name, _)| name).filter(|name| policy.grants(name));
+    let adds_token = |name: &&str| name.starts_with("enroll") || *name == selfservice::ASSIGN.name;
+    let rights: Vec<&str> = granted().filter(adds_token).collect();
+    if !has_mfa_login && !rights.is_empty() {
+        let new_policy = unused_name(policies, "selfservice_mfa");
+        risks.push((PolicyRisk::EnrollmentWithoutMfa { new_policy }, rights));
+    }
+    let fresh_factor = value(policy, &selfservice::FRESH_FACTOR);
+    if matches!(fresh_factor, Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0))) {
+        risks.push((PolicyRisk::FreshFactorOff { has_mfa_login }, vec![selfservice::FRESH_FACTOR.name]));
+    }
+    let rights: Vec<&str> = granted().filter(|name| STATIC_RIGHTS.contains(name)).collect();
+    if !rights.is_empty() {
+        risks.push((PolicyRisk::StaticEnrollment, rights));
+    }
+    risks
+}
+
+/// Whether a self-service policy with `mfa_login` applies whenever `policy` does. Its users and realms do not limit it.
+fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
+    (has_any_client(mfa_login) || mfa_login.fields.client == policy.fields.client)
+        && (has_any_time(mfa_login) || mfa_login.fields.time == policy.fields.time)
+}
+
+/// Whether the action, in a policy that names a realm, also applies to users whose token is in another realm.
+const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
+    match risk {
+        PolicyRisk::Passthru { .. }
+        | PolicyRisk::PassOnNoToken
+        | PolicyRisk::Autoenrollment
+        | PolicyRisk::SelfservicePassOnNoToken
+        | PolicyRisk::EnrollmentWithoutMfa { .. } => true,
+        PolicyRisk::AutoassignmentWithoutPassword
+        | PolicyRisk::FreshFactorOff { .. }
+        | PolicyRisk::StaticEnrollment
+        | PolicyRisk::SharedPairingKey => false,
+    }
+}
+
+/// The first realm named by the policy that has a resolver in common with another realm.
+fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<SharedResolver> {
+    let realms = &configuration.realms;
+    let mut named =
+        realms.iter().filter(|(name, _)| policy.realm().class(name.as_str()) == Some(Class::Exact));
+    named.find_map(|(name, realm)| {
+        let (other, _) = realms.iter().find(|(other_name, other)| {
+            *other_name != name && other.resolvers.iter().any(|resolver| realm.resolvers.contains(resolver))
+        })?;
+        Some(SharedResolver { named: name.clone(), other: other.clone() })
+    })
+}
+
+/// The settings that a new cluster has on and this one has not.
+pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Configuration) -> Vec<Finding> {
+    let has_passkeys = active(policies).any(|policy| value(policy, &enrollment::FIDO2_RP_ID).is_some());
+    let has_general_otppin = active(policies).any(|policy| {
+        value(policy, &authentication::OTPPIN).is_some()
+            && policy.realm().class(ADMIN_REALM) == Some(Class::Wildcard)
+    });
+    let has_selfservice = policies.has_active(Scope::Selfservice);
+    [
+        (SafeDefault::UserserviceFactor, settings.userservice_needs_factor(), has_selfservice),
+        (SafeDefault::PasskeyOrigins, settings.restricts_passkey_origins(), has_passkeys),
+        (SafeDefault::AdminTokenPin, settings.admins_use_token_pin(), has_general_otppin),
+    ]
+    .into_iter()
+    .filter(|(_, is_on, _)| !is_on)
+    .map(|(setting, _, matters)| Finding::SafeDefaultOff { setting, matters })
+    .collect()
+}

@@ -1,0 +1,347 @@
+use std::sync::Arc;
+
+use super::*;
+use crate::decide::sample::{add_admins, add_policy, add_token};
+use crate::record::{
+    GatewayCredential, GatewayV1, InfoValue, Key, PolicyV1, RealmV1, Record, ResolverKind, TokenType, TokenV1,
+};
+use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::secret::Purpose;
+use crate::settings::security;
+use crate::test_state::TestState;
+use crate::time::UnixMillis;
+use crate::user::Owner;
+
+const SWITCHES: [&str; 3] =
+    [security::USERSERVICE_FACTOR, security::PASSKEY_ORIGINS, security::ADMIN_TOKEN_PIN];
+
+/// The safe defaults, and the administrator `root` with the token `ROOT` and the policy `admin_mfa`.
+fn hardened() -> TestState {
+    let mut state = TestState::with_users();
+    add_admins(&mut state);
+    for key in SWITCHES {
+        state.set(key, "True");
+    }
+    add_policy(&mut state, "admin_mfa", "authentication", "mfa_login", ADMIN_REALM);
+    add_token(&mut state, "ROOT", None, &[ADMIN_REALM]);
+    let root = Owner { resolver: spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), user_id: "root".into() };
+    state.change_token("ROOT", |token| token.owner = Some(root));
+    state
+}
+
+/// The codes, with `!` after the serious ones.
+fn codes(findings: &[Finding]) -> String {
+    let code = |finding: &Finding| match finding.severity() {
+        Severity::Serious => format!("{}!", finding.code()),
+        Severity::Warning => finding.code().to_owned(),
+    };
+    findings.iter().map(code).collect::<Vec<_>>().join(" ")
+}
+
+fn found(state: &mut TestState) -> String {
+    codes(&state.run(&CheckConfiguration).unwrap())
+}
+
+fn policy(scope: &str, action: &str) -> PolicyV1 {
+    PolicyV1 { scope: scope.into(), action: action.into(), realm: "*".into(), ..PolicyV1::default() }
+}
+
+fn store(state: &mut TestState, name: &str, policy: PolicyV1) {
+    state.put(Key::Policy(name.into()), Record::Policy(Arc::new(policy)));
+}
+
+#[test]
+fn active_policies_that_accept_a_password_alone_are_found() {
+    for (scope, action, expected) in [
+        ("authentication", "otppin=1", ""),
+        ("authentication", "passthru", "passthru!"),
+        ("authentication", "*", "passthru!"),
+        ("authentication", "*, passthru=false", ""),
+        ("authentication", "passthru=0", ""),
+        ("admin", "*", ""),
+        ("authentication", "passOnNoToken", "pass_on_no_token!"),
+        ("authentication", "!passOnNoToken", ""),
+        ("enrollment", "autoenrollment=totp", "autoenrollment"),
+        ("enrollment", "autoenrollment=false", ""),
+        ("notification", "autoenrollment=email", ""),
+        ("enrollment", "autoassignment_without_password", "autoassignment_without_password!"),
+        ("enrollment", "autoassignment", ""),
+        ("enrollment", "partition=1", "shared_pairing_key"),
+        ("selfservice", "mfa_login, enrollTOTP, fresh_factor=5m", ""),
+        ("selfservice", "*, history, enrollTOTP=false", ""),
+        ("selfservice", "enrollTOTP", "selfservice_without_mfa"),
+        ("selfservice", "assign, mfa_login=false", "selfservice_without_mfa"),
+        ("selfservice", "mfa_login, mfa_passOnNoToken", "selfservice_pass_on_no_token"),
+        ("selfservice", "delete, fresh_factor=0", "fresh_factor_off!"),
+        ("selfservice", "mfa_login, fresh_factor=0s", "fresh_factor_off"),
+        ("selfservice", "mfa_login, enrollSPASS", "static_token_enrollment!"),
+        ("selfservice", "mfa_login, enrollPW", "static_token_enrollment!"),
+    ] {
+        let mut state = hardened();
+        store(&mut state, "p", policy(scope, action));
+        assert_eq!(found(&mut state), expected, "{scope}: {action}");
+        store(&mut state, "p", PolicyV1 { active: "False".into(), ..policy(scope, action) });
+        assert_eq!(found(&mut state), "", "inactive {scope}: {action}");
+    }
+}
+
+#[test]
+fn a_policy_is_deleted_only_if_it_does_nothing_else() {
+    for (action, expected) in [("passthru", true), ("passthru, otppin=1", false)] {
+        let mut state = hardened();
+        store(&mut state, "p", policy("authentication", action));
+        let findings = state.run(&CheckConfiguration).unwrap();
+        assert!(
+            matches!(&findings[..], [Finding::Policy { is_whole_policy, .. }] if *is_whole_policy == expected)
+        );
+    }
+}
+
+#[test]
+fn passthru_for_single_logins_is_a_warning() {
+    for (user, expected) in
+        [("printer, scanner", "passthru"), ("staff:", "passthru!"), ("*, -alice", "passthru!")]
+    {
+        let mut state = hardened();
+        store(&mut state, "p", PolicyV1 { user: user.into(), ..policy("authentication", "passthru") });
+        assert_eq!(found(&mut state), expected, "{user}");
+    }
+}
+
+#[test]
+fn a_rollout_is_serious_if_it_names_a_realm_whose_users_are_in_another_realm() {
+    for (realm, expected) in [("wifi", "autoenrollment!"), ("lab", "autoenrollment"), ("*", "autoenrollment")]
+    {
+        let mut state = hardened();
+        state.add_realm("wifi", &["staff"]);
+        add_policy(&mut state, "p", "enrollment", "autoenrollment=totp", realm);
+        assert_eq!(found(&mut state), expected, "{realm}");
+    }
+}
+
+#[test]
+fn mfa_login_protects_enrollment_only_where_it_applies() {
+    for (required_from, enrolls_from, expected) in [
+        ("*", "10.0.0.0/8", ""),
+        ("10.0.0.0/8", "10.0.0.0/8", ""),
+        ("10.0.0.0/8", "*", "selfservice_without_mfa"),
+    ] {
+        let mut state = hardened();
+        store(
+            &mut state,
+            "a",
+            PolicyV1 { client: required_from.into(), ..policy("selfservice", "mfa_login") },
+        );
+        store(
+            &mut state,
+            "b",
+            PolicyV1 { client: enrolls_from.into(), ..policy("selfservice", "enrollTOTP") },
+        );
+        assert_eq!(found(&mut state), expected, "{required_from}, {enrolls_from}");
+    }
+}
+
+#[test]
+fn settings_that_accept_any_password_are_serious() {
+    for (key, value, expected) in [
+        ("PassOnUserNotFound", "True", "pass_on_user_not_found!"),
+        ("PassOnUserNoToken", "True", "pass_on_user_no_token!"),
+        ("PassOnUserNoToken", "False", ""),
+    ] {
+        let mut state = hardened();
+        state.set(key, value);
+        assert_eq!(found(&mut state), expected, "{key}={value}");
+    }
+}
+
+#[test]
+fn a_missing_safe_default_is_serious_where_a_policy_needs_it() {
+    let [userservice, passkeys, pin] = SWITCHES;
+    for (key, [scope, action, realm], expected) in [
+        (userservice, ["selfservice", "history", "corp"], "userservice_factor_off!"),
+        (userservice, ["enrollment", "maxtoken=2", "*"], "userservice_factor_off"),
+        (passkeys, ["enrollment", "fido2_rp_id=example.org", "corp"], "passkey_origins_off!"),
+        (passkeys, ["enrollment", "maxtoken=2", "*"], "passkey_origins_off"),
+        (pin, ["authentication", "otppin=1", "*"], "admin_token_pin_off!"),
+        (pin, ["authentication", "otppin=1", "corp"], "admin_token_pin_off"),
+    ] {
+        let mut state = hardened();
+        add_policy(&mut state, "p", scope, action, realm);
+        assert_eq!(found(&mut state), "", "{action}");
+        state.delete(Key::Setting(key.into()));
+        assert_eq!(found(&mut state), expected, "{action}");
+    }
+}
+
+#[test]
+fn administrators_need_mfa_login_from_everywhere_at_all_times() {
+    let required = || policy("authentication", "mfa_login");
+    for (changed, expected) in [
+        (required(), ""),
+        (PolicyV1 { user: "root".into(), ..required() }, ""),
+        (PolicyV1 { user: "erin".into(), ..required() }, "admin_mfa_missing!"),
+        (PolicyV1 { realm: "corp".into(), ..required() }, "admin_mfa_missing!"),
+        (PolicyV1 { client: "10.0.0.0/8".into(), ..required() }, "admin_mfa_missing!"),
+        (PolicyV1 { time: "* 8-17 * * * *;".into(), ..required() }, "admin_mfa_missing!"),
+        (PolicyV1 { active: "False".into(), ..required() }, "admin_mfa_missing!"),
+        (policy("selfservice", "mfa_login"), "admin_mfa_missing!"),
+    ] {
+        let mut state = hardened();
+        store(&mut state, "admin_mfa", changed.clone());
+        assert_eq!(found(&mut state), expected, "{changed:?}");
+    }
+}
+
+#[test]
+fn the_suggested_policy_does_not_replace_an_existing_one() {
+    let mut state = hardened();
+    store(&mut state, "admin_mfa", policy("authentication", "otppin=1"));
+    let administrators = Administrators::Local(vec!["root".into()]);
+    let expected = Finding::AdminMfaMissing { administrators, new_policy: "admin_mfa_2".into() };
+    assert_eq!(state.run(&CheckConfiguration).unwrap(), [expected]);
+}
+
+#[test]
+fn only_a_policy_at_least_as_close_overrides_mfa_login() {
+    let off = || policy("authentication", "mfa_login=false");
+    for (exception, expected) in [
+        (off(), ""),
+        (PolicyV1 { user: "root".into(), ..off() }, "admin_mfa_overridden!"),
+        (
+            PolicyV1 { realm: ADMIN_REALM.into(), client: "10.0.0.0/8".into(), ..off() },
+            "admin_mfa_overridden!",
+        ),
+    ] {
+        let mut state = hardened();
+        store(&mut state, "exception", exception.clone());
+        assert_eq!(found(&mut state), expected, "{exception:?}");
+    }
+}
+
+#[test]
+fn disabled_static_and_unpaired_tokens_are_no_second_factor() {
+    let changes: [fn(&mut TokenV1); 4] = [
+        |token| token.active = false,
+        |token| token.owner = None,
+        |token| token.token_type = TokenType::Spass,
+        |token| token.token_type = TokenType::Push,
+    ];
+    for change in changes {
+        let mut state = hardened();
+        state.change_token("ROOT", change);
+        let expected = Finding::AdminWithoutToken(Administrators::Local(vec!["root".into()]));
+        assert_eq!(state.run(&CheckConfiguration).unwrap(), [expected]);
+    }
+}
+
+#[test]
+fn administrators_from_a_resolver_are_counted() {
+    let mut state = hardened();
+    let resolvers = vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), TestState::spec("staff")];
+    state.put(Key::Realm(ADMIN_REALM.into()), Record::Realm(Arc::new(RealmV1 { resolvers })));
+    add_token(&mut state, "ALICE", Some(("staff", "u1")), &[ADMIN_REALM]);
+    let bob = Administrators::InResolver { resolver: "staff".into(), count: 1 };
+    assert_eq!(state.run(&CheckConfiguration).unwrap(), [Finding::AdminWithoutToken(bob)]);
+    add_token(&mut state, "BOB", Some(("staff", "u2")), &[ADMIN_REALM]);
+    assert_eq!(found(&mut state), "");
+    state.unavailable.insert(TestState::spec("staff"));
+    assert_eq!(found(&mut state), "admins_unchecked");
+}
+
+#[test]
+fn unsigned_radius_requests_matter_over_udp_only() {
+    let mut state = hardened();
+    let secret =
+        GatewayCredential::Secret(state.keyring.seal(Purpose::Gateway, "vpn", b"s", [1; 12]).unwrap());
+    for (credential, allows_unsigned, expected) in [
+        (secret.clone(), true, "radius_unsigned!"),
+        (secret, false, ""),
+        (GatewayCredential::Certificate("vpn.example.com".into()), true, ""),
+    ] {
+        let client = GatewayV1 { networks: Vec::new(), credential, realm: None, allows_unsigned };
+        state.put(Key::Gateway("vpn".into()), Record::Gateway(Arc::new(client)));
+        assert_eq!(found(&mut state), expected);
+    }
+}
+
+#[test]
+fn old_pairings_and_fixed_passwords_are_found() {
+    let (waiting, deadline) = (("state", "unpaired"), ("pairing_until", "1795296600"));
+    for (token_type, info, expected) in [
+        (TokenType::Qr, vec![("state", "pairing_url_sent")], "pairing_never_expires!"),
+        (TokenType::Qr, vec![("state", "pairing_url_sent"), deadline], ""),
+        (TokenType::Push, vec![waiting], "pairing_never_expires!"),
+        (TokenType::Push, vec![waiting, ("push_app", "privacyidea")], ""),
+        (TokenType::Push, vec![("state", "active")], ""),
+        (TokenType::Hmac, vec![waiting], ""),
+        (TokenType::Spass, vec![], "static_tokens"),
+        (TokenType::Pw, vec![], "static_tokens"),
+        (TokenType::Pw, vec![("validity_period_end", "01/12/26 10:00")], ""),
+    ] {
+        let mut state = hardened();
+        add_token(&mut state, "T", Some(("staff", "u1")), &["corp"]);
+        state.change_token("T", |token| {
+            token.token_type = token_type;
+            token.info =
+                info.iter().map(|(key, text)| ((*key).into(), InfoValue::Text((*text).into()))).collect();
+        });
+        assert_eq!(codes(&check_tokens(&state, true)), expected, "{token_type:?} {info:?}");
+    }
+}
+
+#[test]
+fn serials_are_limited_and_named_only_to_those_who_may_list_tokens() {
+    let mut state = hardened();
+    for serial in (0..25).map(|number| format!("T{number}")) {
+        add_token(&mut state, &serial, Some(("staff", "u1")), &["corp"]);
+        state.change_token(&serial, |token| token.token_type = TokenType::Spass);
+    }
+    for (may_list, named) in [(true, 20), (false, 0)] {
+        let findings = check_tokens(&state, may_list);
+        let [Finding::StaticTokens(tokens)] = &findings[..] else { panic!("{findings:?}") };
+        assert_eq!((tokens.count, tokens.serials.len()), (25, named));
+    }
+}
+
+/// Noon of a day; the checks run at noon of day 100.
+const fn day(number: u64) -> Option<UnixMillis> {
+    Some(UnixMillis::from_seconds(number * 86_400 + 43_200))
+}
+
+#[test]
+fn transport_certificates_backups_and_voters_are_checked() {
+    let node = |id| NodeFacts {
+        id,
+        is_voter: true,
+        is_reachable: true,
+        url: "https://otp.example.com".to_owned(),
+        certificates: CertificateExpiry { ca: day(3000), node: day(800), https: day(130) },
+    };
+    let nodes = vec![node(1), node(2), node(3)];
+    let healthy = ClusterFacts { now: day(100).unwrap(), nodes, spare_voters: 1, last_backup: day(93) };
+    type Change = fn(&mut ClusterFacts);
+    let cases: [(Change, &str); 14] = [
+        (|_| {}, ""),
+        (|facts| facts.nodes[1].url = "http://otp2.example.com:7480".to_owned(), "plain_http!"),
+        (|facts| facts.nodes[1].url = "http://127.0.0.1.example.com".to_owned(), "plain_http!"),
+        (|facts| facts.nodes[1].url = "http://[::1]:7480".to_owned(), "plain_http"),
+        (|facts| facts.nodes[2].certificates.https = day(129), "https_certificate_expiry"),
+        (|facts| facts.nodes[2].certificates.node = day(107), "node_certificate_expiry"),
+        (|facts| facts.nodes[2].certificates.node = day(106), "node_certificate_expiry!"),
+        (
+            |facts| facts.nodes.iter_mut().for_each(|node| node.certificates.ca = day(99)),
+            "ca_certificate_expiry!",
+        ),
+        (|facts| facts.nodes[0].certificates = CertificateExpiry::default(), ""),
+        (|facts| facts.last_backup = day(92), "no_recent_backup"),
+        (|facts| facts.last_backup = None, "no_recent_backup"),
+        (|facts| facts.spare_voters = 0, "no_spare_voter"),
+        (|facts| (facts.spare_voters, facts.nodes[2].is_reachable) = (0, false), "no_spare_voter"),
+        (|facts| facts.nodes[2].is_reachable = false, "node_unreachable"),
+    ];
+    for (change, expected) in cases {
+        let mut facts = healthy.clone();
+        change(&mut facts);
+        assert_eq!(codes(&check_cluster(&facts)), expected, "{facts:?}");
+    }
+}

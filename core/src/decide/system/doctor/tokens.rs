@@ -1,0 +1,61 @@
+//! Checks of the stored tokens.
+
+use std::ops::ControlFlow;
+
+use super::finding::{Finding, Tokens};
+use crate::decide::tokens::first_code::is_awaited;
+use crate::record::{Key, PAIRING, Record, TokenInfo, TokenType, TokenV1};
+use crate::state::StateRead;
+use crate::token_info;
+
+/// A finding names at most this many tokens.
+const SERIALS_MAX: usize = 20;
+
+const fn is_static(token_type: TokenType) -> bool {
+    matches!(token_type, TokenType::Pw | TokenType::Spass)
+}
+
+/// Whether a token is enabled, completely enrolled, and more than a second password.
+pub(super) fn is_second_factor(token: &TokenV1) -> bool {
+    token.active
+        && !is_static(token.token_type)
+        && !is_awaited(&token.info)
+        && token.token_type.rules().unfinished(&token.info).is_none()
+}
+
+/// Whether a `qr` or `push` token waits for LinOTP's app without a deadline, as earlier versions left it.
+fn pairs_for_ever(info: &TokenInfo) -> bool {
+    matches!(token_info::text(info, PAIRING), Some("pairing_url_sent" | "unpaired"))
+        && token_info::text(info, "push_app") != Some("privacyidea")
+        && !info.contains_key("pairing_until")
+}
+
+/// Reads all tokens. `names_serials` must be false unless the caller may list them: the serial is the only secret of an old
+/// pairing.
+#[must_use]
+pub fn check_tokens(state: &dyn StateRead, names_serials: bool) -> Vec<Finding> {
+    let (mut pairings, mut passwords) = (Tokens::default(), Tokens::default());
+    let add = |tokens: &mut Tokens, serial: &str| {
+        tokens.count += 1;
+        if names_serials && tokens.serials.len() < SERIALS_MAX {
+            tokens.serials.push(serial.into());
+        }
+    };
+    state.tokens("", &mut |serial, _, head, _| {
+        // The replacement of a lost token is a password too, but it expires.
+        if is_static(head.token_type) && head.active && head.owner.is_some() && head.ends.is_none() {
+            add(&mut passwords, serial);
+        }
+        if matches!(head.token_type, TokenType::Qr | TokenType::Push)
+            && let Some(Record::Token(token)) =
+                state.record(&Key::Token(serial.into())).map(|slot| slot.record)
+            && pairs_for_ever(&token.info)
+        {
+            add(&mut pairings, serial);
+        }
+        ControlFlow::Continue(())
+    });
+    let pairings = (pairings.count > 0).then_some(Finding::UnlimitedPairing(pairings));
+    let passwords = (passwords.count > 0).then_some(Finding::StaticTokens(passwords));
+    pairings.into_iter().chain(passwords).collect()
+}

@@ -1,0 +1,52 @@
+//! Gathers the facts for the checks of `tessera doctor`, whose rules are in `core`.
+
+use tessera_core::decide::system::doctor::{
+    CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_tokens,
+};
+use tessera_core::decision::Refusal;
+use tessera_core::facts::Caller;
+use tokio::task::spawn_blocking;
+
+use crate::certificates;
+use crate::node::Node;
+use crate::run::RunError;
+
+impl Node {
+    /// The weaknesses of the configuration and the cluster, the serious ones first. Commits nothing, and is refused unless the
+    /// caller may read the configuration.
+    ///
+    /// # Errors
+    /// [`RunError`].
+    pub async fn doctor(&self, caller: &Caller) -> Result<Result<Vec<Finding>, Refusal>, RunError> {
+        let state = self.store().view();
+        let mut findings = match self.reply_locally(&CheckConfiguration, caller).await? {
+            Ok(findings) => findings,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+        let may_list = self.rights_of(caller).await?.is_ok_and(|rights| rights.has_in("admin/show", &[]));
+        let tokens = spawn_blocking(move || check_tokens(&*state, may_list));
+        findings.extend(tokens.await.map_err(|_| RunError::Unavailable)?);
+        findings.extend(check_cluster(&self.cluster_facts().await?));
+        findings.sort_by_key(Finding::severity);
+        Ok(Ok(findings))
+    }
+
+    async fn cluster_facts(&self) -> Result<ClusterFacts, RunError> {
+        // The row of a backup that has just been taken may not be written yet.
+        self.store().settle_history().await.map_err(|_| RunError::Unavailable)?;
+        let (members, last_backup) = tokio::join!(self.members(), self.last_backup());
+        let nodes = members.nodes.into_iter().map(|(status, _)| NodeFacts {
+            id: status.id,
+            is_voter: status.voter,
+            is_reachable: status.reachable,
+            certificates: certificates::announced(&status.announcement),
+            url: status.api_url,
+        });
+        Ok(ClusterFacts {
+            now: self.store().now(),
+            nodes: nodes.collect(),
+            spare_voters: members.tolerates.unwrap_or(0),
+            last_backup,
+        })
+    }
+}
