@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
+use tessera_node::audit::seal::NotSealed;
 
 use crate::call::Call;
 use crate::describe::{Doc, Kind, may, value};
@@ -178,6 +179,23 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         fault: broken.or(forged),
         complete,
     }))
+}
+
+pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit trail.", &[value::<bool>()]);
+
+/// `POST /cluster/history/sign`: signs now what the leader would sign within a minute, and returns once this node has the
+/// signature. The right to verify is enough, because nothing is written unless there are unsigned rows.
+pub(crate) async fn sign(call: Call) -> Result<Reply, Failure> {
+    let node = &call.shared.node;
+    match node.seal_audit().await {
+        Ok(_) => {}
+        Err(NotSealed::Run(error)) => return Err(error.into()),
+        Err(error @ (NotSealed::Key | NotSealed::History(_) | NotSealed::Refused(_))) => {
+            return Err(Refusal::Other(format!("failed to sign the audit trail: {error}")).into());
+        }
+    }
+    node.trail().await?;
+    Ok(reply::value(true))
 }
 
 fn place(row: u64, hash: &[u8]) -> ChainPosition {

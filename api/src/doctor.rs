@@ -1,4 +1,4 @@
-//! `GET /system/doctor`: the weaknesses of the configuration and the cluster, each with its fix. Not a call of LinOTP.
+//! `/system/doctor`: the weaknesses of the configuration and the cluster, each with its fix. Not a call of LinOTP.
 
 mod access;
 mod cluster;

@@ -244,7 +244,7 @@ fn system(table: Table) -> Table {
             provider::set_default_provider,
             &provider::SET_DEFAULT_PROVIDER,
         )
-        .add_listing("/system/doctor", Get, to(&access::READ), crate::doctor::doctor, &crate::doctor::DOCTOR)
+        .add_listing("/system/doctor", Any, to(&access::READ), crate::doctor::doctor, &crate::doctor::DOCTOR)
         .add("/system/setSupport", Post, DECIDED, support::set_support, &support::SET_SUPPORT)
         .add("/system/getSupportInfo", Any, SESSION, support::get_support_info, &support::GET_SUPPORT_INFO)
         .add("/system/isSupportValid", Any, SESSION, support::is_support_valid, &support::IS_SUPPORT_VALID)
@@ -390,6 +390,7 @@ fn cluster(table: Table) -> Table {
         .add("/cluster/states", Get, local(&cluster::READ), consistency::states, &consistency::STATES)
         .add("/cluster/compare", Post, to(&cluster::MAINTENANCE), consistency::compare, &consistency::COMPARE)
         .add("/cluster/history", Get, local(&cluster::READ), consistency::history, &consistency::HISTORY)
+        .add("/cluster/history/sign", Post, to(&cluster::READ), consistency::sign, &consistency::SIGN)
         .add("/cluster/backup", Post, to(&cluster::BACKUP), backup::backup, &backup::BACKUP)
         .add("/cluster/keys", Get, to(&cluster::READ), keys::status, &keys::STATUS)
         .add("/cluster/keys/rotate", Post, to(&cluster::KEYS), keys::rotate, &keys::ROTATE)

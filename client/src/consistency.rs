@@ -110,6 +110,23 @@ impl Client {
         self.history(url, "from", from).await
     }
 
+    /// Has the cluster sign the newest row of its audit trail, and waits until the node at `url` has the signature.
+    ///
+    /// # Errors
+    /// Same as [`Self::compare_states`].
+    pub async fn sign_history(&self, url: &str) -> Result<(), ClientError> {
+        let path = "/cluster/history/sign";
+        let request = Request {
+            method: Method::POST,
+            path,
+            payload: Payload::Parameters(&[]),
+            access: Access::Session,
+            repeat: Repeat::Harmless,
+            idempotency_key: None,
+        };
+        read::<bool>(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?).map(drop)
+    }
+
     /// The hash that the node at `url` has for an audit trail row, if it has that row.
     ///
     /// # Errors

@@ -221,6 +221,7 @@ GET  /admins/keys
 GET  /cluster/status
 GET  /cluster/states
 GET  /cluster/history                 from=1
+POST /cluster/history/sign
 GET  /cluster/keys
 GET  /maintenance/check_status
 GET  /

@@ -27,6 +27,10 @@ pub(crate) const TRAIL: Doc = Doc::new(
 
 pub(crate) async fn trail(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);
+    // Only signed rows can be verified elsewhere. An unsigned export is still evidence, so a failure does not stop it.
+    if let Err(error) = call.shared.node.seal_audit().await {
+        tracing::warn!(error = %error, "failed to sign the audit trail before an export");
+    }
     let trail = call.shared.node.trail().await?;
     call.run(ViewAudit::default()).await?;
     let (sender, pieces) = Pieces::channel();

@@ -33,9 +33,9 @@ pub(crate) enum Audit {
     Key,
     /// Recomputes the hashes and checks the signatures of the audit trail on every node, and compares the nodes.
     #[command(
-        after_help = "Exit code 1 if a row was changed, is missing or stands in another place, or if two nodes differ; 3 \
-        if a node could not be asked. Every node is asked under the URL in its own configuration. With --file no server \
-        is asked.\n\nExamples:\n  tessera audit verify\n  tessera audit verify --json\n  \
+        after_help = "Exit code 1 if a row was changed, is missing or stands in another place, if no row is signed, or if two \
+        nodes differ; 3 if a node could not be asked. Every node is asked under the URL in its own configuration. With \
+        --file no server is asked.\n\nExamples:\n  tessera audit verify\n  tessera audit verify --json\n  \
         tessera audit verify --file trail.jsonl --key audit-key.pem"
     )]
     Verify(Verify),
@@ -63,6 +63,14 @@ struct Outcome {
     check: Option<HistoryCheck>,
     /// Why the node could not be asked.
     problem: Option<String>,
+}
+
+impl Outcome {
+    /// Whether the whole chain is consistent, but no signature covers any of its rows.
+    fn is_unsigned(&self) -> bool {
+        let is_unsigned = |check: &HistoryCheck| check.fault.is_none() && self.signed <= check.anchor.row;
+        self.problem.is_none() && self.check.as_ref().is_some_and(is_unsigned)
+    }
 }
 
 #[derive(Serialize)]
@@ -97,7 +105,7 @@ async fn verify_nodes(connected: Connected, format: Format) -> anyhow::Result<()
     let status = connected.client.cluster_status().await?;
     let mut nodes = Vec::with_capacity(status.nodes.len());
     for node in status.nodes {
-        nodes.push(verify(&connected.client, node.id, node.api_url).await);
+        nodes.push(verify_signed(&connected.client, node.id, node.api_url).await);
     }
     let mut findings: Vec<String> = nodes.iter().filter_map(fault).collect();
     if findings.is_empty()
@@ -119,6 +127,20 @@ async fn verify_nodes(connected: Connected, format: Format) -> anyhow::Result<()
         return Err(Incomplete(format!("not verified: {}", silent.join("; "))).into());
     }
     Ok(())
+}
+
+/// As [`verify`]. A healthy cluster has no signature in its first minute, so it is asked for one before that counts as a fault.
+async fn verify_signed(client: &Client, node: String, url: String) -> Outcome {
+    let outcome = verify(client, node, url).await;
+    if !outcome.is_unsigned() {
+        return outcome;
+    }
+    if let Err(error) = client.sign_history(&outcome.url).await {
+        let cause = crate::exit::explain(&error.into());
+        output::note(&format!("node {} failed to sign the audit trail: {cause}", outcome.node));
+        return outcome;
+    }
+    verify(client, outcome.node, outcome.url).await
 }
 
 /// Makes one node verify its whole audit trail.
@@ -147,6 +169,9 @@ async fn verify(client: &Client, node: String, url: String) -> Outcome {
 }
 
 fn fault(outcome: &Outcome) -> Option<String> {
+    if outcome.is_unsigned() {
+        return Some(format!("node {}: no row of the audit trail is signed", outcome.node));
+    }
     let fault = outcome.check.as_ref()?.fault.as_ref()?;
     Some(format!("node {}: {}", outcome.node, fault.text))
 }
@@ -204,6 +229,7 @@ fn row(outcome: &Outcome) -> Vec<String> {
     let result = match (&check.fault, &outcome.problem) {
         (Some(fault), _) => format!("BAD from row {}", fault.row),
         (None, Some(_)) => "incomplete".to_owned(),
+        (None, None) if outcome.is_unsigned() => "NOT SIGNED".to_owned(),
         (None, None) => "good".to_owned(),
     };
     vec![
@@ -243,6 +269,17 @@ mod tests {
             check: Some(check),
             problem: None,
         }
+    }
+
+    #[test]
+    fn a_trail_without_a_signature_for_its_rows_is_a_fault() {
+        // Retention has removed the rows up to 10.
+        for (signed, result) in [(0, "NOT SIGNED"), (10, "NOT SIGNED"), (11, "good")] {
+            let outcome = Outcome { signed, ..outcome(None) };
+            assert_eq!((row(&outcome)[6].as_str(), fault(&outcome).is_none()), (result, result == "good"));
+        }
+        let broken = Outcome { signed: 0, ..outcome(Some(31)) };
+        assert_eq!(fault(&broken).unwrap(), "node 2: row 31 is missing");
     }
 
     #[test]

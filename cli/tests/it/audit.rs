@@ -1,13 +1,61 @@
 //! Reading the audit trail, checking it elsewhere, and the numbers, against a real node.
 
+use serde_json::{Value, json};
+
 use crate::site::Site;
 use crate::support::{stderr, stdout, tessera};
+
+/// The Ed25519 key of RFC 8410 section 10.1.
+const OTHER_KEY: &str = "-----BEGIN PUBLIC KEY-----
+MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=
+-----END PUBLIC KEY-----
+";
 
 /// Runs `tessera audit verify` on an exported file, without any server.
 fn check(site: &Site, trail: &str) -> (Option<i32>, String) {
     let (trail, key) = (site.path(trail), site.path("audit-key.pem"));
     let output = tessera(&["audit", "verify", "--file", &trail, "--key", &key]).output().unwrap();
     (output.status.code(), stdout(&output) + &stderr(&output))
+}
+
+#[test]
+fn verification_fails_unless_rows_are_signed_with_the_key() {
+    let place = tempfile::tempdir().unwrap();
+    let site = Site::start(place.path(), "site", 3);
+    // The leader signs by itself only after a minute.
+    let report = site.json(&["audit", "verify"]);
+    assert!(
+        report["nodes"].as_array().unwrap().iter().all(|node| node["signed"].as_u64() > Some(0)),
+        "{report}"
+    );
+
+    std::fs::write(site.path("audit-key.pem"), site.done(&["audit", "key"])).unwrap();
+    site.done(&["audit", "export", &site.path("trail.jsonl")]);
+    assert_eq!(check(&site, "trail.jsonl").0, Some(0));
+    let trail = std::fs::read_to_string(site.path("trail.jsonl")).unwrap();
+    let lines: Vec<Value> = trail.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let seal = lines.iter().position(|line| line["row"]["Seal"].is_object()).unwrap();
+    let signed =
+        lines.iter().position(|line| line["number"] == lines[seal]["row"]["Seal"]["number"]).unwrap();
+    let before = json!({"before": {"number": lines[signed]["number"], "hash": lines[signed]["hash"]}});
+    for (name, lines) in [
+        ("empty", lines[..1].to_vec()),
+        ("stripped", lines[..seal].to_vec()),
+        ("signed before its first row", [&[before], &lines[signed + 1..=seal]].concat()),
+    ] {
+        std::fs::write(site.path(name), lines.iter().map(|line| format!("{line}\n")).collect::<String>())
+            .unwrap();
+        let (code, text) = check(&site, name);
+        assert!(code == Some(1) && text.contains("no row is signed"), "{name}: {text}");
+    }
+    let (file, key) = (site.path("stripped"), site.path("audit-key.pem"));
+    let output = tessera(&["audit", "verify", "--file", &file, "--key", &key, "--json"]).output().unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!((output.status.code(), &report["ok"]), (Some(1), &json!(false)));
+
+    std::fs::write(key, OTHER_KEY).unwrap();
+    let (code, text) = check(&site, "trail.jsonl");
+    assert!(code == Some(1) && text.contains("another key"), "{text}");
 }
 
 #[test]

@@ -62,7 +62,8 @@ pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
     assert_eq!(key.to_pem(), pem);
     let text = admin.get("/audit/trail").await.text();
     let lines: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    assert_eq!(check(&lines, key), Ok(sealed));
+    let signed = check(&lines, key).unwrap();
+    assert!(signed > sealed, "the export signs the row of /audit/key too");
 
     let seal = lines.iter().rev().find_map(|line| serde_json::from_value(line["row"]["Seal"].clone()).ok());
     let seal: SealV1 = seal.unwrap();

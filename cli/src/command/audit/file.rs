@@ -14,6 +14,10 @@ use tessera_node::store::HistoryHead;
 use crate::exit::Failed;
 use crate::output::{self, Format};
 
+/// Anyone can recompute the hashes, so a chain without a signature proves nothing.
+const UNSIGNED: &str =
+    "no row is signed: the signatures were removed, or the cluster had made none yet; export again";
+
 /// A position in the exported chain.
 #[derive(Deserialize)]
 struct ChainPosition {
@@ -67,7 +71,7 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
     let head: Head = serde_json::from_str(first.trim_start_matches('\u{feff}'))
         .with_context(|| format!("{} is no export of `tessera audit export`", path.display()))?;
     let mut check = ExportCheck::new(head.before.read()?, key);
-    let mut fault = None;
+    let (mut fault, mut last_event) = (None, 0);
     for (number, line) in (2_u64..).zip(lines) {
         let line = line?;
         if line.trim().is_empty() {
@@ -80,17 +84,23 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
             fault = Some(found.to_string());
             break;
         }
+        if !matches!(line.row, HistoryRow::Seal(_)) {
+            last_event = place.number;
+        }
     }
     let (signatures, signed) = check.signed();
+    // A signature for the row before the export covers none of the rows in it.
+    let fault = fault.or_else(|| (signed <= head.before.number).then(|| UNSIGNED.to_owned()));
     let outcome = Outcome { ok: fault.is_none(), last: check.last(), signatures, signed, fault };
-    print(&outcome, format)?;
+    print(&outcome, last_event, format)?;
     match outcome.ok {
         true => Ok(()),
         false => Err(Failed("the exported audit trail is not in order".to_owned()).into()),
     }
 }
 
-fn print(outcome: &Outcome, format: Format) -> anyhow::Result<()> {
+/// `last_event` is the last row that is not a signature itself.
+fn print(outcome: &Outcome, last_event: u64, format: Format) -> anyhow::Result<()> {
     if format == Format::Json {
         return output::json(outcome);
     }
@@ -99,8 +109,10 @@ fn print(outcome: &Outcome, format: Format) -> anyhow::Result<()> {
         output::line(fault);
     }
     output::line(&format!("good up to row {last}, signed up to row {signed} by {signatures} signatures"));
-    if signed < last && fault.is_none() {
-        output::line("what is behind the last signature could still have been changed: export again later");
+    if *signed < last_event && fault.is_none() {
+        output::line(&format!(
+            "the rows after row {signed} are not signed and may have been changed: export again"
+        ));
     }
     Ok(())
 }
