@@ -1,7 +1,7 @@
 //! Names of user stores: a specification is a class and a name.
 
 use crate::facts::ResolverRef;
-use crate::record::{Parameter, ResolverKind};
+use crate::record::{Parameter, ResolverKind, ResolverV1};
 use crate::user::ResolverSpec;
 
 /// The resolver of the local administrators, made at the first start; it cannot be changed or deleted.
@@ -92,3 +92,18 @@ pub fn resolver_id(resolver: &ResolverRef) -> String {
 
 /// The realm whose members are administrators; it cannot be deleted.
 pub const ADMIN_REALM: &str = "linotp_admins";
+
+/// Whether a resolver is for Active Directory, whose disabled and expired accounts must not log in.
+///
+/// The definition stores no such type, so Active Directory is recognised by the attributes that only it has.
+#[must_use]
+pub fn is_active_directory(definition: &ResolverV1) -> bool {
+    const ATTRIBUTES: [&str; 3] = ["objectGUID", "sAMAccountName", "userPrincipalName"];
+    let mentions = |parameter: &str| {
+        let Some(Parameter::Plain(text)) = definition.parameters.get(parameter) else { return false };
+        let mut words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
+        words.any(|word| ATTRIBUTES.iter().any(|attribute| attribute.eq_ignore_ascii_case(word)))
+    };
+    definition.kind == ResolverKind::Ldap
+        && ["UIDTYPE", "LOGINNAMEATTRIBUTE", "LDAPFILTER", "LDAPSEARCHFILTER"].into_iter().any(mentions)
+}

@@ -7,6 +7,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
+use crate::time::UnixMillis;
+
 /// A name that is cheap to clone and ordered as text. Up to 23 bytes need no allocation: a login reads some thirty names on three
 /// nodes. The newtypes below keep the kinds of names apart.
 macro_rules! names {
@@ -115,6 +117,20 @@ impl ResolverSpec {
     }
 }
 
+/// The status of an account in Active Directory. Accounts of other resolvers are always [`Self::ENABLED`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AccountStatus {
+    /// Whether an administrator of the directory has disabled the account.
+    pub is_disabled: bool,
+    /// When the account expires, if ever.
+    pub expires_at: Option<UnixMillis>,
+}
+
+impl AccountStatus {
+    /// An account that is enabled and never expires.
+    pub const ENABLED: Self = Self { is_disabled: false, expires_at: None };
+}
+
 /// A user as returned by a resolver. Never contains a password or its hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserEntry {
@@ -130,6 +146,8 @@ pub struct UserEntry {
     pub several: BTreeMap<String, Vec<String>>,
     /// Whether the store ignores the case of logins.
     pub ignores_case: bool,
+    /// Whether the directory allows the user to log in.
+    pub account: AccountStatus,
 }
 
 impl UserEntry {
@@ -145,7 +163,14 @@ impl UserEntry {
     /// A user of a store with case-sensitive logins and one value per attribute.
     #[must_use]
     pub const fn new(user_id: UserId, login: String, attributes: BTreeMap<String, String>) -> Self {
-        Self { user_id, login, attributes, several: BTreeMap::new(), ignores_case: false }
+        Self {
+            user_id,
+            login,
+            attributes,
+            several: BTreeMap::new(),
+            ignores_case: false,
+            account: AccountStatus::ENABLED,
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use tessera_core::facts::ResolverRef;
 use tessera_core::record::{Parameter, ResolverV1};
+use tessera_core::resolver_name::is_active_directory;
 use tessera_core::secret::{Keyring, Purpose, SealError, SecretText};
 
 use super::ResolverError;
@@ -51,6 +52,11 @@ impl<'a> Definition<'a> {
     /// Attributes that policies use.
     pub(super) const fn attributes(&self) -> &'a [Box<str>] {
         self.attributes
+    }
+
+    /// Whether the core expects the status of each account from this resolver.
+    pub(super) fn has_account_status(&self) -> bool {
+        is_active_directory(self.stored)
     }
 
     /// Name of the resolver.

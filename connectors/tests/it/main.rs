@@ -13,6 +13,7 @@ mod forward;
 mod freeradius;
 mod gateway;
 mod ldap;
+mod ldap_accounts;
 mod ldap_gateway;
 mod ldap_groups;
 mod log;

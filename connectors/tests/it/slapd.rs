@@ -44,7 +44,9 @@ attributetype ( 1.2.840.113556.1.4.2 NAME 'objectGUID' EQUALITY octetStringMatch
     SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 SINGLE-VALUE )
 attributetype ( 2.16.840.1.113719.1.1.4.1.501 NAME 'GUID' EQUALITY octetStringMatch
     SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 SINGLE-VALUE )
-objectclass ( 1.3.6.1.4.1.99999.1 NAME 'hasGuid' SUP top AUXILIARY MAY ( objectGUID $ GUID ) )
+attributetype ( 1.2.840.113556.1.4.8 NAME 'userAccountControl' SYNTAX 1.3.6.1.4.1.1466.115.121.1.27 SINGLE-VALUE )
+attributetype ( 1.2.840.113556.1.4.159 NAME 'accountExpires' SYNTAX 1.3.6.1.4.1.1466.115.121.1.27 SINGLE-VALUE )
+objectclass ( 1.3.6.1.4.1.99999.1 NAME 'hasGuid' SUP top AUXILIARY MAY ( objectGUID $ GUID $ userAccountControl $ accountExpires ) )
 modulepath /usr/lib/ldap
 moduleload back_mdb
 moduleload memberof
@@ -138,11 +140,16 @@ impl Slapd {
 
     /// Gives a user another password.
     pub(crate) async fn set_password(&self, dn: &str, password: &str) {
+        self.set(dn, "userPassword", password).await;
+    }
+
+    /// Replaces the value of an attribute.
+    pub(crate) async fn set(&self, dn: &str, attribute: &str, value: &str) {
         let address = format!("ldap://127.0.0.1:{}", self.port);
         let (connection, mut ldap) = ldap3::LdapConnAsync::new(&address).await.unwrap();
         ldap3::drive!(connection);
         ldap.simple_bind("cn=root,dc=example", "wurzel").await.unwrap().success().unwrap();
-        let change = ldap3::Mod::Replace("userPassword", HashSet::from([password]));
+        let change = ldap3::Mod::Replace(attribute, HashSet::from([value]));
         ldap.modify(dn, vec![change]).await.unwrap().success().unwrap();
         ldap.unbind().await.unwrap();
     }

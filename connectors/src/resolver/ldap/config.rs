@@ -8,6 +8,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::url::masked;
 
 use super::super::definition::{Definition, DefinitionError};
+use super::account;
 use super::filter::{Filters, LOGIN_PLACEHOLDER, without_blanks};
 
 /// Replaces an unlimited timeout, so that a dead directory cannot block a request forever.
@@ -52,6 +53,8 @@ pub(super) struct LdapConfig {
     /// The names by which policies refer to users' groups.
     pub(super) groups: Vec<String>,
     pub(super) uid: UidType,
+    /// Whether accounts can be disabled or expire, as in Active Directory.
+    pub(super) has_account_status: bool,
     /// An AD proxy, which does not know `<guid=…>`.
     pub(super) proxy: bool,
     /// Whether connections to `ldap://` servers are upgraded to TLS.
@@ -91,6 +94,7 @@ impl LdapConfig {
                 text if text.eq_ignore_ascii_case("objectGUID") => UidType::ObjectGuid,
                 text => UidType::Attribute(text.to_owned()),
             },
+            has_account_status: definition.has_account_status(),
             proxy: definition.switch("PROXY", false),
             start_tls: definition.switch("EnforceTLS", true),
             verifies: definition.switch("only_trusted_certs", true),
@@ -128,6 +132,9 @@ impl LdapConfig {
     pub(super) fn shown(&self) -> Vec<String> {
         let mut wanted: Vec<String> = self.attributes.values().cloned().collect();
         wanted.push(self.login_attribute.clone());
+        if self.has_account_status {
+            wanted.extend([account::FLAGS, account::EXPIRES].map(str::to_owned));
+        }
         match &self.uid {
             UidType::Dn => {}
             UidType::ObjectGuid => wanted.push("objectGUID".to_owned()),

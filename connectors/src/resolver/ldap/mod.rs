@@ -1,5 +1,6 @@
 //! Users of an LDAP directory or of Active Directory.
 
+mod account;
 mod addresses;
 mod ask;
 mod config;
@@ -20,7 +21,7 @@ use data_encoding::HEXLOWER_PERMISSIVE;
 use ldap3::Scope;
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::secret::SecretText;
-use tessera_core::user::{UserEntry, UserId};
+use tessera_core::user::{AccountStatus, UserEntry, UserId};
 
 use self::config::{GROUPS, LdapConfig, UidType};
 use self::entry::Entry;
@@ -183,8 +184,20 @@ impl LdapResolver {
         }
         attributes.entry("username".to_owned()).or_insert_with(|| login.clone());
         attributes.insert("userid".to_owned(), uid.clone());
+        let account = match config.has_account_status {
+            true => account::status(
+                entry.text(account::FLAGS).as_deref(),
+                entry.text(account::EXPIRES).as_deref(),
+            ),
+            false => AccountStatus::ENABLED,
+        };
         // The attributes that hold logins are compared without regard to case (RFC 4519).
-        Ok(UserEntry { several, ignores_case: true, ..UserEntry::new(UserId::from(uid), login, attributes) })
+        Ok(UserEntry {
+            several,
+            ignores_case: true,
+            account,
+            ..UserEntry::new(UserId::from(uid), login, attributes)
+        })
     }
 
     /// The user an entry stands for, with everything that policies use.
@@ -321,6 +334,8 @@ fn unseen(config: &LdapConfig, entries: &[Entry]) -> String {
     };
     let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
     let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
+    // Without the flags, disabled accounts could log in.
+    let named = named.chain(config.filters.active_directory.then_some((account::FLAGS, "disabled accounts")));
     let is_seen = |attribute: &str| entries.iter().any(|entry| entry.text(attribute).is_some());
     let unseen: Vec<String> = named
         .filter(|(attribute, _)| !is_seen(attribute))

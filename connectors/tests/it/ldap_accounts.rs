@@ -1,0 +1,33 @@
+//! Disabled and expired accounts, in a directory with the attributes of Active Directory.
+
+use tessera_core::time::UnixMillis;
+use tessera_core::user::AccountStatus;
+
+use super::ldap::{store, uri};
+use super::slapd::Slapd;
+use super::support::installed;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_user_of_active_directory_comes_with_the_status_of_the_account() {
+    if !installed("slapd", "-VV") {
+        return;
+    }
+    let slapd = Slapd::start(0, 1, false);
+    let directory = store(&uri(slapd.port), &[("UIDTYPE", "objectGUID")]);
+    let other = store(&uri(slapd.port), &[]);
+    assert_eq!(directory.by_login("alice").await.unwrap().unwrap().account, AccountStatus::ENABLED);
+    // 2020-01-01T00:00:00Z, in both units.
+    let (filetime, end) = ("132223104000000000", UnixMillis::from_seconds(1_577_836_800));
+    for (flags, expires, is_disabled, expires_at) in [
+        ("514", "9223372036854775807", true, None),
+        ("512", filetime, false, Some(end)),
+        ("66048", "0", false, None),
+    ] {
+        slapd.set("uid=alice,dc=example", "userAccountControl", flags).await;
+        slapd.set("uid=alice,dc=example", "accountExpires", expires).await;
+        let alice = directory.by_login("alice").await.unwrap().unwrap();
+        assert_eq!(alice.account, AccountStatus { is_disabled, expires_at });
+        assert_eq!(directory.by_id(alice.user_id.as_str()).await.unwrap().unwrap().account, alice.account);
+        assert_eq!(other.by_login("alice").await.unwrap().unwrap().account, AccountStatus::ENABLED);
+    }
+}
