@@ -20,7 +20,7 @@ use tessera_core::policy::catalogue::{Action, access, cluster};
 use tower::service_fn;
 
 use crate::admin::{
-    self, copy, find, init, lifecycle, loadtokens, login, logout, losttoken, owner, resync, set,
+    self, copy, endsessions, find, init, lifecycle, loadtokens, login, logout, losttoken, owner, resync, set,
     set_validity, show, testresolver, unpair, userlist, why,
 };
 use crate::admins;
@@ -167,6 +167,7 @@ fn about_tokens(table: Table) -> Table {
         .add("/admin/setValidity", Post, DECIDED, set_validity::set_validity, &set_validity::SET_VALIDITY)
         .add("/admin/tokenrealm", Post, DECIDED, owner::token_realm, &owner::TOKEN_REALM)
         .add("/admin/unpair", Post, DECIDED, unpair::unpair, &unpair::UNPAIR)
+        .add("/admin/endsessions", Post, DECIDED, endsessions::end_sessions, &endsessions::END_SESSIONS)
         .add("/admin/getTokenOwner", Any, DECIDED, owner::get_token_owner, &owner::GET_TOKEN_OWNER)
         .add(
             "/admin/checkstatus",

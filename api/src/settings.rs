@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::auth::client::Network;
 use crate::auth::cookie::CookieRules;
-use crate::auth::session::Lifetime;
+use crate::auth::lifetime::Lifetime;
 use crate::limits::Limits;
 
 /// The largest body of an ordinary call, in bytes.
@@ -28,6 +28,8 @@ pub struct ApiSettings {
     pub cookie_session: bool,
     /// How long a session is valid (`JWT_ACCESS_TOKEN_EXPIRES`); zero means for ever.
     pub session_lifetime: Duration,
+    /// How long after the sign-in a session ends, however often it is renewed.
+    pub session_max_lifetime: Duration,
     /// A session with less than this left is renewed (`JWT_ACCESS_TOKEN_REFRESH`); zero means never.
     pub session_refresh: Duration,
     /// How long to trust a user store's answer that an administrator still exists, with the password they logged in with.
@@ -63,6 +65,7 @@ impl Default for ApiSettings {
             cookie_secure: true,
             cookie_session: false,
             session_lifetime: Duration::from_secs(1800),
+            session_max_lifetime: Duration::from_secs(12 * 3600),
             session_refresh: Duration::from_secs(300),
             membership_age: Duration::from_secs(10),
             csrf_from_form: true,
@@ -97,6 +100,10 @@ impl ApiSettings {
     }
 
     pub(crate) const fn lifetime(&self) -> Lifetime {
-        Lifetime { expires: self.session_lifetime.as_secs(), refresh: self.session_refresh.as_secs() }
+        Lifetime {
+            expires: self.session_lifetime.as_secs(),
+            refresh: self.session_refresh.as_secs(),
+            max: self.session_max_lifetime.as_secs(),
+        }
     }
 }

@@ -85,8 +85,8 @@ pub struct Context<'a> {
     pub store_is_silent: bool,
     /// The client's address that policies see instead of the caller's, for questions about somebody else's login.
     pub(crate) imagined_client: Option<String>,
-    /// Whether the request comes from a user in a self-service session, and is about that user's own tokens.
-    pub(crate) in_self_service: bool,
+    /// The self-service session that makes the request. It survives the changes of tokens that it makes.
+    pub(crate) session: Option<Key>,
     /// What is asked together with the question that the decision stops at.
     pub(crate) beside: Vec<Question>,
 }

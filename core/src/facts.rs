@@ -12,7 +12,7 @@ use crate::record::Channel;
 use crate::record::ResolverV1;
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
-use crate::user::{ResolverSpec, Serial, UserEntry, UserId};
+use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
 
 /// An authenticated administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +27,17 @@ pub struct Administrator {
     pub resolver: ResolverSpec,
 }
 
+/// A session of an administrator.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AdminSession {
+    /// Its id, which renewals keep.
+    pub id: String,
+    /// The administrator, as tokens name their owner.
+    pub owner: Owner,
+    /// When the administrator's password was checked.
+    pub began_at: UnixMillis,
+}
+
 /// Who sends a request, and to which node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Caller {
@@ -38,6 +49,8 @@ pub struct Caller {
     pub action: String,
     /// The administrator, on calls that need one.
     pub administrator: Option<Administrator>,
+    /// The administrator's session; `None` for API keys.
+    pub session: Option<AdminSession>,
     /// Identifies the request in the log, in the reply and in the audit trail; empty for the node's own requests.
     pub request_id: String,
     /// Whether the request was not UTF-8 and was read as Latin-1, which may be wrong.

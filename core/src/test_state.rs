@@ -147,6 +147,7 @@ impl TestState {
                 server: "node1".to_owned(),
                 action: "validate/check".to_owned(),
                 administrator: None,
+                session: None,
                 request_id: String::new(),
                 latin1: false,
             },

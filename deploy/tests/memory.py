@@ -247,6 +247,7 @@ GET  /admin/why                       user=user1&realm=people
 GET  /system/doctor
 GET  /system/getRadiusClients
 POST /admin/invite                    user=user1&realm=people
+POST /admin/endsessions               user=user1&realm=people
 POST /admin/verify                    serial=T0000001&otp=000000
 POST /system/setRadiusClient          name=x
 POST /system/testRadiusClient         name=x

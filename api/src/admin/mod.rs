@@ -2,6 +2,7 @@
 
 pub(crate) mod check_status;
 pub(crate) mod copy;
+pub(crate) mod endsessions;
 pub(crate) mod find;
 pub(crate) mod getsession;
 pub(crate) mod init;

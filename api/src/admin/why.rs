@@ -19,7 +19,8 @@ struct Answer {
     ///
     /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
     /// `unconnected`, `token_forbidden`, `out_of_scope`, `damaged`, `no_token`,
-    /// `user_forbidden`, `forwarded`, `unknown_user`, `ambiguous_user` or `silent_store`.
+    /// `user_forbidden`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
+    /// `account_disabled` or `account_expired`.
     reason: &'static str,
     user: String,
     realm: Option<String>,

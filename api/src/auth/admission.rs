@@ -93,6 +93,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
             return Err(Denied::NotAuthenticated);
         }
         call.caller.administrator = Some(claims.administrator());
+        call.caller.session = Some(claims.session());
         return Ok(());
     }
     let form_csrf = call.params.control().csrf_token.as_deref();
@@ -102,8 +103,14 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         form_csrf: form_csrf.filter(|_| call.shared.settings.csrf_from_form || endpoint.is_page),
         legacy: call.params.control().session.as_deref().filter(|_| call.shared.settings.serves_getsession),
     };
-    let mut session = session::resume(&*state, &node.keyring(), presented, node.store().now())
-        .map_err(|_| Denied::NotAuthenticated)?;
+    let mut session = session::resume(
+        &*state,
+        &node.keyring(),
+        presented,
+        node.store().now(),
+        call.shared.settings.lifetime(),
+    )
+    .map_err(|_| Denied::NotAuthenticated)?;
     // Without a majority, nothing but this node's own condition can be changed or read.
     if matches!(endpoint.access, Access::Admin(_)) {
         let presented = session.claims.clone();
@@ -115,6 +122,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         session.renews = is_local_admins(&session.claims.administrator().resolver);
     }
     call.caller.administrator = Some(session.claims.administrator());
+    call.caller.session = Some(session.claims.session());
     call.session = Some(session);
     Ok(())
 }
@@ -163,7 +171,7 @@ pub(crate) fn is_known(shared: &Shared, parts: &Parts) -> bool {
     // A form's CSRF value is not known yet, so check as for a GET.
     let presented =
         Presented { method: &Method::GET, headers: &parts.headers, form_csrf: None, legacy: None };
-    session::resume(&*state, &shared.node.keyring(), presented, now).is_ok()
+    session::resume(&*state, &shared.node.keyring(), presented, now, shared.settings.lifetime()).is_ok()
 }
 
 /// The reply to callers who are not admitted. The call is written to the audit trail like any other.

@@ -26,6 +26,9 @@ pub(crate) struct Subject {
     /// Whether that resolver ignores case in logins.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) ignores_case: bool,
+    /// The id in that resolver. Empty for local administrators, whose id is their login, and in tokens of earlier versions.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) user_id: String,
 }
 
 /// The claims of a session token; times in seconds since 1970.
@@ -35,6 +38,9 @@ pub(crate) struct Claims {
     pub(crate) fresh: bool,
     /// Time of issue.
     pub(crate) iat: u64,
+    /// Time of the sign-in in milliseconds, which renewals keep. Absent in tokens of earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) began_at: Option<u64>,
     /// Identifies the session for logout. Renewals keep it, so a logout ends every copy of the session.
     pub(crate) jti: String,
     /// [`ACCESS`], [`PASSWORD`] or [`PLUGIN`].
@@ -149,6 +155,7 @@ mod tests {
         Claims {
             fresh: false,
             iat: 1_795_293_180,
+            began_at: None,
             jti: "0d7c5f0e-6a0b-4a2e-9c57-0c5c1ed0a001".to_owned(),
             kind: "access".to_owned(),
             sub: Subject {
@@ -156,6 +163,7 @@ mod tests {
                 realm: "linotp_admins".to_owned(),
                 resolver: "useridresolver.SQLIdResolver.IdResolver.LinOTP_local_admins".to_owned(),
                 ignores_case: false,
+                user_id: String::new(),
             },
             nbf: 1_795_293_180,
             csrf: "5b0ad4d1-5a44-4a3f-8a0f-8d9f6a0cb002".to_owned(),

@@ -5,32 +5,22 @@
 use http::{HeaderMap, Method};
 use subtle::ConstantTimeEq as _;
 use tessera_core::decide::admins::session::{Admitted, is_revoked, signing_key, standing};
-use tessera_core::facts::Administrator;
+use tessera_core::decide::admins::sign_out::is_signed_out;
+use tessera_core::facts::{AdminSession, Administrator};
+use tessera_core::resolver_name::is_local_admins;
 use tessera_core::secret::{Keyring, SecretText, equal, hmac_sha256};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
-use tessera_core::user::ResolverSpec;
+use tessera_core::user::{Owner, ResolverSpec};
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
 use super::cookie::{self, Names};
 use super::jwt::{self, Claims, Refused, Subject};
+use super::lifetime::Lifetime;
 
 /// Header with the CSRF value.
 const CSRF_HEADER: &str = "x-csrf-token";
-
-/// The minimum time a logout is remembered, in seconds. While the nodes' configuration is being changed, others may issue
-/// longer sessions than this one.
-const LIFETIME_ELSEWHERE: u64 = 24 * 3600;
-
-/// Lifetimes of sessions, in seconds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Lifetime {
-    /// How long a token is valid; 0 means for ever.
-    pub(crate) expires: u64,
-    /// A token with less than this left is replaced; 0 means never.
-    pub(crate) refresh: u64,
-}
 
 /// A new pair of cookie values.
 pub(crate) struct Issued {
@@ -68,15 +58,20 @@ pub(crate) struct Session {
 
 /// The session a request presents, on a state that contains every logout so far.
 ///
-/// It has ended if its administrator was removed or has a new password; for those from user stores, [`super::watch`] finds out.
+/// It has ended if its administrator was removed or signed out, or has a new password; for those from user stores,
+/// [`super::watch`] finds out.
 pub(crate) fn resume(
     state: &dyn StateRead,
     keyring: &Keyring,
     presented: Presented<'_>,
     now: UnixMillis,
+    lifetime: Lifetime,
 ) -> Result<Session, Refused> {
     let key = key(state, keyring).ok_or(Refused)?;
     let session = presented.check(state, &key, now)?;
+    if session.claims.is_too_old(now, lifetime) || session.claims.is_signed_out(state) {
+        return Err(Refused);
+    }
     let standing = standing(state, keyring, &key, &session.claims.administrator()).ok_or(Refused)?;
     if equal(standing.as_bytes(), session.claims.standing.as_bytes()) { Ok(session) } else { Err(Refused) }
 }
@@ -103,7 +98,22 @@ fn basis(
 ) -> Result<Basis, Refused> {
     let standing = standing(state, keyring, key, &admitted.administrator).ok_or(Refused)?;
     let credential = admitted.credential.as_ref().map(|text| sealed_credential(key, text));
-    Ok(Basis { jti: Uuid::new_v4().to_string(), standing, credential: credential.unwrap_or_default() })
+    Ok(Basis {
+        jti: Uuid::new_v4().to_string(),
+        standing,
+        credential: credential.unwrap_or_default(),
+        user_id: claimed_id(admitted),
+        began_at: admitted.at,
+    })
+}
+
+/// The value of [`Subject::user_id`].
+fn claimed_id(admitted: &Admitted) -> String {
+    if is_local_admins(&admitted.administrator.resolver) {
+        String::new()
+    } else {
+        admitted.user_id.to_string()
+    }
 }
 
 /// A token that proves a sign-in for one purpose, without a session and without keeping anything here.
@@ -128,7 +138,7 @@ impl Proof {
     ) -> Result<String, Refused> {
         let key = key(state, keyring).ok_or(Refused)?;
         let basis = basis(state, keyring, &key, admitted)?;
-        let lifetime = Lifetime { expires: self.seconds, refresh: 0 };
+        let lifetime = Lifetime { expires: self.seconds, refresh: 0, max: self.seconds };
         let claims =
             Claims { kind: self.kind.to_owned(), ..claims(&admitted.administrator, basis, now, lifetime) };
         jwt::sign(&claims, &key)
@@ -144,6 +154,9 @@ impl Proof {
     ) -> Result<Claims, Refused> {
         let key = key(state, keyring).ok_or(Refused)?;
         let claims = jwt::verify_kind(proof, &key, now.seconds(), self.kind)?;
+        if claims.is_signed_out(state) {
+            return Err(Refused);
+        }
         let standing = standing(state, keyring, &key, &claims.administrator()).ok_or(Refused)?;
         if equal(standing.as_bytes(), claims.standing.as_bytes()) { Ok(claims) } else { Err(Refused) }
     }
@@ -163,8 +176,9 @@ pub(crate) fn renew(
     lifetime: Lifetime,
 ) -> Result<Issued, Refused> {
     let key = key(state, keyring).ok_or(Refused)?;
-    let Claims { jti, standing, credential, .. } = claims.clone();
-    issue(&claims.administrator(), Basis { jti, standing, credential }, &key, now, lifetime)
+    let Claims { jti, standing, credential, sub, .. } = claims.clone();
+    let basis = Basis { jti, standing, credential, user_id: sub.user_id, began_at: claims.began_at() };
+    issue(&claims.administrator(), basis, &key, now, lifetime)
 }
 
 /// The token of a session with its current claims. It expires when the previous one would have, and pages keep their CSRF
@@ -187,7 +201,7 @@ pub(crate) fn still_fits(
     claims: &mut Claims,
     now: &Admitted,
 ) -> bool {
-    key(state, keyring).is_some_and(|key| claims.take_over(&key, now))
+    key(state, keyring).is_some_and(|key| claims.take_over(&key, now)) && !claims.is_signed_out(state)
 }
 
 /// What all tokens of a session have in common, besides the administrator.
@@ -195,6 +209,8 @@ struct Basis {
     jti: String,
     standing: String,
     credential: String,
+    user_id: String,
+    began_at: UnixMillis,
 }
 
 /// A new token.
@@ -213,6 +229,7 @@ fn claims(admin: &Administrator, basis: Basis, now: UnixMillis, lifetime: Lifeti
     Claims {
         fresh: false,
         iat: now.seconds(),
+        began_at: Some(basis.began_at.0),
         jti: basis.jti,
         kind: jwt::ACCESS.to_owned(),
         sub: Subject {
@@ -220,12 +237,13 @@ fn claims(admin: &Administrator, basis: Basis, now: UnixMillis, lifetime: Lifeti
             realm: admin.realm.clone(),
             resolver: admin.resolver.as_str().to_owned(),
             ignores_case: admin.folded.is_some(),
+            user_id: basis.user_id,
         },
         nbf: now.seconds(),
         csrf: Uuid::new_v4().to_string(),
         standing: basis.standing,
         credential: basis.credential,
-        exp: (lifetime.expires > 0).then(|| now.seconds().saturating_add(lifetime.expires)),
+        exp: lifetime.expiry(basis.began_at, now),
     }
 }
 
@@ -322,7 +340,20 @@ impl Claims {
         }
         self.sub.username.clone_from(&now.administrator.login);
         self.sub.ignores_case = now.administrator.folded.is_some();
+        self.sub.user_id = claimed_id(now);
         true
+    }
+
+    /// The session as decisions see it. The owner's id is empty until a token of an earlier version has adopted it.
+    pub(crate) fn session(&self) -> AdminSession {
+        let resolver = ResolverSpec::from(self.sub.resolver.as_str());
+        let user_id = if is_local_admins(&resolver) { &self.sub.username } else { &self.sub.user_id };
+        let owner = Owner { resolver, user_id: user_id.as_str().into() };
+        AdminSession { id: self.jti.clone(), owner, began_at: self.began_at() }
+    }
+
+    fn is_signed_out(&self, state: &dyn StateRead) -> bool {
+        is_signed_out(state, &self.session())
     }
 
     /// The administrator the session belongs to.
@@ -334,166 +365,7 @@ impl Claims {
             resolver: ResolverSpec::from(self.sub.resolver.as_str()),
         }
     }
-
-    /// When the last copy of the session expires if it is not renewed again: one may have been renewed just now, perhaps by a
-    /// node with longer sessions.
-    pub(crate) fn last_end(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
-        match self.exp {
-            Some(end) if lifetime.expires > 0 => {
-                let longest = lifetime.expires.max(LIFETIME_ELSEWHERE);
-                UnixMillis::from_seconds(end.max(now.seconds().saturating_add(longest)))
-            }
-            // A session without an end is remembered for ever.
-            _ => UnixMillis(u64::MAX),
-        }
-    }
-
-    /// Whether the session is close enough to its end to be renewed.
-    pub(crate) fn due(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
-        self.exp.is_some_and(|end| end.saturating_sub(now.seconds()) < lifetime.refresh)
-    }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::ops::ControlFlow;
-
-    use http::header::{COOKIE, HeaderValue};
-    use tessera_core::record::{IndexKey, Key, Record, RevocationV1};
-    use tessera_core::state::{Slot, TokenStep};
-    use tessera_core::txn::Revision;
-
-    use super::*;
-
-    const KEY: &[u8] = &[7; 32];
-    const NOW: UnixMillis = UnixMillis::from_seconds(1_000_000);
-    const LIFETIME: Lifetime = Lifetime { expires: 1800, refresh: 300 };
-
-    /// A state with at most one revoked session.
-    struct Revoked(Option<String>);
-
-    impl StateRead for Revoked {
-        fn record(&self, key: &Key) -> Option<Slot> {
-            let revoked = matches!(key, Key::Revocation(jti) if self.0.as_deref() == Some(jti));
-            let record = Record::Revocation(RevocationV1 { expires_at: NOW });
-            revoked.then_some(Slot { revision: Revision(1), created: 1, record })
-        }
-        fn index(&self, _: &IndexKey) -> (Revision, Vec<Key>) {
-            Default::default()
-        }
-        fn index_revision(&self, _: &IndexKey) -> Revision {
-            Revision(0)
-        }
-        fn index_len(&self, _: &IndexKey) -> usize {
-            0
-        }
-        fn scan(&self, _: &Key, _: &mut dyn FnMut(&Key, &Slot) -> ControlFlow<()>) {}
-        fn tokens<'s>(&'s self, _: &str, _: TokenStep<'_, 's>) {}
-        fn time(&self) -> UnixMillis {
-            NOW
-        }
-    }
-
-    fn admin() -> Administrator {
-        Administrator {
-            login: "admin".to_owned(),
-            folded: None,
-            realm: "linotp_admins".to_owned(),
-            resolver: ResolverSpec::from("useridresolver.SQLIdResolver.IdResolver.LinOTP_local_admins"),
-        }
-    }
-
-    fn basis() -> Basis {
-        Basis { jti: "a session".to_owned(), standing: String::new(), credential: String::new() }
-    }
-
-    fn headers(issued: &Issued, csrf: Option<&str>) -> HeaderMap {
-        let mut headers = HeaderMap::new();
-        let cookie = format!("access_token_cookie={}", issued.token);
-        headers.insert(COOKIE, HeaderValue::from_str(&cookie).unwrap());
-        if let Some(csrf) = csrf {
-            headers.insert(CSRF_HEADER, HeaderValue::from_str(csrf).unwrap());
-        }
-        headers
-    }
-
-    #[track_caller]
-    fn accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &Revoked) -> bool {
-        match (Presented { method, headers, form_csrf, legacy: None }).check(state, KEY, NOW) {
-            Ok(session) => session.claims.administrator() == admin(),
-            Err(Refused) => false,
-        }
-    }
-
-    #[test]
-    fn changing_methods_need_the_csrf_value() {
-        let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
-        let nothing = Revoked(None);
-        let bare = headers(&issued, None);
-        assert!(accepted(&Method::GET, &bare, None, &nothing));
-        assert!(!accepted(&Method::POST, &bare, None, &nothing));
-        assert!(!accepted(&Method::DELETE, &bare, None, &nothing));
-        assert!(accepted(&Method::POST, &headers(&issued, Some(&issued.csrf)), None, &nothing));
-        assert!(accepted(&Method::POST, &bare, Some(&issued.csrf), &nothing));
-        assert!(!accepted(&Method::POST, &headers(&issued, Some("wrong")), Some(&issued.csrf), &nothing));
-        assert!(!accepted(&Method::POST, &bare, Some(""), &nothing));
-        assert!(!accepted(&Method::GET, &HeaderMap::new(), None, &nothing));
-    }
-
-    /// Version 0.1.0 knows only the common cookie names, and leaves the others as they are.
-    #[test]
-    fn of_two_sessions_the_newest_counts_for_all_methods() {
-        let eve = Administrator { login: "eve".to_owned(), ..admin() };
-        let older = issue(&eve, basis(), KEY, UnixMillis::from_seconds(999_000), LIFETIME).unwrap();
-        let newer = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
-        let [own, _] = Names::new(KEY).own();
-        for (first, second) in [(&older, &newer), (&newer, &older)] {
-            let mut headers = headers(second, Some(&newer.csrf));
-            headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={}", first.token)).unwrap());
-            for method in [Method::GET, Method::POST] {
-                assert!(accepted(&method, &headers, None, &Revoked(None)), "{method}");
-            }
-        }
-    }
-
-    #[test]
-    fn a_session_takes_over_what_it_was_begun_without() {
-        let stored = |password: Option<&str>| Admitted {
-            administrator: Administrator {
-                login: "eve".to_owned(),
-                folded: Some("eve".to_owned()),
-                ..admin()
-            },
-            credential: password.map(SecretText::from),
-        };
-        let typed = Administrator { login: "EVE".to_owned(), ..admin() };
-        let issued = issue(&typed, basis(), KEY, NOW, LIFETIME).unwrap();
-        let mut claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-        assert!(claims.take_over(KEY, &stored(None)) && claims.credential.is_empty());
-        assert_eq!(claims.administrator(), stored(None).administrator);
-        assert!(claims.take_over(KEY, &stored(Some("first"))));
-        assert!(claims.take_over(KEY, &stored(Some("first"))) && claims.take_over(KEY, &stored(None)));
-        assert!(!claims.take_over(KEY, &stored(Some("second"))));
-    }
-
-    #[test]
-    fn a_revoked_session_is_refused() {
-        let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
-        let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-        assert!(!accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some(claims.jti))));
-        assert!(accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some("other".to_owned()))));
-    }
-
-    #[test]
-    fn sessions_are_renewed_only_near_their_end() {
-        let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
-        let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-        assert_eq!(claims.exp, Some(1_001_800));
-        assert!(!claims.due(NOW.plus_seconds(1500), LIFETIME));
-        assert!(claims.due(NOW.plus_seconds(1501), LIFETIME));
-        assert!(!claims.due(NOW.plus_seconds(1799), Lifetime { refresh: 0, ..LIFETIME }));
-        let endless = issue(&admin(), basis(), KEY, NOW, Lifetime { expires: 0, refresh: 300 }).unwrap();
-        let claims = jwt::verify(&endless.token, KEY, NOW.seconds()).unwrap();
-        assert!(claims.exp.is_none() && !claims.due(NOW.plus_seconds(1 << 40), LIFETIME));
-    }
-}
+mod tests;

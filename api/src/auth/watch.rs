@@ -92,10 +92,12 @@ mod tests {
             realm: "linotp_admins".to_owned(),
             resolver: "x.directory".to_owned(),
             ignores_case: false,
+            user_id: String::new(),
         };
         Claims {
             fresh: false,
             iat: 0,
+            began_at: None,
             jti: jti.to_owned(),
             kind: "access".to_owned(),
             sub,

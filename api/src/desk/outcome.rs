@@ -53,6 +53,7 @@ pub(super) fn told(
         "unassign" => ("taken from the owner", "dem Besitzer entzogen", ""),
         "assign" => ("assigned", "zugewiesen", ""),
         "block" => ("has no usable token any more", "hat kein nutzbares Token mehr", "enable"),
+        "sign-out" => ("is signed out everywhere", "ist überall abgemeldet", ""),
         "remove" => ("deleted", "gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
         "edit" => ("changed", "geändert", ""),

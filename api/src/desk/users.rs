@@ -6,6 +6,7 @@ use tessera_core::decide::login::diagnosis::{self, Diagnose, Diagnosis};
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::system::policy::{self, RulesFor};
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
+use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::tokens::show::{Show, TokenRow};
 use tessera_core::decide::users::people::{FindPeople, People};
 use tessera_core::decide::users::userlist::UserList;
@@ -132,11 +133,14 @@ fn rule(language: Language, rule: &policy::Rule) -> Rule {
 async fn act(call: &Call, user: &UserParams, action: &str, page: &str) -> Result<Reply, Failure> {
     let selection = Selection { user: user.clone(), ..Selection::default() };
     match action {
-        "unlock" => call.run_as("admin/reset", Reset { selection }).await?,
-        "enable" => call.run_as("admin/enable", SetActive { selection, active: true }).await?,
-        "block" => call.run_as("admin/disable", SetActive { selection, active: false }).await?,
+        "unlock" => call.run_as("admin/reset", Reset { selection }).await.map(drop)?,
+        "enable" => call.run_as("admin/enable", SetActive { selection, active: true }).await.map(drop)?,
+        "block" => call.run_as("admin/disable", SetActive { selection, active: false }).await.map(drop)?,
+        "sign-out" => {
+            call.run_as("admin/endsessions", EndSessions { user: selection.user }).await.map(drop)?
+        }
         _ => return Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
-    };
+    }
     Ok(Outcome { what: action, about: &user.user, count: 1 }.back_to(page))
 }
 
@@ -221,5 +225,7 @@ const fn reason(reason: diagnosis::Reason) -> Reason {
         diagnosis::Reason::UnknownUser => Reason::UnknownUser,
         diagnosis::Reason::AmbiguousUser => Reason::AmbiguousUser,
         diagnosis::Reason::SilentStore => Reason::SilentStore,
+        diagnosis::Reason::AccountDisabled => Reason::AccountDisabled,
+        diagnosis::Reason::AccountExpired => Reason::AccountExpired,
     }
 }

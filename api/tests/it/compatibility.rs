@@ -25,7 +25,8 @@ const LINOTP: [&str; 14] = [
 ];
 
 /// What we have added under LinOTP's paths.
-const OURS: [&str; 13] = [
+const OURS: [&str; 14] = [
+    "/admin/endsessions",
     "/admin/invite",
     "/admin/verify",
     "/admin/why",

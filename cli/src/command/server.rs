@@ -306,6 +306,7 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
         limits,
         https: config.http.url.starts_with("https://"),
         session_lifetime: Duration::from_secs(session.lifetime_seconds),
+        session_max_lifetime: Duration::from_secs(session.max_lifetime_seconds),
         session_refresh: Duration::from_secs(session.refresh_seconds),
         disabled_controllers: config.http.disabled_controllers.clone(),
         serves_getsession: config.http.compatibility.iter().any(|name| name == "getsession"),

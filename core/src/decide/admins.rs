@@ -6,3 +6,4 @@ pub mod audit;
 pub mod own_password;
 pub mod permissions;
 pub mod session;
+pub mod sign_out;

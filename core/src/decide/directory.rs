@@ -1,5 +1,6 @@
 //! Asks resolvers for users. Local administrators are looked up in the state, everybody else in the outside world.
 
+pub(crate) mod account;
 pub mod user;
 
 use std::borrow::Cow;

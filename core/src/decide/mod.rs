@@ -121,12 +121,13 @@ pub fn decide_by(
         commits: true,
         store_is_silent: false,
         imagined_client: None,
-        in_self_service: false,
+        session: None,
         beside: Vec::new(),
     };
     let allowed = terms.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
     let decided = allowed.and_then(|()| rules(&mut cx));
     let decided = decided.and_then(|()| check_sizes(&cx));
+    let decided = decided.and_then(|()| tokens::revocation::follow_changes(&mut cx));
     let reply = match decided.and_then(|()| reports::reporting::note_changes(&mut cx)) {
         Ok(()) => Ok(()),
         Err(Stop::Ask(question)) => {

@@ -228,7 +228,7 @@ pub(crate) fn require_tokens(
 
 /// Refuses to forward logins to a token that the caller may not handle: every wrong OTP counts against it.
 pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
-    if cx.in_self_service {
+    if cx.session.is_some() {
         return Ok(());
     }
     let name = admin::init(TokenType::Forward.name());

@@ -15,6 +15,7 @@ pub mod losttoken;
 pub mod owner;
 pub(crate) mod pending;
 pub mod resync;
+pub mod revocation;
 pub mod set;
 pub mod set_validity;
 pub mod show;

@@ -12,6 +12,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use tessera_core::decide::admins::sign_out::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
 
 pub use self::radius::RadiusSection;
@@ -69,6 +70,7 @@ const KEYS: &[(&str, Kind)] = &[
     ("radius.tls_listen", Kind::Text),
     ("radius.client_ca_file", Kind::Text),
     ("session.lifetime_seconds", Kind::Number),
+    ("session.max_lifetime_seconds", Kind::Number),
     ("session.refresh_seconds", Kind::Number),
     ("session.cookie_secure", Kind::Switch),
     ("limits.client_refusals", Kind::Number),
@@ -464,6 +466,11 @@ fn read_session(reader: &mut Reader<'_>) -> SessionSection {
     const YEAR: u64 = 31_536_000;
     let mut session = SessionSection::default();
     reader.set_within("session.lifetime_seconds", &mut session.lifetime_seconds, 0..=YEAR);
+    reader.set_within(
+        "session.max_lifetime_seconds",
+        &mut session.max_lifetime_seconds,
+        1..=SESSION_SECONDS_MAX,
+    );
     reader.set_within("session.refresh_seconds", &mut session.refresh_seconds, 0..=YEAR);
     reader.set("session.cookie_secure", &mut session.cookie_secure);
     if session.lifetime_seconds != 0 && session.refresh_seconds >= session.lifetime_seconds {

@@ -147,6 +147,8 @@ pub struct HttpTls {
 pub struct SessionSection {
     /// Validity of a session token; 0 means forever (`JWT_ACCESS_TOKEN_EXPIRES`).
     pub lifetime_seconds: u64,
+    /// How long after the sign-in a session ends, however often it is renewed.
+    pub max_lifetime_seconds: u64,
     /// When less than this is left, a new one is sent; 0 means never (`JWT_ACCESS_TOKEN_REFRESH`).
     pub refresh_seconds: u64,
     /// Whether browsers may send the cookies over HTTPS only (`SESSION_COOKIE_SECURE`).
@@ -155,7 +157,12 @@ pub struct SessionSection {
 
 impl Default for SessionSection {
     fn default() -> Self {
-        Self { lifetime_seconds: 1800, refresh_seconds: 300, cookie_secure: true }
+        Self {
+            lifetime_seconds: 1800,
+            max_lifetime_seconds: 43_200,
+            refresh_seconds: 300,
+            cookie_secure: true,
+        }
     }
 }
 

@@ -46,7 +46,12 @@ fn defaults_complete_a_minimal_file() {
     assert_eq!(config.http.url, "http://otp1.example.com:7480");
     assert_eq!(
         config.session,
-        SessionSection { lifetime_seconds: 1800, refresh_seconds: 300, cookie_secure: true }
+        SessionSection {
+            lifetime_seconds: 1800,
+            max_lifetime_seconds: 43_200,
+            refresh_seconds: 300,
+            cookie_secure: true
+        }
     );
     assert!(!config.cluster.bootstrap && config.admin.first.is_none() && !config.node.name.is_empty());
     let alone = MemberConfig {

@@ -7,6 +7,7 @@ pub(crate) mod owner;
 mod session;
 pub(crate) mod set;
 pub(crate) mod show;
+mod sign_out;
 pub(crate) mod types;
 pub(crate) mod validity;
 pub(crate) mod why;

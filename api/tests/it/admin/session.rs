@@ -17,7 +17,7 @@ use tessera_core::secret::hmac_sha256;
 use crate::server::{ADMIN, Admin, Answer, Server};
 
 #[track_caller]
-fn assert_unauthenticated(answer: &Answer) {
+pub(super) fn assert_unauthenticated(answer: &Answer) {
     assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
     let expected = json!({"status": false, "error": {"code": -311, "message": "Not authenticated"}});
     assert_eq!(answer.json()["result"], expected);
@@ -98,7 +98,7 @@ async fn a_session_ends_with_its_logout() {
 }
 
 /// Settings with which sessions are always near their end.
-fn renewing_always() -> ApiSettings {
+pub(super) fn renewing_always() -> ApiSettings {
     ApiSettings {
         session_lifetime: Duration::from_secs(100),
         session_refresh: Duration::from_secs(101),
@@ -138,7 +138,7 @@ async fn a_logout_ends_every_renewal_of_the_session() {
 }
 
 /// `openssl passwd -6 -salt abcdefgh geheim`, and `anders`.
-const HASHES: [&str; 2] = [
+pub(super) const HASHES: [&str; 2] = [
     "$6$abcdefgh$msgktWxVAbjjh3X7lA5LaM7dS/ZfABJL6T4qcRsnjcOTj0kptUvZcrvrXIoO5fgPA9xz6UnF2To2Y7jGc/IZY/",
     "$6$abcdefgh$6N6wLxJQ4ceodtRDpVWrNAgGiHJFHl7EvHZ/7Ftj4ROlkS2waXQE3bYQwlCYiiKK9.uxzBcR/Nmm32RViQSk./",
 ];
@@ -148,7 +148,10 @@ async fn with_administrators_of(lines: &str) -> (Server, PathBuf) {
     with_settings_and_administrators(ApiSettings::default(), lines).await
 }
 
-async fn with_settings_and_administrators(settings: ApiSettings, lines: &str) -> (Server, PathBuf) {
+pub(super) async fn with_settings_and_administrators(
+    settings: ApiSettings,
+    lines: &str,
+) -> (Server, PathBuf) {
     let settings = ApiSettings { membership_age: Duration::ZERO, ..settings };
     let server = Server::with(settings).await;
     let file = server.folder.path().join("administrators");
@@ -175,10 +178,17 @@ async fn ended(session: &Admin<'_>) {
 
 /// A session token as version 0.1.0 makes it: without what the user store said when the session began.
 fn without_credential(server: &Server, token: &str) -> String {
+    rewritten(server, token, |claims| {
+        assert!(claims.as_object_mut().unwrap().remove("credential").is_some(), "{claims}");
+    })
+}
+
+/// A session token with changed claims, signed with the cluster's key.
+pub(super) fn rewritten(server: &Server, token: &str, change: impl FnOnce(&mut Value)) -> String {
     let (head, rest) = token.split_once('.').unwrap();
     let payload = URL_SAFE_NO_PAD.decode(rest.split_once('.').unwrap().0).unwrap();
     let mut claims: Value = serde_json::from_slice(&payload).unwrap();
-    assert!(claims.as_object_mut().unwrap().remove("credential").is_some(), "{claims}");
+    change(&mut claims);
     let signed = format!("{head}.{}", URL_SAFE_NO_PAD.encode(claims.to_string()));
     let key = signing_key(&*server.node.store().view(), &server.node.keyring()).unwrap().unwrap();
     format!("{signed}.{}", URL_SAFE_NO_PAD.encode(hmac_sha256(&key, &[signed.as_bytes()])))

@@ -38,6 +38,7 @@ const CALLS: &[(&str, &str, &str)] = &[
     ("admin/resync", "Token put right", "Token nachgestellt"),
     ("admin/tokenrealm", "Realms of a token changed", "Realms eines Tokens geändert"),
     ("admin/unpair", "Pairing removed", "Kopplung aufgehoben"),
+    ("admin/endsessions", "Sessions ended", "Sitzungen beendet"),
     ("admin/copytokenpin", "PIN copied to another token", "PIN auf ein anderes Token kopiert"),
     ("admin/copytokenuser", "Owner copied to another token", "Besitzer auf ein anderes Token übertragen"),
     ("gettoken/getotp", "Code read out", "Code ausgelesen"),
@@ -181,6 +182,8 @@ const REASONS: &[(&str, &str, &str)] = &[
     ("user has no tokens assigned", "No token", "Kein Token"),
     ("no token found!", "No token that fits", "Kein passendes Token"),
     ("user not found", "Unknown user", "Unbekannter Benutzer"),
+    ("the account is disabled in the directory", "Account is disabled", "Konto ist deaktiviert"),
+    ("the account has expired in the directory", "Account has expired", "Konto ist abgelaufen"),
     ("multiple valid tokens found!", "Several tokens show this code", "Mehrere Token zeigen diesen Code"),
     ("no answer from the user store", "No answer from the user store", "Keine Antwort der Benutzerquelle"),
     (

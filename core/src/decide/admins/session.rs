@@ -7,7 +7,9 @@ use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
 use super::accounts::described;
+use super::sign_out::next_time;
 use crate::context::{Context, Request};
+use crate::decide::directory::account::Barred;
 use crate::decide::directory::ask_for_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
 use crate::decide::pin::is_unreadable;
@@ -56,6 +58,10 @@ pub struct Admitted {
     ///
     /// `None` if the store did not tell, and for local administrators, where [`standing`] provides it.
     pub credential: Option<SecretText>,
+    /// The administrator's id in the resolver.
+    pub user_id: UserId,
+    /// When the administrator was admitted. A session counts as begun then.
+    pub at: UnixMillis,
 }
 
 impl Request for AdminLogin {
@@ -109,26 +115,41 @@ impl AdminLogin {
     fn admitted(&self, cx: &mut Context<'_>, spec: &ResolverSpec) -> Result<Option<Admitted>, Stop> {
         if is_local_admins(spec) {
             let user_id = UserId::from(self.login.as_str());
-            cx.about.insert(LoginSubject::User(Owner { resolver: spec.clone(), user_id }));
+            let owner = Owner { resolver: spec.clone(), user_id: user_id.clone() };
+            let at = next_time(cx, &owner);
+            cx.about.insert(LoginSubject::User(owner));
             let administrator = Administrator {
                 login: self.login.clone(),
                 folded: None,
                 realm: crate::resolver_name::ADMIN_REALM.to_owned(),
                 resolver: spec.clone(),
             };
-            return Ok(self
-                .local_password_matches(cx)?
-                .then_some(Admitted { administrator, credential: None }));
+            return Ok(self.local_password_matches(cx)?.then_some(Admitted {
+                administrator,
+                credential: None,
+                user_id,
+                at,
+            }));
         }
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         cx.about.insert(LoginSubject::User(owner.clone()));
+        if let Some(barred) = Barred::of_entry(cx, &entry) {
+            barred.note(cx);
+            return Ok(None);
+        }
+        let at = next_time(cx, &owner);
         // Read before the password is compared: if it changes in between, the session ends at once instead of never.
         let credential = credential(cx, &owner)?;
         let Some(resolver) = resolver_ref(cx, spec) else { return Ok(None) };
-        let (user_id, password) = (owner.user_id, self.password.clone());
+        let (user_id, password) = (owner.user_id.clone(), self.password.clone());
         let is_right = cx.ask_verdict(Question::CheckPassword { resolver, user_id, password })?;
-        Ok(is_right.then(|| Admitted { administrator: stored(&entry, &self.login, spec), credential }))
+        Ok(is_right.then(|| Admitted {
+            administrator: stored(&entry, &self.login, spec),
+            credential,
+            user_id: owner.user_id,
+            at,
+        }))
     }
 
     /// Whether this is the password of a local administrator.
@@ -215,7 +236,7 @@ pub struct StillThere(pub Administrator);
 /// What a user store says about an administrator who has a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Membership {
-    /// It does not know them any more.
+    /// It does not know them any more, or their account is disabled or has expired.
     Gone,
     /// It does not answer.
     Unknown,
@@ -238,12 +259,20 @@ impl Request for StillThere {
                 return Ok(Membership::Gone);
             }
             Ok(UserLookup::Unavailable) => return Ok(Membership::Unknown),
+            Ok(UserLookup::Entry(entry)) if Barred::of_entry(cx, &entry).is_some() => {
+                return Ok(Membership::Gone);
+            }
             Ok(UserLookup::Entry(entry)) => entry,
             Err(stop) => return Err(stop),
         };
         let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
         let credential = credential(cx, &owner)?;
-        Ok(Membership::Member(Admitted { administrator: stored(&entry, login, resolver), credential }))
+        Ok(Membership::Member(Admitted {
+            administrator: stored(&entry, login, resolver),
+            credential,
+            user_id: owner.user_id,
+            at: cx.facts.now,
+        }))
     }
 }
 

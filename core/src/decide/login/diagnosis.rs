@@ -8,6 +8,7 @@ use super::fallback::rules_without_token;
 use super::forward::is_forwarded;
 use super::validate::UsedToken;
 use crate::context::{Context, Request};
+use crate::decide::directory::account::Barred;
 use crate::decide::directory::user::{Identified, KnownUser, UserParams, tokens_of};
 use crate::decide::policies::client;
 use crate::decide::rights::{denied_user, granted, require};
@@ -72,6 +73,10 @@ pub enum Reason {
     AmbiguousUser,
     /// A user store does not answer, and might know more.
     SilentStore,
+    /// Active Directory has disabled the account.
+    AccountDisabled,
+    /// The account has expired in Active Directory.
+    AccountExpired,
 }
 
 impl Reason {
@@ -96,6 +101,8 @@ impl Reason {
             Self::UnknownUser => "unknown_user",
             Self::AmbiguousUser => "ambiguous_user",
             Self::SilentStore => "silent_store",
+            Self::AccountDisabled => "account_disabled",
+            Self::AccountExpired => "account_expired",
         }
     }
 }
@@ -109,6 +116,17 @@ impl From<Obstacle> for Reason {
             Obstacle::NotYetValid => Self::NotYetValid,
             Obstacle::CountExceeded | Obstacle::SuccessCountExceeded => Self::UsedUp,
             Obstacle::Expired => Self::Expired,
+        }
+    }
+}
+
+impl From<Barred> for Reason {
+    fn from(barred: Barred) -> Self {
+        match barred {
+            Barred::Disabled => Self::AccountDisabled,
+            Barred::Expired => Self::AccountExpired,
+            Barred::Deleted => Self::UnknownUser,
+            Barred::Unverified => Self::SilentStore,
         }
     }
 }
@@ -193,7 +211,9 @@ fn diagnose(cx: &mut Context<'_>, visitor: &Visitor) -> Result<Diagnosis, Stop> 
         Identified::Known(user) => {
             tokens = tokens_found(cx, visitor, user)?;
             let nearest = tokens.iter().map(|token| token.reason).min();
-            if !may_log_in(cx, visitor)? {
+            if let Some(barred) = Barred::of_user(cx, user)? {
+                barred.into()
+            } else if !may_log_in(cx, visitor)? {
                 Reason::UserForbidden
             } else if is_forwarded(cx, user)? {
                 Reason::Forwarded

@@ -30,7 +30,7 @@ pub(crate) fn note_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     if changes.is_empty() {
         return Ok(());
     }
-    if cx.facts.caller.administrator.is_some() || cx.in_self_service {
+    if cx.facts.caller.administrator.is_some() || cx.session.is_some() {
         note_number(cx, &changes);
     }
     let configuration = cx.view.configuration();

@@ -114,7 +114,7 @@ impl Session {
             let silent = Refusal::Other("the user store does not answer".to_owned());
             return Err(if cx.store_is_silent { silent } else { Refusal::NoSession }.into());
         };
-        cx.in_self_service = true;
+        cx.session = Some(key.clone());
         cx.about.insert(LoginSubject::User(user.owner.clone()));
         Ok(Self { user, door: *door, record, key })
     }

@@ -173,7 +173,7 @@ pub(crate) fn limit_realms(
         if i64::try_from(count).unwrap_or(i64::MAX) > most {
             let refusal = realm_is_full(realm, most);
             return Err(
-                if cx.in_self_service { Refusal::RealmFull(refusal.to_string()) } else { refusal }.into()
+                if cx.session.is_some() { Refusal::RealmFull(refusal.to_string()) } else { refusal }.into()
             );
         }
     }

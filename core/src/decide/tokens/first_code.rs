@@ -38,6 +38,11 @@ pub(crate) fn begin(token: &mut TokenV1) {
     token.info.remove(AWAITED);
 }
 
+/// Stops waiting for the first code: the token stays disabled until an administrator enables it.
+pub(crate) fn give_up(token: &mut TokenV1) {
+    token.info.remove(AWAITED);
+}
+
 /// `admin/verify`: the first code of a new token. The reply is whether it is right.
 #[derive(Clone, Debug, Default)]
 pub struct FirstCode {

@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::enrollment_policies::{StoredAs, TokenPlace, limit_owned, limit_realms, random_pin, stored_pin};
 use super::first_code::begin;
+use super::revocation::user::block;
+use super::revocation::{allow_pairing, revoke_inactive};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::lane;
 use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, tokens_of};
@@ -25,11 +27,13 @@ use crate::user::{RealmName, Serial};
 pub struct Remove {
     /// Serials, without wild cards.
     pub serials: Vec<String>,
-    /// Removes this user's tokens as well.
+    /// Removes this user's tokens as well, and ends the user's sessions and links.
     pub user: UserParams,
 }
 
 /// `admin/enable` and `admin/disable`. The count includes tokens that were already in that state.
+///
+/// Disabling by user blocks the user: all sessions and links end, even if there is no token to disable.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetActive {
     /// The tokens.
@@ -92,8 +96,9 @@ impl Request for Remove {
         if user != Identified::NoUser {
             require_user(cx, &admin::REMOVE, &self.user, &user)?;
         }
-        if let Some(user) = user.known()? {
-            serials.extend(tokens_of(cx, &user)?);
+        let user = user.known()?;
+        if let Some(user) = &user {
+            serials.extend(tokens_of(cx, user)?);
         }
         serials.sort_unstable();
         serials.dedup();
@@ -102,6 +107,9 @@ impl Request for Remove {
             remove_token(cx, serial);
         }
         cx.audit.success = !serials.is_empty();
+        if let Some(user) = &user {
+            block(cx, user)?;
+        }
         let selection = Selection { user: self.user.clone(), ..Selection::default() };
         Ok(selection.count(serials.len()))
     }
@@ -168,13 +176,26 @@ impl Request for SetActive {
         let serials = selected.serials;
         if self.active {
             limit_enabled(cx, &serials)?;
+        } else {
+            revoke_inactive(cx, &serials)?;
         }
         for serial in &serials {
-            change_token(cx, serial, if self.active { begin } else { disable });
+            change_token(cx, serial, if self.active { enable } else { disable });
         }
         cx.audit.success = !serials.is_empty();
+        if let Identified::Known(user) = &selected.user
+            && !self.active
+            && self.selection.wanted_serial().is_none()
+        {
+            block(cx, user)?;
+        }
         Ok(self.selection.count(serials.len()))
     }
+}
+
+fn enable(token: &mut TokenV1) {
+    allow_pairing(token);
+    begin(token);
 }
 
 fn disable(token: &mut TokenV1) {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::enroll::store;
 use super::enrollment_policies::TokenPlace;
+use super::revocation::revoke_inactive;
 use crate::calendar::{DateTime, format_validity};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
@@ -116,6 +117,7 @@ impl Request for LostToken {
             token.pin = pin.unwrap_or_default();
             token.info.insert("validity_period_end".into(), InfoValue::Text(end_date.as_str().into()));
         })?;
+        revoke_inactive(cx, std::slice::from_ref(&lost_serial))?;
         change_token(cx, &lost_serial, |token| token.active = false);
         cx.audit.success = true;
         let token_type = token_type.stored_name();

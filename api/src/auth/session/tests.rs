@@ -1,0 +1,158 @@
+//! Tests of issuing and checking session tokens.
+
+use std::ops::ControlFlow;
+
+use http::header::{COOKIE, HeaderValue};
+use tessera_core::record::{IndexKey, Key, Record, RevocationV1};
+use tessera_core::state::{Slot, TokenStep};
+use tessera_core::txn::Revision;
+
+use super::*;
+
+const KEY: &[u8] = &[7; 32];
+const NOW: UnixMillis = UnixMillis::from_seconds(1_000_000);
+const LIFETIME: Lifetime = Lifetime { expires: 1800, refresh: 300, max: 43_200 };
+
+/// A state with at most one revoked session.
+struct Revoked(Option<String>);
+
+impl StateRead for Revoked {
+    fn record(&self, key: &Key) -> Option<Slot> {
+        let revoked = matches!(key, Key::Revocation(jti) if self.0.as_deref() == Some(jti));
+        let record = Record::Revocation(RevocationV1 { expires_at: NOW });
+        revoked.then_some(Slot { revision: Revision(1), created: 1, record })
+    }
+    fn index(&self, _: &IndexKey) -> (Revision, Vec<Key>) {
+        Default::default()
+    }
+    fn index_revision(&self, _: &IndexKey) -> Revision {
+        Revision(0)
+    }
+    fn index_len(&self, _: &IndexKey) -> usize {
+        0
+    }
+    fn scan(&self, _: &Key, _: &mut dyn FnMut(&Key, &Slot) -> ControlFlow<()>) {}
+    fn tokens<'s>(&'s self, _: &str, _: TokenStep<'_, 's>) {}
+    fn time(&self) -> UnixMillis {
+        NOW
+    }
+}
+
+fn admin() -> Administrator {
+    Administrator {
+        login: "admin".to_owned(),
+        folded: None,
+        realm: "linotp_admins".to_owned(),
+        resolver: ResolverSpec::from("useridresolver.SQLIdResolver.IdResolver.LinOTP_local_admins"),
+    }
+}
+
+fn basis() -> Basis {
+    Basis {
+        jti: "a session".to_owned(),
+        standing: String::new(),
+        credential: String::new(),
+        user_id: String::new(),
+        began_at: NOW,
+    }
+}
+
+fn headers(issued: &Issued, csrf: Option<&str>) -> HeaderMap {
+    let mut headers = HeaderMap::new();
+    let cookie = format!("access_token_cookie={}", issued.token);
+    headers.insert(COOKIE, HeaderValue::from_str(&cookie).unwrap());
+    if let Some(csrf) = csrf {
+        headers.insert(CSRF_HEADER, HeaderValue::from_str(csrf).unwrap());
+    }
+    headers
+}
+
+#[track_caller]
+fn accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &Revoked) -> bool {
+    match (Presented { method, headers, form_csrf, legacy: None }).check(state, KEY, NOW) {
+        Ok(session) => session.claims.administrator() == admin(),
+        Err(Refused) => false,
+    }
+}
+
+#[test]
+fn changing_methods_need_the_csrf_value() {
+    let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
+    let nothing = Revoked(None);
+    let bare = headers(&issued, None);
+    assert!(accepted(&Method::GET, &bare, None, &nothing));
+    assert!(!accepted(&Method::POST, &bare, None, &nothing));
+    assert!(!accepted(&Method::DELETE, &bare, None, &nothing));
+    assert!(accepted(&Method::POST, &headers(&issued, Some(&issued.csrf)), None, &nothing));
+    assert!(accepted(&Method::POST, &bare, Some(&issued.csrf), &nothing));
+    assert!(!accepted(&Method::POST, &headers(&issued, Some("wrong")), Some(&issued.csrf), &nothing));
+    assert!(!accepted(&Method::POST, &bare, Some(""), &nothing));
+    assert!(!accepted(&Method::GET, &HeaderMap::new(), None, &nothing));
+}
+
+/// Version 0.1.0 knows only the common cookie names, and leaves the others as they are.
+#[test]
+fn of_two_sessions_the_newest_counts_for_all_methods() {
+    let eve = Administrator { login: "eve".to_owned(), ..admin() };
+    let older = issue(&eve, basis(), KEY, UnixMillis::from_seconds(999_000), LIFETIME).unwrap();
+    let newer = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
+    let [own, _] = Names::new(KEY).own();
+    for (first, second) in [(&older, &newer), (&newer, &older)] {
+        let mut headers = headers(second, Some(&newer.csrf));
+        headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={}", first.token)).unwrap());
+        for method in [Method::GET, Method::POST] {
+            assert!(accepted(&method, &headers, None, &Revoked(None)), "{method}");
+        }
+    }
+}
+
+#[test]
+fn a_session_takes_over_what_it_was_begun_without() {
+    let stored = |password: Option<&str>| Admitted {
+        administrator: Administrator { login: "eve".to_owned(), folded: Some("eve".to_owned()), ..admin() },
+        credential: password.map(SecretText::from),
+        user_id: "eve".into(),
+        at: NOW,
+    };
+    let typed = Administrator { login: "EVE".to_owned(), ..admin() };
+    let issued = issue(&typed, basis(), KEY, NOW, LIFETIME).unwrap();
+    let mut claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
+    assert!(claims.take_over(KEY, &stored(None)) && claims.credential.is_empty());
+    assert_eq!(claims.administrator(), stored(None).administrator);
+    assert!(claims.take_over(KEY, &stored(Some("first"))));
+    assert!(claims.take_over(KEY, &stored(Some("first"))) && claims.take_over(KEY, &stored(None)));
+    assert!(!claims.take_over(KEY, &stored(Some("second"))));
+}
+
+#[test]
+fn a_revoked_session_is_refused() {
+    let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
+    let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
+    assert!(!accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some(claims.jti))));
+    assert!(accepted(&Method::GET, &headers(&issued, None), None, &Revoked(Some("other".to_owned()))));
+}
+
+#[test]
+fn sessions_are_renewed_only_near_their_end() {
+    let issued = issue(&admin(), basis(), KEY, NOW, LIFETIME).unwrap();
+    let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
+    assert_eq!(claims.exp, Some(1_001_800));
+    assert!(!claims.due(NOW.plus_seconds(1500), LIFETIME));
+    assert!(claims.due(NOW.plus_seconds(1501), LIFETIME));
+    assert!(!claims.due(NOW.plus_seconds(1799), Lifetime { refresh: 0, ..LIFETIME }));
+    let endless = issue(&admin(), basis(), KEY, NOW, Lifetime { expires: 0, ..LIFETIME }).unwrap();
+    let claims = jwt::verify(&endless.token, KEY, NOW.seconds()).unwrap();
+    assert!(claims.exp.is_none() && !claims.due(NOW.plus_seconds(1 << 40), LIFETIME));
+}
+
+#[test]
+fn renewal_does_not_extend_the_absolute_lifetime() {
+    let renewed = |seconds: u64| claims(&admin(), basis(), NOW.plus_seconds(seconds), LIFETIME);
+    assert_eq!(renewed(40_000).exp, Some(1_041_800));
+    assert!(renewed(40_000).due(NOW.plus_seconds(41_700), LIFETIME));
+    let last = renewed(43_000);
+    assert_eq!(last.exp, Some(1_043_200));
+    assert!(!last.due(NOW.plus_seconds(43_100), LIFETIME));
+    assert!(!last.is_too_old(NOW.plus_seconds(43_199), LIFETIME));
+    assert!(last.is_too_old(NOW.plus_seconds(43_200), LIFETIME));
+}

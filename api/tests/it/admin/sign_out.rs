@@ -1,0 +1,97 @@
+//! Sessions of administrators end after their absolute lifetime, with their tokens, and by `/admin/endsessions`.
+
+use std::time::{Duration, Instant};
+
+use axum::body::Body;
+use http::{Request, StatusCode};
+use serde_json::{Value, json};
+use tessera_api::ApiSettings;
+use tessera_core::context::GUARDS_LEVEL;
+use tessera_core::record::{Key, Record};
+use tessera_core::state::StateRead as _;
+
+use super::session::{
+    HASHES, assert_unauthenticated, renewing_always, rewritten, with_settings_and_administrators,
+};
+use crate::server::{Admin, Server};
+
+/// A server that can sign administrators out, with the administrator eve from a file.
+async fn with_eve(settings: ApiSettings) -> Server {
+    let (server, _) =
+        with_settings_and_administrators(settings, &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;
+    let level = || server.node.store().view().record(&Key::FormatLevel).map(|slot| slot.record);
+    let begin = Instant::now();
+    while !matches!(level(), Some(Record::FormatLevel(level)) if level >= GUARDS_LEVEL) {
+        assert!(begin.elapsed() < Duration::from_secs(60), "the format level is not raised");
+        tokio::task::yield_now().await;
+    }
+    server
+}
+
+async fn is_open(session: &Admin<'_>) -> bool {
+    session.get("/admin/show").await.status == StatusCode::OK
+}
+
+/// Removes the claims that earlier versions did not write.
+fn as_released(claims: &mut Value) {
+    claims["sub"].as_object_mut().unwrap().remove("user_id");
+    claims.as_object_mut().unwrap().remove("began_at").unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ending_sessions_ends_cookies_of_both_versions_and_plug_in_tokens() {
+    let server = with_eve(ApiSettings { serves_privacyidea: true, ..ApiSettings::default() }).await;
+    let (admin, eve) = (server.admin().await, server.login("eve", "geheim").await);
+    let old = eve.with(rewritten(&server, &eve.token, as_released), eve.csrf.clone());
+    let plugin = server.post("/privacyidea/auth", "username=eve&password=geheim").await.value();
+    let list = || {
+        let request = Request::get("/privacyidea/token/?user=eve&realm=linotp_admins");
+        server.send(
+            request.header("Authorization", plugin["token"].as_str().unwrap()).body(Body::empty()).unwrap(),
+        )
+    };
+    assert!(is_open(&eve).await && is_open(&old).await);
+    assert_eq!(list().await.status, StatusCode::OK);
+
+    let ended = admin.post("/admin/endsessions", "user=eve&realm=linotp_admins").await.value();
+    assert_eq!(ended, json!({"sessions": 0, "links": 0, "administrator": true}));
+    assert_unauthenticated(&eve.get("/admin/show").await);
+    assert_unauthenticated(&old.get("/admin/show").await);
+    assert_eq!(list().await.status, StatusCode::UNAUTHORIZED);
+    assert!(is_open(&admin).await && is_open(&server.login("eve", "geheim").await).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn removing_the_own_token_ends_the_other_sessions() {
+    let server = with_eve(ApiSettings::default()).await;
+    let (own, other) = (server.admin().await, server.admin().await);
+    own.enroll("A1", "user=admin&realm=linotp_admins").await;
+    assert!(is_open(&other).await);
+    assert_eq!(own.post("/admin/remove", "serial=A1").await.value(), 1);
+    assert_unauthenticated(&other.get("/admin/show").await);
+    assert!(is_open(&own).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_ends_twelve_hours_after_the_sign_in() {
+    let server = Server::with(renewing_always()).await;
+    let admin = server.admin().await;
+    for is_released in [false, true] {
+        for (hours, is_valid) in [(11, true), (12, false)] {
+            let began = server.node.store().now().seconds() - hours * 3600;
+            let token = rewritten(&server, &admin.token, |claims| {
+                claims["began_at"] = json!(began * 1000);
+                if is_released {
+                    as_released(claims);
+                    claims["iat"] = json!(began);
+                }
+            });
+            let answer = admin.with(token, admin.csrf.clone()).get("/admin/show").await;
+            assert_eq!(answer.status == StatusCode::OK, is_valid, "{hours} {is_released}");
+            if is_valid {
+                let renewed = answer.cookie("access_token_cookie").unwrap();
+                rewritten(&server, &renewed, |claims| assert_eq!(claims["began_at"], began * 1000));
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Ends all sessions of an administrator.
+//!
+//! These sessions are signed tokens, so there are no records to delete. Instead, a [`SignedOutV1`] invalidates the sessions that
+//! began up to its time. Its key names one administrator, or a resolver with all its administrators. Under the id of a session,
+//! the same record names the latest sign-out that this session has caused itself, and therefore survives.
+
+use std::collections::BTreeSet;
+
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::facts::AdminSession;
+use crate::record::{Key, Record, SignedOutV1};
+use crate::resolver_name::ADMIN_REALM;
+use crate::state::StateRead;
+use crate::time::UnixMillis;
+use crate::user::{Owner, RealmName, ResolverSpec};
+
+/// The longest absolute lifetime of a session that a node can be configured with. A sign-out is kept for this long.
+pub const SESSION_SECONDS_MAX: u64 = 365 * 86_400;
+
+/// The most administrators that one transaction signs out one by one. Beyond that, their resolvers are signed out as a whole, so
+/// that the transaction fits into a log entry.
+const ONE_BY_ONE_MAX: usize = 1000;
+
+/// Reads a record, from a decision's view or from the state itself.
+type Read<'a> = &'a mut dyn FnMut(&Key) -> Option<Record>;
+
+fn owner_key(owner: &Owner) -> Key {
+    Key::SignedOut(owner.key_text())
+}
+
+/// Unlike the key of an owner, this one contains no space.
+fn resolver_key(resolver: &ResolverSpec) -> Key {
+    Key::SignedOut(resolver.as_str().into())
+}
+
+/// No resolver has the specification `session`.
+fn survivor_key(session: &AdminSession) -> Key {
+    Key::SignedOut(format!("session {}", session.id).into())
+}
+
+fn time_under(read: Read<'_>, key: &Key) -> Option<UnixMillis> {
+    let Some(Record::SignedOut(signed_out)) = read(key) else { return None };
+    Some(signed_out.at)
+}
+
+fn last_sign_out(read: Read<'_>, owner: &Owner) -> Option<UnixMillis> {
+    time_under(read, &owner_key(owner)).max(time_under(read, &resolver_key(&owner.resolver)))
+}
+
+fn has_ended(read: Read<'_>, session: &AdminSession) -> bool {
+    let last = last_sign_out(read, &session.owner);
+    last >= Some(session.began_at) && time_under(read, &survivor_key(session)) < last
+}
+
+/// Whether the administrator was signed out after this session began.
+#[must_use]
+pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
+    has_ended(&mut |key| state.record(key).map(|slot| slot.record), session)
+}
+
+/// The time for a sign-in or a sign-out: now, but after the last sign-out even if the clocks of two nodes differ.
+pub(crate) fn next_time(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
+    let last = last_sign_out(&mut |key| cx.view.get(key), owner);
+    last.map_or(cx.facts.now, |last| cx.facts.now.max(UnixMillis(last.0.saturating_add(1))))
+}
+
+/// Whether a user's resolver belongs to the administrators' realm.
+pub(crate) fn may_be_administrator(cx: &mut Context<'_>, owner: &Owner) -> bool {
+    let configuration = cx.view.configuration();
+    let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
+    realm.is_some_and(|realm| realm.resolvers.contains(&owner.resolver))
+}
+
+/// Signs out those of these users who may be administrators, except in the session that makes the request.
+///
+/// Returns whether any user was signed out; none can be while a member of the cluster runs an older version.
+pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
+    let owners: Vec<&Owner> = users.iter().filter(|owner| may_be_administrator(cx, owner)).collect();
+    if owners.is_empty() || format_level(cx) < GUARDS_LEVEL {
+        return false;
+    }
+    let is_bulk = owners.len() > ONE_BY_ONE_MAX;
+    let is_affected = |session: &&AdminSession| match is_bulk {
+        true => owners.iter().any(|owner| owner.resolver == session.owner.resolver),
+        false => users.contains(&session.owner),
+    };
+    // A session that was ended while this request was under way must not revive itself.
+    let survivor = (cx.facts.caller.session.as_ref())
+        .filter(is_affected)
+        .filter(|session| !has_ended(&mut |key| cx.view.get(key), session));
+    if is_bulk {
+        let at = survivor.map_or(cx.facts.now, |session| next_time(cx, &session.owner));
+        let resolvers: BTreeSet<&ResolverSpec> = owners.iter().map(|owner| &owner.resolver).collect();
+        for resolver in resolvers {
+            store(cx, resolver_key(resolver), at);
+        }
+    } else {
+        for owner in owners {
+            let at = next_time(cx, owner);
+            store(cx, owner_key(owner), at);
+        }
+    }
+    if let Some(session) = survivor
+        && let Some(at) = last_sign_out(&mut |key| cx.view.get(key), &session.owner)
+    {
+        store(cx, survivor_key(session), at);
+    }
+    true
+}
+
+fn store(cx: &mut Context<'_>, key: Key, at: UnixMillis) {
+    let expires_at = at.plus_seconds(SESSION_SECONDS_MAX);
+    cx.view.put(key, Record::SignedOut(SignedOutV1 { at, expires_at }));
+}

@@ -1,0 +1,135 @@
+//! Keeps accounts that Active Directory has disabled or expired from logging in.
+//!
+//! Such a user is still found like any other, so that administrators can manage the tokens, and so that no rule for unknown
+//! users applies. The checks come before any token is looked at: a rejected login uses up no OTP and counts no failure.
+
+use std::borrow::Cow;
+
+use super::user::KnownUser;
+use super::{UserLookup, resolver_ref, unavailable, user_by_login, user_in};
+use crate::context::Context;
+use crate::decision::Stop;
+use crate::facts::Question;
+use crate::resolver_name::is_active_directory;
+use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
+
+/// Why an account cannot log in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Barred {
+    Disabled,
+    Expired,
+    /// The directory no longer has the account.
+    Deleted,
+    /// The directory did not answer, so the account may be disabled.
+    Unverified,
+}
+
+impl Barred {
+    /// What the status in a user's entry means at the time of the decision.
+    pub(crate) fn of_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<Self> {
+        if entry.account.is_disabled {
+            return Some(Self::Disabled);
+        }
+        entry.account.expires_at.is_some_and(|end| end <= cx.facts.now).then_some(Self::Expired)
+    }
+
+    /// Checks a user in every resolver that has the user: one disabled account is enough.
+    pub(crate) fn of_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
+        // The entries in an administrator's request may come from the user cache.
+        if cx.may_remember() {
+            for owner in std::iter::once(&user.owner).chain(&user.also) {
+                if let Some(barred) = Self::of_owner(cx, owner)? {
+                    return Ok(Some(barred));
+                }
+            }
+            return Ok(None);
+        }
+        for owner in &user.also {
+            // The resolver has answered this question already, when the user was identified.
+            if has_status(cx, &owner.resolver)
+                && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.typed)?
+                && let Some(barred) = Self::of_entry(cx, &entry)
+            {
+                return Ok(Some(barred));
+            }
+        }
+        Ok(Self::of_entry(cx, &user.entry))
+    }
+
+    /// Asks Active Directory about the owner of a token, bypassing the user cache. Other resolvers are not asked.
+    fn of_owner(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<Self>, Stop> {
+        if !has_status(cx, &owner.resolver) {
+            return Ok(None);
+        }
+        let Some(mut resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
+        resolver.max_age = resolver.max_age.map(|_| 0);
+        let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
+        Ok(match user_in(answer)?.unwrap_or_else(|| unavailable(cx, &owner.resolver)) {
+            UserLookup::Entry(entry) => {
+                let barred = Self::of_entry(cx, &entry);
+                // `tessera why` finds the last login by the user's name.
+                if barred.is_some() && cx.audit.user.is_empty() {
+                    cx.audit.user = entry.login.as_str().into();
+                }
+                barred
+            }
+            UserLookup::Absent => Some(Self::Deleted),
+            UserLookup::Unavailable => Some(Self::Unverified),
+        })
+    }
+
+    /// Writes the reason to the audit row.
+    pub(crate) fn note(self, cx: &mut Context<'_>) {
+        let reason = match self {
+            Self::Disabled => "the account is disabled in the directory",
+            Self::Expired => "the account has expired in the directory",
+            Self::Deleted => "User not found",
+            Self::Unverified => "no answer from the user store",
+        };
+        if !cx.audit.action_detail.ends_with(reason) {
+            cx.audit.action_detail = format!("{}{reason}", cx.audit.action_detail).into();
+        }
+    }
+}
+
+fn has_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
+    cx.view.configuration().sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
+}
+
+/// Whether the directory allows a user to log in. If not, the audit row says why.
+pub(crate) fn allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    Ok(Barred::of_user(cx, user)?.inspect(|barred| barred.note(cx)).is_none())
+}
+
+/// Like [`allows`], for the owner of a token. A token without an owner is allowed.
+pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
+    let Some(token) = cx.view.token(serial) else { return Ok(true) };
+    let Some(owner) = &token.owner else { return Ok(true) };
+    let Some(barred) = Barred::of_owner(cx, owner)? else { return Ok(true) };
+    barred.note(cx);
+    if cx.audit.serial.is_empty() {
+        cx.audit.serial = serial.as_str().into();
+        cx.audit.token_type = token.token_type.stored_name().into();
+    }
+    Ok(false)
+}
+
+/// The tokens that may take part in a login; `None` if the directory excludes all of them.
+///
+/// Without a user, each token's owner is checked.
+pub(crate) fn allowed_tokens<'s>(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    serials: &'s [Serial],
+) -> Result<Option<Cow<'s, [Serial]>>, Stop> {
+    let mut allowed = Cow::Borrowed(serials);
+    if let Some(user) = user {
+        return Ok(allows(cx, user)?.then_some(allowed));
+    }
+    for serial in serials {
+        if !allows_token(cx, serial)? {
+            allowed.to_mut().retain(|other| other != serial);
+        }
+    }
+    Ok((serials.is_empty() || !allowed.is_empty()).then_some(allowed))
+}

@@ -1,0 +1,76 @@
+//! Which changes of a token revoke it.
+
+use super::is_finished;
+use crate::context::Context;
+use crate::decide::directory::user::realms_of;
+use crate::record::{CREDENTIAL_ID, TokenV1};
+use crate::secret::{Purpose, Sealed, equal};
+use crate::token::forward::FORWARD_SERIAL;
+use crate::user::{RealmName, Serial};
+
+/// The keys of the token information that determine, as a seed does, who can answer for the token.
+const IDENTIFYING: [&str; 11] = [
+    CREDENTIAL_ID,
+    FORWARD_SERIAL,
+    "email_address",
+    "keyHandle",
+    "phone",
+    "radius.server",
+    "radius.user",
+    "remote.realm",
+    "remote.serial",
+    "remote.user",
+    "yubico.tokenid",
+];
+
+/// What a change takes away.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Loss {
+    /// The device is no longer trusted: the token is removed, disabled or unpaired, or has a new secret.
+    Device,
+    /// The owner has lost the token, entirely or in one realm.
+    Ownership,
+}
+
+/// What a change takes away from a token that is active or was set up completely. `after` is `None` if the token is removed.
+pub(super) fn loss(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    before: &TokenV1,
+    after: Option<&TokenV1>,
+) -> Option<Loss> {
+    if !before.active && !is_finished(before) {
+        return None;
+    }
+    let Some(after) = after else { return Some(Loss::Device) };
+    let is_replaced = |key: &str| before.info.get(key).is_some_and(|was| after.info.get(key) != Some(was));
+    // The steps of an enrollment change the secrets too.
+    let has_new_secret = is_finished(before)
+        && (!is_finished(after)
+            || IDENTIFYING.into_iter().any(is_replaced)
+            || has_new_seed(cx, serial, before, after));
+    if has_new_secret || (before.active && !after.active) {
+        return Some(Loss::Device);
+    }
+    (before.owner != after.owner || leaves_realm(cx, before, after)).then_some(Loss::Ownership)
+}
+
+/// Compares the seeds themselves, because a new cluster key seals the same seed differently.
+fn has_new_seed(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
+    let Some(old) = before.seed.as_ref().filter(|_| before.seed != after.seed) else { return false };
+    let open = |seed: &Sealed| cx.facts.keyring.open(Purpose::Seed, serial.as_str(), seed).ok();
+    !open(old).zip(after.seed.as_ref().and_then(open)).is_some_and(|(old, new)| equal(&old, &new))
+}
+
+/// Whether the token stops working in some realm. A token without realms works in all realms of its owner.
+fn leaves_realm(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> bool {
+    let Some(owner) = &before.owner else { return false };
+    if before.realms == after.realms || after.realms.is_empty() {
+        return false;
+    }
+    let is_left = |realm: &RealmName| !after.realms.contains(realm);
+    match before.realms.is_empty() {
+        true => realms_of(cx, owner).iter().any(is_left),
+        false => before.realms.iter().any(is_left),
+    }
+}

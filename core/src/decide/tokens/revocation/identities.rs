@@ -1,0 +1,70 @@
+//! Finds the other owners that are the same user.
+//!
+//! Resolvers of one realm that have the same id for a login have one user. A token belongs to that user in one of the resolvers,
+//! and a session may be stored under another.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::context::Context;
+use crate::decide::admins::sign_out::may_be_administrator;
+use crate::decide::directory::{UserLookup, user_by_id};
+use crate::decision::Stop;
+use crate::record::IndexKey;
+use crate::user::{Owner, ResolverSpec, UserEntry};
+
+/// The most pairs of owners that resolvers are asked about in one decision. Beyond that, the same id counts as the same user:
+/// a needless sign-out is better than a bulk change that runs out of time.
+const COMPARED_MAX: usize = 16;
+
+/// The owners, and the same users in other resolvers. Resolvers are asked only about owners that may have a session.
+pub(super) fn of(cx: &mut Context<'_>, mut owners: BTreeSet<Owner>) -> Result<BTreeSet<Owner>, Stop> {
+    let configuration = cx.view.configuration();
+    let mut neighbours: BTreeMap<&ResolverSpec, BTreeSet<&ResolverSpec>> = BTreeMap::new();
+    for realm in configuration.realms.values() {
+        for resolver in &realm.resolvers {
+            neighbours.entry(resolver).or_default().extend(&realm.resolvers);
+        }
+    }
+    let mut pairs = Vec::new();
+    for owner in &owners {
+        for resolver in neighbours.get(&owner.resolver).into_iter().flatten() {
+            let other = Owner { resolver: (*resolver).clone(), user_id: owner.user_id.clone() };
+            if !owners.contains(&other) && may_have_session(cx, &other, owners.len() <= COMPARED_MAX) {
+                pairs.push((owner.clone(), other));
+            }
+        }
+    }
+    let compares = pairs.len() <= COMPARED_MAX;
+    for (owner, other) in pairs {
+        if !compares || !are_different(cx, &owner, &other)? {
+            owners.insert(other);
+        }
+    }
+    Ok(owners)
+}
+
+/// With `is_recorded`, a session that begins meanwhile makes the decision conflict.
+fn may_have_session(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> bool {
+    let index = IndexKey::SessionsOfOwner(owner.clone());
+    let has_sessions = cx.view.unrecorded().index_len(&index) > 0;
+    if is_recorded {
+        cx.view.depend_on(index);
+    }
+    has_sessions || may_be_administrator(cx, owner)
+}
+
+/// Whether the resolvers say that two owners are not one user. A resolver that does not answer says nothing.
+fn are_different(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Result<bool, Stop> {
+    let other = match user_by_id(cx, other)? {
+        UserLookup::Entry(entry) => entry,
+        UserLookup::Absent => return Ok(true),
+        UserLookup::Unavailable => return Ok(false),
+    };
+    let UserLookup::Entry(entry) = user_by_id(cx, owner)? else { return Ok(false) };
+    Ok(logins(&entry).is_disjoint(&logins(&other)))
+}
+
+fn logins(entry: &UserEntry) -> BTreeSet<String> {
+    let further = entry.values("username").unwrap_or_default();
+    further.iter().chain([&entry.login]).map(|login| login.to_lowercase()).collect()
+}

@@ -1,0 +1,106 @@
+//! Ends the sessions of users, and withdraws what these sessions have begun.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::stored_token;
+use crate::context::Context;
+use crate::decide::admins::sign_out::sign_out;
+use crate::decide::stored::sessions::{live, of_owner};
+use crate::decide::stored::tokens::remove_token;
+use crate::decide::tokens::pending::{Origin, is_pending};
+use crate::record::{IndexKey, Key, Record, SessionV1, Stage, TokenV1};
+use crate::user::{Owner, Serial};
+
+/// The most users whose lack of sessions becomes a precondition; more would not fit into a log entry beside their tokens.
+const RECORDED_MAX: usize = 4000;
+
+/// Which links end together with the sessions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Links {
+    /// Those that were made in a session, possibly by a thief. The helpdesk's links stay: one may replace the lost token.
+    OfUser,
+    /// The helpdesk's links too.
+    All,
+}
+
+/// What was ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Ended {
+    /// The number of sessions in the portal and at `/userservice`.
+    pub sessions: u32,
+    /// The number of links.
+    pub links: u32,
+    /// Whether the user can be an administrator, and was signed out as one too.
+    pub administrator: bool,
+}
+
+/// Ends all sessions of these users, except the session that makes the request.
+pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: Links) -> Ended {
+    let mut ended = Ended { administrator: sign_out(cx, users), ..Ended::default() };
+    let own = cx.session.clone();
+    let own_token = own.as_ref().and_then(|key| live(cx, key)).and_then(|session| session.setting_up.clone());
+    for owner in users {
+        for (key, session) in sessions_of(cx, owner, users.len() <= RECORDED_MAX) {
+            let is_link = session.stage == Stage::Invited;
+            let is_kept = |serial: &Serial| {
+                own_token.as_ref() == Some(serial)
+                    || cx.view.token(serial).is_some_and(|token| Origin::Administrator.has_begun(&token))
+            };
+            if own.as_ref() == Some(&key)
+                || (is_link && links == Links::OfUser && session.setting_up.as_ref().is_some_and(is_kept))
+            {
+                continue;
+            }
+            cx.view.delete(key);
+            *(if is_link { &mut ended.links } else { &mut ended.sessions }) += 1;
+        }
+        discard_own_enrollments(cx, owner, own_token.as_ref());
+    }
+    if ended.sessions > 0 {
+        cx.note(&format!("sessions ended: {}", ended.sessions));
+    }
+    if ended.links > 0 {
+        cx.note(&format!("links withdrawn: {}", ended.links));
+    }
+    ended
+}
+
+fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(Key, Arc<SessionV1>)> {
+    let has_sessions = || cx.view.unrecorded().index_len(&IndexKey::SessionsOfOwner(owner.clone())) > 0;
+    if is_recorded || has_sessions() { of_owner(cx, owner) } else { Vec::new() }
+}
+
+/// Removes the tokens that a user has begun to set up. A thief may know their seeds, and enabling all tokens of the user would
+/// activate them.
+///
+/// The list is unrecorded: a session that begins a token meanwhile changes its own record, which is a precondition.
+fn discard_own_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
+    let is_own = |token: &TokenV1| is_pending(token) && !Origin::Administrator.has_begun(token);
+    let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfOwner(owner.clone()));
+    for key in keys {
+        if let Some((serial, stored)) = stored_token(cx, key)
+            && is_own(&stored)
+            && except != Some(&serial)
+            && cx.view.token(&serial).is_some_and(|token| is_own(&token))
+        {
+            remove_token(cx, &serial);
+        }
+    }
+}
+
+/// Withdraws the links to a token that is being set up, and takes the token from the sessions that set it up.
+pub(super) fn withdraw_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
+    let Some(owner) = &token.owner else { return };
+    for (key, session) in of_owner(cx, owner) {
+        if session.setting_up.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key) {
+            continue;
+        }
+        if session.stage == Stage::Invited {
+            cx.view.delete(key);
+        } else {
+            let session = SessionV1 { setting_up: None, ..SessionV1::clone(&session) };
+            cx.view.put(key, Record::Session(Arc::new(session)));
+        }
+    }
+}

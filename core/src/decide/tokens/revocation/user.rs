@@ -1,0 +1,70 @@
+//! Revocation for a user as a whole: `admin/endsessions`, and blocking.
+
+use std::collections::BTreeSet;
+
+pub use super::sessions::Ended;
+use super::sessions::{Links, end};
+use super::{forget_cached_logins, identities};
+use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
+use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, lane};
+use crate::decide::rights::require_user;
+use crate::decide::tokens::pending::{Origin, discard};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin;
+use crate::record::{IndexKey, Key};
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::Owner;
+
+/// `admin/endsessions`: signs a user out everywhere, also as an administrator. Tokens and the helpdesk's links keep working.
+///
+/// It needs the right `disable` in the user's realm, since disabling the user's tokens has the same effect and more.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EndSessions {
+    /// The user.
+    pub user: UserParams,
+}
+
+impl Request for EndSessions {
+    type Reply = Ended;
+    /// Cached logins are found by a scan.
+    const LISTS: bool = true;
+
+    fn lane(&self) -> Option<String> {
+        Some(lane(&self.user, None))
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Ended, Stop> {
+        let identified = identify(cx, &self.user)?;
+        require_user(cx, &admin::DISABLE, &self.user, &identified)?;
+        let user = match identified {
+            Identified::Known(user) => user,
+            Identified::NoUser => return Err(Refusal::MissingParameter("user").into()),
+            Identified::Unknown(user) => return Err(Refusal::UnknownUser(user.login).into()),
+            Identified::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
+        };
+        if user.realm.as_str() == ADMIN_REALM && format_level(cx) < GUARDS_LEVEL {
+            let text = "the sessions of administrators can be ended once all nodes run this version";
+            return Err(Refusal::Other(text.to_owned()).into());
+        }
+        let ended = end_all(cx, &user, Links::OfUser)?;
+        cx.audit.success = true;
+        Ok(ended)
+    }
+}
+
+/// Ends all sessions of a user whose tokens are all disabled or removed, and withdraws the links and unfinished enrollments.
+pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
+    let Ended { sessions, links, administrator } = end_all(cx, user, Links::All)?;
+    cx.audit.success |= sessions > 0 || links > 0 || administrator;
+    discard(cx, user, &[Origin::Administrator, Origin::Portal, Origin::Login])
+}
+
+fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: Links) -> Result<Ended, Stop> {
+    let owners: BTreeSet<Owner> = std::iter::once(&user.owner).chain(&user.also).cloned().collect();
+    let owners = identities::of(cx, owners)?;
+    let keys = owners.iter().flat_map(|owner| cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
+    let serials =
+        keys.filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None }).collect();
+    forget_cached_logins(cx, &serials);
+    Ok(end(cx, &owners, links))
+}
