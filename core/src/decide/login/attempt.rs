@@ -22,6 +22,7 @@ use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, ToChallenge};
+use crate::decide::directory::account;
 use crate::decide::pin::{PinCheck, Split};
 use crate::decide::usage::last_access;
 use crate::decide::usage::limits::{Obstacle, Occasion, UsageLimits, find_obstacle};
@@ -135,6 +136,10 @@ pub(crate) fn check_tokens(
     if login.auth.user.is_none() {
         serials.iter().for_each(|serial| cx.note_login_with(serial));
     }
+    let Some(serials) = account::allowed_tokens(cx, login.auth.user, serials)? else {
+        return Ok(Verdict::default());
+    };
+    let serials = &*serials;
     let configuration = cx.view.configuration();
     let mut round = Round {
         login,
@@ -164,6 +169,8 @@ pub(crate) fn trigger(
     serials: &[Serial],
     options: &BTreeMap<String, String>,
 ) -> Result<Verdict, Stop> {
+    let Some(serials) = account::allowed_tokens(cx, None, serials)? else { return Ok(Verdict::default()) };
+    let serials = &*serials;
     let mut tokens = Vec::new();
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };

@@ -10,6 +10,7 @@ use super::validate::{UsedToken, Verdict};
 use crate::context::Context;
 use crate::decide::authentication::{AuthContext, Source};
 use crate::decide::challenge::{self, origin};
+use crate::decide::directory::account;
 use crate::decide::directory::user::{
     Identified, KnownUser, UserLookup, UserParams, identify, user_by_login,
 };
@@ -203,8 +204,13 @@ fn challenged_realm(
     Ok(None)
 }
 
-/// Whether the user may log in at all. Everybody may until a policy has the action.
+/// Whether the user may log in at all. Everybody whom the directory allows may, until a policy has the action.
 pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool, Stop> {
+    if let Some(user) = visitor.known()
+        && !account::allows(cx, user)?
+    {
+        return Ok(false);
+    }
     let configuration = cx.view.configuration();
     let is_limited = match visitor.signs_in_as_administrator {
         true => configuration.policies.mentions_realm(&AUTHORIZE, ADMIN_REALM),

@@ -12,6 +12,7 @@ use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::ToChallenge;
+use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::messages::outbox::tell_pin;
 use crate::decide::messages::wording::notifier;
@@ -74,6 +75,9 @@ pub(super) fn by_transaction(
     };
     let Some(user) = known_owner(cx, &token)? else { return Ok(None) };
     cx.note_login_with(serial);
+    if !account::allows(cx, &user)? {
+        return Ok(Some(Verdict::default()));
+    }
     device::answer(cx, AuthContext { user: Some(&user), ..auth }, transaction, typed)
 }
 

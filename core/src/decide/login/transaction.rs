@@ -3,6 +3,7 @@
 //! `validate/check_t` and `validate/check_status` answer and watch a challenge, `validate/check_yubikey` finds the token by its
 //! OTP.
 
+use crate::decide::directory::account;
 use crate::decide::login::validate::UsedToken;
 use std::collections::BTreeMap;
 
@@ -249,7 +250,10 @@ impl CheckStatus {
             let is_meant = self.serial.as_deref().is_none_or(|wanted| wanted == serial.as_str())
                 && user.is_none_or(|user| is_owner(token.owner.as_ref(), &user.owner))
                 && !challenge::is_expired(settings, &token, &found.record, cx.facts.now);
-            if is_meant && pins.accepts(cx, &serial, &token, pin.expose())? {
+            if is_meant
+                && account::allows_token(cx, &serial)?
+                && pins.accepts(cx, &serial, &token, pin.expose())?
+            {
                 let mut status = status(&found, token.token_type.stored_name());
                 if self.offline && !found.record.open && found.record.valid {
                     status.offline = offline::data(cx, user, &serial)?.map(|offline| offline.info);

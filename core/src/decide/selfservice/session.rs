@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
+use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
 use crate::decide::login::autoenroll::may_finish;
 use crate::decide::login::enrollment::{Enrollment, Owned};
@@ -114,6 +115,9 @@ impl Session {
             let silent = Refusal::Other("the user store does not answer".to_owned());
             return Err(if cx.store_is_silent { silent } else { Refusal::NoSession }.into());
         };
+        if !account::allows(cx, &user)? {
+            return Err(Refusal::NoSession.into());
+        }
         cx.session = Some(key.clone());
         cx.about.insert(LoginSubject::User(user.owner.clone()));
         Ok(Self { user, door: *door, record, key })

@@ -2,6 +2,7 @@
 
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
+use crate::decide::directory::account;
 use crate::decide::directory::user::{Identified, KnownUser, UserParams, identify, split_login};
 use crate::decide::login::attempt::detail;
 use crate::decide::login::enrollment::{Enrollment, Owned};
@@ -102,6 +103,9 @@ impl Typed {
             detail(cx, "User not found");
             return Ok(None);
         };
+        if !account::allows(cx, &user)? {
+            return Ok(None);
+        }
         // Guesses are counted by the name that is typed and not in `cx.about`: that would tell which names exist, and let
         // anybody who reaches the portal hold up the user's other logins.
         if !is_password(cx, &user, Some(&self.password))? {

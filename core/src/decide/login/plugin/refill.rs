@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use crate::context::{Context, Request};
+use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams, lane};
 use crate::decide::login::attempt::detail;
 use crate::decide::login::factor::works_for;
@@ -97,6 +98,9 @@ impl Request for Refill {
             None => return Ok(None),
         };
         (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
+        if !account::allows(cx, &owner)? {
+            return Ok(None);
+        }
         if !works_for(cx, &owner, serial) || !is_allowed(cx, Who::user(&owner), &token)? {
             detail(cx, "the token may not be used offline any more");
             return Ok(None);
