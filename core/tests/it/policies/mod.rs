@@ -2,6 +2,7 @@
 //!
 //! Cases that wait for a feature are listed in `docs/compatibility.md`.
 
+mod accounts;
 mod administration;
 mod authorization;
 mod autoassignment;
@@ -22,9 +23,11 @@ mod message;
 mod no_realm;
 mod otppin;
 mod phones;
+mod revocation;
 mod rights;
 mod selfservice;
 mod sent;
+mod sign_out;
 mod site;
 mod spelling;
 

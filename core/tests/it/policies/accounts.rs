@@ -1,0 +1,224 @@
+//! Accounts that Active Directory has disabled or expired cannot log in.
+
+use std::sync::Arc;
+
+use tessera_core::decide::admins::session::{AdminLogin, Membership, StillThere};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::diagnosis::{Diagnose, Reason};
+use tessera_core::decide::login::plugin::refill::Refill;
+use tessera_core::decide::login::plugin::{Credential, PluginCheck, TriggerChallenge};
+use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
+use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::tokens::lifecycle::Remove;
+use tessera_core::facts::Question;
+use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
+use tessera_core::resolver_name::{is_active_directory, spec};
+use tessera_core::time::UnixMillis;
+use tessera_core::user::{AccountStatus, ResolverSpec};
+
+use super::site::{O, Site, p, request};
+
+const DISABLED: AccountStatus = AccountStatus { is_disabled: true, expires_at: None };
+const SAYS_DISABLED: &str = "the account is disabled in the directory";
+
+fn definition(kind: ResolverKind, parameter: &str, value: &str) -> ResolverV1 {
+    ResolverV1 {
+        kind,
+        parameters: [(parameter.into(), Parameter::Plain(value.into()))].into(),
+        readonly: false,
+    }
+}
+
+fn directory() -> ResolverSpec {
+    spec(ResolverKind::Ldap, "ad")
+}
+
+impl Site {
+    /// The realm r1 and the administrators are in Active Directory: carl with the token C1, and dora without a token.
+    fn with_directory() -> Self {
+        let mut site = Self::new();
+        let resolver = definition(ResolverKind::Ldap, "LOGINNAMEATTRIBUTE", "sAMAccountName");
+        site.state.put(Key::Resolver("ad".into()), Record::Resolver(resolver.into()));
+        site.set_resolvers("r1", vec![directory()]);
+        site.set_resolvers("linotp_admins", vec![directory()]);
+        for login in ["carl", "dora"] {
+            site.add_user("ad", login, &[]);
+            site.state.directory.last_mut().unwrap().resolver = directory();
+        }
+        site.enroll("C1", "1234", "carl", "");
+        site.open_portal();
+        site
+    }
+
+    fn set_resolvers(&mut self, realm: &str, resolvers: Vec<ResolverSpec>) {
+        self.state.put(Key::Realm(realm.into()), Record::Realm(RealmV1 { resolvers }.into()));
+    }
+
+    /// Sets the status of all accounts. Later requests come from a client and not from an administrator.
+    fn set_accounts(&mut self, account: AccountStatus) {
+        self.state.caller.administrator = None;
+        for user in self.state.directory.iter_mut().filter(|user| user.resolver == directory()) {
+            Arc::make_mut(&mut user.entry).account = account;
+        }
+    }
+
+    fn why(&mut self, login: &str) -> Reason {
+        self.state.run(&Diagnose { user: UserParams::login(login), client: None }).unwrap().reason
+    }
+}
+
+fn pass(number: usize) -> String {
+    format!("1234{}", O[number])
+}
+
+#[test]
+fn active_directory_is_recognised_by_its_attributes() {
+    for (kind, parameter, value, expected) in [
+        (ResolverKind::Ldap, "UIDTYPE", "objectguid", true),
+        (ResolverKind::Ldap, "LOGINNAMEATTRIBUTE", "userPrincipalName", true),
+        (ResolverKind::Ldap, "LDAPFILTER", "(&(samaccountname=%s)(objectClass=user))", true),
+        (ResolverKind::Ldap, "LDAPFILTER", "(uid=%s)", false),
+        (ResolverKind::Ldap, "UIDTYPE", "GUID", false),
+        (ResolverKind::Sql, "UIDTYPE", "objectGUID", false),
+    ] {
+        assert_eq!(is_active_directory(&definition(kind, parameter, value)), expected, "{parameter} {value}");
+    }
+}
+
+#[test]
+fn a_rejected_login_says_why_and_uses_up_nothing() {
+    let now = Site::new().state.now;
+    let until = |end| AccountStatus { is_disabled: false, expires_at: Some(end) };
+    for (account, says, reason) in [
+        (DISABLED, SAYS_DISABLED, Reason::AccountDisabled),
+        (until(now), "the account has expired in the directory", Reason::AccountExpired),
+    ] {
+        let mut site = Site::with_directory();
+        site.set_accounts(account);
+        assert_eq!(site.check("carl", &pass(0), false).reason(), says);
+        assert_eq!(site.check_s("C1", &pass(0)), Ok(false));
+        assert_eq!((site.reason(), &*site.state.last_audit().user), (says, "carl"));
+        assert_eq!((site.why("carl"), site.failures("C1")), (reason, 0));
+        site.set_accounts(until(UnixMillis(now.0 + 1)));
+        assert_eq!(site.why("carl"), Reason::Ready);
+        assert_eq!(site.check_s("C1", &pass(0)), Ok(true));
+    }
+}
+
+#[test]
+fn no_rule_for_users_without_a_token_lets_them_in() {
+    for action in ["passthru", "passOnNoToken"] {
+        let mut site = Site::with_directory();
+        site.policy(p(action)).state.set("PassOnUserNotFound", "True");
+        site.check("dora", "pw-dora", true).set_accounts(DISABLED);
+        assert_eq!(site.check("dora", "pw-dora", false).reason(), SAYS_DISABLED);
+    }
+}
+
+#[test]
+fn a_cached_login_is_not_repeated() {
+    let mut site = Site::with_directory();
+    site.policy(p("auth_cache=1h")).check("carl", &pass(0), true).check("carl", &pass(0), true);
+    site.set_accounts(DISABLED);
+    site.check("carl", &pass(0), false);
+}
+
+#[test]
+fn an_open_challenge_cannot_be_answered_or_watched() {
+    let mut site = Site::with_directory();
+    site.policy(p("challenge_response=HMAC"));
+    let transaction_id = Some(site.challenge(&request("carl", "1234")));
+    let watch = CheckStatus {
+        transaction_id: transaction_id.clone(),
+        pass: Some("1234".into()),
+        ..CheckStatus::default()
+    };
+    let answer = CheckTransaction { transaction_id, pass: Some(O[0].into()), ..CheckTransaction::default() };
+    for (account, works) in [(DISABLED, false), (AccountStatus::ENABLED, true)] {
+        site.set_accounts(account);
+        assert_eq!(!site.state.run(&watch).unwrap().challenges.is_empty(), works);
+        let TransactionVerdict::Checked { verdict, .. } = site.state.run(&answer).unwrap() else {
+            panic!("unknown")
+        };
+        assert_eq!(verdict.accepted, works);
+    }
+}
+
+#[test]
+fn plug_ins_get_no_offline_codes_and_no_challenge_from_the_user_cache() {
+    let mut site = Site::with_directory();
+    site.policy(p("support_offline=hmac"));
+    let login = PluginCheck { credential: Credential::Named(request("carl", &pass(0))), works_offline: true };
+    let supply = site.state.run(&login).unwrap().supply.unwrap();
+    let refill =
+        Refill { serial: "C1".into(), refill_token: supply.refill_token, pass: pass(1).as_str().into() };
+    site.set_accounts(DISABLED);
+    assert!(site.state.run(&refill).unwrap().is_none());
+    assert_eq!(site.reason(), SAYS_DISABLED);
+
+    site.as_admin("superadmin").state.asked.clear();
+    assert_eq!(site.state.run(&TriggerChallenge(request("carl", ""))).unwrap().challenge, None);
+    let is_fresh = |asked: &Question| matches!(asked, Question::UserById { resolver, .. } if resolver.max_age.is_none_or(|age| age == 0));
+    assert!(site.state.asked.iter().any(is_fresh));
+    site.set_accounts(AccountStatus::ENABLED);
+    assert!(site.state.run(&refill).unwrap().is_some());
+}
+
+#[test]
+fn sessions_and_links_stop_working() {
+    let mut site = Site::with_directory();
+    let (link, _) = site.link("dora");
+    let sessions = [link, site.sign_in(Door::Portal, "dora"), site.sign_in(Door::Userservice, "dora")];
+    assert!(sessions.iter().all(|session| site.is_open(session)));
+    site.set_accounts(DISABLED);
+    assert!(!sessions.iter().any(|session| site.is_open(session)));
+    let typed = Typed { login: "dora".to_owned(), password: "pw-dora".into(), ..Typed::default() };
+    let sign_in = SignIn { door: Door::Portal, credentials: Credentials::Password(typed) };
+    assert_eq!(site.state.run(&sign_in), Ok(None));
+    assert_eq!(site.reason(), SAYS_DISABLED);
+}
+
+#[test]
+fn administrators_cannot_sign_in_or_stay() {
+    let mut site = Site::with_directory();
+    let login = AdminLogin { login: "dora".to_owned(), password: "pw-dora".into() };
+    let stays = StillThere(site.state.run(&login).unwrap().unwrap().administrator);
+    assert!(matches!(site.state.run(&stays), Ok(Membership::Member(_))));
+    site.set_accounts(DISABLED);
+    assert_eq!(site.state.run(&stays), Ok(Membership::Gone));
+    assert_eq!(site.state.run(&login), Ok(None));
+    assert_eq!(site.reason(), SAYS_DISABLED);
+}
+
+#[test]
+fn a_second_resolver_with_the_same_user_does_not_hide_the_status() {
+    let mut site = Site::with_directory();
+    site.add_user("res1", "carl", &[]);
+    site.set_resolvers("r1", vec![directory(), crate::state::TestState::spec("res1")]);
+    site.check("carl", &pass(0), true).set_accounts(DISABLED);
+    site.check("carl", &pass(1), false);
+}
+
+#[test]
+fn a_login_by_serial_needs_the_directory_only_for_its_own_users() {
+    let mut site = Site::with_directory();
+    site.set_accounts(AccountStatus::ENABLED);
+    site.state.unavailable.insert(directory());
+    site.state.asked.clear();
+    assert_eq!(site.check_s("H1", &pass(0)), Ok(true));
+    assert_eq!(site.state.asked, []);
+    assert_eq!(site.check_s("C1", &pass(0)), Ok(false));
+    site.state.unavailable.clear();
+    assert_eq!(site.check_s("C1", &pass(0)), Ok(true));
+    site.state.directory.retain(|user| user.entry.login != "carl");
+    assert_eq!(site.check_s("C1", &pass(1)), Ok(false));
+}
+
+#[test]
+fn the_helpdesk_can_still_remove_the_tokens() {
+    let mut site = Site::with_directory();
+    site.set_accounts(DISABLED);
+    let remove = Remove { user: UserParams::login("carl"), ..Remove::default() };
+    assert_eq!(site.as_admin("superadmin").state.run(&remove).unwrap().tokens, 1);
+}

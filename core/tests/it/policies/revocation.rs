@@ -1,0 +1,310 @@
+//! Revoking a token or blocking a user ends the sessions, links and enrollments of the owner.
+
+use tessera_core::context::GUARDS_LEVEL;
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::selfservice::account::ShowAccount;
+use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::prove::{Aim, Move, Prove};
+use tessera_core::decide::selfservice::session::Presented;
+use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decide::tokens::invite::Invite;
+use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
+use tessera_core::decide::tokens::losttoken::LostToken;
+use tessera_core::decide::tokens::revocation::user::EndSessions;
+use tessera_core::decide::tokens::token_realm::SetTokenRealms;
+use tessera_core::decide::tokens::unpair::Unpair;
+use tessera_core::decision::Refusal;
+use tessera_core::record::{IndexKey, InfoValue, Key, Record, TokenType};
+use tessera_core::token::init::Init;
+use tessera_core::txn::{Dependency, Outcome};
+
+use super::cases;
+use super::site::{O, Site, init_request, p, request};
+use crate::tokens::{RFC_SEED, init};
+
+impl Site {
+    pub(super) fn open_portal(&mut self) {
+        self.allow("enrollTOTP, verify, disable, enable, delete");
+        self.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
+        self.state.set("selfservice.url", "https://otp.example.org");
+    }
+
+    pub(super) fn is_open(&mut self, session: &Presented) -> bool {
+        match self.errand(session, ShowAccount) {
+            Ok(_) => true,
+            Err(Refusal::NoSession) => false,
+            Err(other) => panic!("{other}"),
+        }
+    }
+
+    /// The helpdesk's link for a user, and its token.
+    pub(super) fn link(&mut self, login: &str) -> (Presented, String) {
+        let token = Init { user: UserParams::login(login), ..Init::default() };
+        let made = self.state.run(&Invite { token, sends: false }).unwrap();
+        let secret = made.link.expose().split_once("key=").unwrap().1.into();
+        (Presented { door: Door::Link, secret }, made.serial.to_string())
+    }
+
+    pub(super) fn set_active(&mut self, serial: &str, active: bool) {
+        self.state.run(&SetActive { selection: Selection::serial(serial), active }).unwrap();
+    }
+
+    fn block(&mut self, login: &str) {
+        let selection = Selection { user: UserParams::login(login), ..Selection::default() };
+        self.state.run(&SetActive { selection, active: false }).unwrap();
+    }
+
+    fn remove(&mut self, serial: &str) {
+        self.state.run(&Remove { serials: vec![serial.to_owned()], ..Remove::default() }).unwrap();
+    }
+
+    fn lose(&mut self, serial: &str) {
+        self.state.run(&LostToken { serial: Some(serial.to_owned()), ..LostToken::default() }).unwrap();
+    }
+
+    fn move_to(&mut self, realms: &str) {
+        self.state
+            .run(&SetTokenRealms { serial: Some("H1".to_owned()), realms: Some(realms.to_owned()) })
+            .unwrap();
+    }
+
+    /// A session of hans with a fresh second factor.
+    fn fresh_session(&mut self) -> Presented {
+        let session = self.sign_in(Door::Portal, "hans");
+        let proof = Prove::new(Aim::SignIn, Move::Answer(O[0].into()), Some("H1".to_owned()));
+        assert!(self.errand(&session, proof).unwrap().accepted);
+        session
+    }
+
+    /// Makes a token a push token in this pairing state.
+    fn make_push(&mut self, serial: &str, state: &str) {
+        self.state.change_token(serial, |token| {
+            (token.token_type, token.active) = (TokenType::Push, state == "active");
+            token.info.insert("state".into(), InfoValue::Text(state.into()));
+        });
+    }
+}
+
+/// What happens to the token of hans, and whether his sessions survive it.
+type Case = (&'static str, fn(&mut Site), bool);
+
+const CHANGES: [Case; 16] = [
+    ("disabled", |site| site.set_active("H1", false), false),
+    ("disabled by a wild card", |site| site.set_active("H*", false), false),
+    ("removed", |site| site.remove("H1"), false),
+    ("lost", |site| site.lose("H1"), false),
+    (
+        "unassigned",
+        |site| site.state.run(&Unassign { serial: Some("H1".to_owned()), pin: None }).unwrap(),
+        false,
+    ),
+    (
+        "reassigned",
+        |site| {
+            let assign = Assign { serials: vec!["H1".to_owned()], user: UserParams::login("eva"), pin: None };
+            site.state.run(&assign).unwrap();
+        },
+        false,
+    ),
+    ("moved", |site| site.move_to("r12"), false),
+    (
+        "new seed",
+        |site| drop(site.init(&init("H1", &RFC_SEED.replace('3', "4"), "1234", "hans")).unwrap()),
+        false,
+    ),
+    (
+        "unpaired",
+        |site| {
+            site.make_push("H1", "active");
+            site.state.run(&Unpair { selection: Selection::serial("H1") }).unwrap();
+        },
+        false,
+    ),
+    (
+        "lost while disabled",
+        |site| {
+            site.state.change_token("H1", |token| token.active = false);
+            site.lose("H1");
+        },
+        false,
+    ),
+    (
+        "disabled again",
+        |site| {
+            site.state.change_token("H1", |token| token.active = false);
+            site.set_active("H1", false);
+        },
+        false,
+    ),
+    (
+        "removed while disabled",
+        |site| {
+            site.state.change_token("H1", |token| token.active = false);
+            site.remove("H1");
+        },
+        true,
+    ),
+    ("one more realm", |site| site.move_to("r1,r12"), true),
+    ("the same seed, sealed again", |site| site.enroll("H1", "5678", "hans", ""), true),
+    ("unlocked", |site| drop(site.state.run(&Reset { selection: Selection::serial("H1") }).unwrap()), true),
+    ("a second token", |site| site.enroll("H2", "1234", "hans", ""), true),
+];
+
+#[test]
+fn revoking_a_token_ends_the_sessions_of_its_owner_only() {
+    for (name, change, survives) in CHANGES {
+        let mut site = Site::new();
+        site.open_portal();
+        let sessions = [Door::Portal, Door::Userservice].map(|door| site.sign_in(door, "hans"));
+        let (other, (link, _)) = (site.sign_in(Door::Portal, "eva"), site.link("hans"));
+        change(&mut site);
+        assert_eq!(sessions.map(|session| site.is_open(&session)), [survives; 2], "{name}");
+        assert!(site.is_open(&other), "{name}");
+        assert!(site.is_open(&link), "{name}: the helpdesk's link may be for the replacement");
+    }
+}
+
+#[test]
+fn blocking_a_user_without_tokens_ends_sessions_links_and_enrollments() {
+    let remove = |site: &mut Site| {
+        site.state.run(&Remove { user: UserParams::login("eva"), ..Remove::default() }).unwrap();
+    };
+    let blocks: [fn(&mut Site); 2] = [|site| site.block("eva"), remove];
+    for block in blocks {
+        let mut site = Site::new();
+        site.open_portal();
+        let (session, other) = (site.sign_in(Door::Portal, "eva"), site.sign_in(Door::Portal, "hans"));
+        block(&mut site);
+        assert!(site.state.last_audit().success);
+        assert!(!site.is_open(&session));
+
+        let (link, prepared) = site.link("eva");
+        let session = site.sign_in(Door::Portal, "eva");
+        let begun = site.begin(&session, "totp", None).unwrap();
+        block(&mut site);
+        assert!(!site.is_open(&session) && !site.is_open(&link) && site.is_open(&other));
+        assert!(!site.has(&prepared) && !site.has(begun.serial.as_str()));
+    }
+}
+
+cases! {
+    the_session_that_makes_the_change_goes_on(site) {
+        site.open_portal();
+        let own = site.fresh_session();
+        for (change, ends_others) in [(Change::Disable, true), (Change::Enable, false), (Change::Delete, true)] {
+            let other = site.sign_in(Door::Userservice, "hans");
+            assert!(site.errand(&own, ChangeToken { serial: Some("H1".to_owned()), change }).unwrap());
+            assert_eq!((site.is_open(&own), site.is_open(&other)), (true, !ends_others));
+        }
+    }
+
+    a_token_that_an_ended_session_has_begun_is_removed(site) {
+        site.open_portal();
+        let thief = site.fresh_session();
+        let begun = site.begin(&thief, "totp", None).unwrap();
+        site.lose("H1");
+        assert!(!site.has(begun.serial.as_str()));
+    }
+
+    a_link_ends_with_its_token_and_sessions_do_not(site) {
+        site.open_portal();
+        let session = site.sign_in(Door::Portal, "hans");
+        let ends: [fn(&mut Site, &str); 3] = [|site, serial| site.set_active(serial, false), Site::lose, Site::remove];
+        for end in ends {
+            let (link, serial) = site.link("hans");
+            assert!(site.is_open(&link));
+            end(&mut site, &serial);
+            assert!(!site.is_open(&link) && site.is_open(&session));
+        }
+    }
+
+    blocking_stops_a_pairing_that_is_under_way(site) {
+        site.make_push("H1", "pairing_response_received");
+        assert!(site.state.token("H1").is_usable());
+        site.block("hans");
+        assert!(!site.state.token("H1").is_usable());
+        let state = |site: &Site| site.state.token("H1").info["state"].clone();
+        assert_ne!(state(&site), InfoValue::Text("unpaired".into()), "no phone can pair");
+        site.set_active("H1", true);
+        assert_eq!(state(&site), InfoValue::Text("unpaired".into()));
+    }
+
+    the_owner_of_a_forward_token_is_signed_out_with_its_target(site) {
+        site.open_portal();
+        site.enroll("H2", "1234", "hans", "");
+        let forward = Init { token_type: Some("forward".to_owned()), forward_serial: Some("H1".to_owned()), ..init_request("F1", "1", "eva", "") };
+        site.init(&forward).unwrap();
+        let session = site.sign_in(Door::Portal, "eva");
+        site.remove("H2");
+        assert!(site.is_open(&session));
+        site.remove("H1");
+        assert!(!site.is_open(&session));
+    }
+
+    the_same_user_in_another_resolver_is_signed_out_and_a_stranger_with_the_id_is_not(site) {
+        site.open_portal();
+        site.enroll("H2", "1234", "eva", "");
+        site.add_user("res2", "hans", &[]);
+        site.state.add_user("res2", "zoe", "id-eva");
+        site.state.directory.last_mut().unwrap().password = "pw-zoe".to_owned();
+        let [hans, zoe] = ["hans@r12", "zoe@r12"].map(|login| {
+            let password = format!("pw-{login}");
+            let name = login.split_once('@').unwrap().0;
+            let users = site.state.directory.iter_mut().filter(|user| user.entry.login == name);
+            users.for_each(|user| user.password.clone_from(&password));
+            site.sign_in(Door::Portal, login)
+        });
+        site.set_active("H*", false);
+        assert!(!site.is_open(&hans) && site.is_open(&zoe));
+    }
+
+    a_session_that_begins_meanwhile_is_not_overlooked(site) {
+        site.open_portal();
+        let decided = site.state.decide(&SetActive { selection: Selection::serial("H1"), active: false });
+        site.sign_in(Door::Portal, "hans");
+        assert!(matches!(site.state.apply(decided.txn), Outcome::Conflict(..)));
+    }
+
+    a_login_does_not_read_sessions(site) {
+        site.open_portal();
+        let decided = site.state.decide(&request("hans", &format!("1234{}", O[0])));
+        assert!(decided.reply.unwrap().accepted);
+        assert!(!decided.txn.expects.iter().any(|read| matches!(
+            read.dependency,
+            Dependency::Index(IndexKey::SessionsOfOwner(_)) | Dependency::Record(Key::SignedOut(_))
+        )));
+    }
+
+    cached_logins_do_not_come_back(site) {
+        site.open_portal();
+        site.policy(p("auth_cache=1h"));
+        let [first, second] = [O[0], O[1]].map(|otp| format!("1234{otp}"));
+        site.check("hans", &first, true).check("hans", &first, true);
+        site.set_active("H1", false);
+        site.set_active("H1", true);
+        site.check("hans", &first, false).check("hans", &second, true).check("hans", &second, true);
+        site.state.run(&EndSessions { user: UserParams::login("hans") }).unwrap();
+        site.check("hans", &second, false);
+    }
+
+    ending_sessions_needs_the_right_in_the_realm_and_keeps_the_tokens(site) {
+        site.open_portal();
+        let [hans, eva] = ["hans", "eva"].map(|login| site.sign_in(Door::Portal, login));
+        let (link, _) = site.link("hans");
+        let end = |user: &str| EndSessions { user: UserParams::login(user) };
+        site.policy(p("disable").scope("admin").user("desk").realm("r1"));
+        site.policy(p("reset").named("other").scope("admin").user("clerk").realm("r1"));
+        for (administrator, user) in [("clerk", "hans"), ("desk", "hans@r12"), ("desk", "nobody@r2")] {
+            let refusal = site.as_admin(administrator).state.run(&end(user)).unwrap_err();
+            assert!(matches!(refusal, Refusal::NotAllowed(_)), "{administrator} {user}: {refusal}");
+        }
+        assert!(site.is_open(&hans));
+        assert_eq!(site.state.run(&end("nobody")), Err(Refusal::UnknownUser("nobody".to_owned())));
+        assert_eq!(site.state.run(&end("hans")).unwrap().sessions, 1);
+        let row = site.state.last_audit();
+        assert_eq!((row.success, &*row.user, &*row.info), (true, "hans", "sessions ended: 1"));
+        assert!(!site.is_open(&hans) && site.is_open(&eva) && site.is_open(&link));
+        site.check("hans", &format!("1234{}", O[0]), true);
+    }
+}

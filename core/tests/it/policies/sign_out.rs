@@ -1,0 +1,97 @@
+//! Administrators are signed out when their tokens are revoked.
+
+use tessera_core::context::GUARDS_LEVEL;
+use tessera_core::decide::admins::session::AdminLogin;
+use tessera_core::decide::admins::sign_out::is_signed_out;
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::tokens::revocation::user::EndSessions;
+use tessera_core::facts::AdminSession;
+use tessera_core::record::{Key, Record};
+use tessera_core::state::StateRead as _;
+use tessera_core::time::UnixMillis;
+use tessera_core::user::Owner;
+
+use super::cases;
+use super::site::Site;
+
+impl Site {
+    /// Makes hans and eva administrators.
+    fn with_administrators(&mut self) {
+        self.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
+        self.state.add_realm("linotp_admins", &["res1"]);
+    }
+
+    fn admin_session(&mut self, login: &str, id: &str) -> AdminSession {
+        let request = AdminLogin { login: login.to_owned(), password: format!("pw-{login}").as_str().into() };
+        let admitted = self.state.run(&request).unwrap().unwrap();
+        let owner = Owner { resolver: admitted.administrator.resolver, user_id: admitted.user_id };
+        AdminSession { id: id.to_owned(), owner, began_at: admitted.at }
+    }
+
+    fn signed_out<const N: usize>(&self, sessions: [&AdminSession; N]) -> [bool; N] {
+        sessions.map(|session| is_signed_out(&self.state, session))
+    }
+
+    fn end_as(&mut self, session: Option<&AdminSession>, login: &str) {
+        self.state.caller.session = session.cloned();
+        let user = UserParams::login(&format!("{login}@linotp_admins"));
+        assert!(self.state.run(&EndSessions { user }).unwrap().administrator);
+    }
+}
+
+cases! {
+    a_revoked_token_ends_earlier_sessions_and_no_later_one(site) {
+        site.with_administrators();
+        let (hans, eva) = (site.admin_session("hans", "1"), site.admin_session("eva", "2"));
+        site.set_active("H1", false);
+        // The node that takes the next sign-in has a slower clock.
+        site.state.now = UnixMillis(site.state.now.0 - 2000);
+        let later = site.admin_session("hans", "3");
+        assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, false]);
+        site.end_as(None, "hans");
+        assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, true]);
+    }
+
+    a_session_survives_only_the_sign_outs_that_it_causes(site) {
+        site.with_administrators();
+        let (own, other) = (site.admin_session("hans", "1"), site.admin_session("hans", "2"));
+        site.state.caller.session = Some(own.clone());
+        site.set_active("H1", false);
+        site.end_as(Some(&own), "hans");
+        assert_eq!(site.signed_out([&own, &other]), [false, true]);
+        let eva = site.admin_session("eva", "3");
+        site.end_as(Some(&eva), "hans");
+        assert_eq!(site.signed_out([&own, &eva]), [true, false]);
+        // A request that was admitted just before.
+        site.end_as(Some(&own), "hans");
+        assert_eq!(site.signed_out([&own]), [true]);
+    }
+
+    a_bulk_change_signs_out_the_whole_resolver_in_few_records(site) {
+        site.with_administrators();
+        let (own, eva) = (site.admin_session("hans", "1"), site.admin_session("eva", "2"));
+        let token = site.state.token("H1");
+        for number in 0..1001 {
+            let serial = format!("B{number}");
+            site.state.put(Key::Token(serial.as_str().into()), Record::Token(token.clone()));
+            site.state.change_token(&serial, |token| token.owner.as_mut().unwrap().user_id = serial.as_str().into());
+        }
+        site.state.caller.session = Some(own.clone());
+        site.set_active("B*", false);
+        assert_eq!(site.signed_out([&own, &eva]), [false, true]);
+    }
+
+    nothing_is_stored_for_users_or_while_an_older_version_is_a_member(site) {
+        site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
+        let key = Key::SignedOut(site.state.token("H1").owner.as_ref().unwrap().key_text());
+        site.set_active("H1", false);
+        site.with_administrators();
+        site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL - 1));
+        site.set_active("H1", false);
+        assert!(site.state.run(&EndSessions { user: UserParams::login("hans@linotp_admins") }).is_err());
+        assert!(site.state.record(&key).is_none());
+        site.with_administrators();
+        site.set_active("H1", false);
+        assert!(site.state.record(&key).is_some());
+    }
+}
