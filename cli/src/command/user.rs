@@ -1,5 +1,7 @@
 //! `tessera user`: users as the resolvers know them.
 
+mod end_sessions;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -9,6 +11,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, UserRow, UsersPreview};
 
+use self::end_sessions::EndSessions;
 use super::connection::Connection;
 use super::prompt::Consent;
 use super::resolver::{name_of, names_of};
@@ -38,6 +41,11 @@ pub(crate) enum User {
         otherwise."
     )]
     Import(Import),
+    /// Ends all sessions of a user or an administrator.
+    #[command(
+        after_help = "Examples:\n  tessera user end-sessions alice --realm demo\n  tessera user end-sessions eve --realm linotp_admins"
+    )]
+    EndSessions(EndSessions),
 }
 
 #[derive(Args, Debug)]
@@ -277,6 +285,10 @@ impl User {
         let connected = connection.connect().await?;
         let list = match self {
             Self::List(list) => list,
+            Self::EndSessions(end) => {
+                end.run(&connected.client, connection.format()).await?;
+                return connected.finish();
+            }
             Self::Import(import) => {
                 import.run(&connected.client, connection.format()).await?;
                 return connected.finish();

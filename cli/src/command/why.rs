@@ -103,6 +103,8 @@ fn answer(found: &Diagnosis) -> String {
         "unknown_user" => "no user store of the realm knows the login",
         "ambiguous_user" => "several users of the realm have this login",
         "silent_store" => "a user store does not answer; `tessera resolver test` says why",
+        "account_disabled" => "the account is disabled in Active Directory",
+        "account_expired" => "the account has expired in Active Directory",
         other => other,
     };
     format!("{who} cannot log in: {why}")

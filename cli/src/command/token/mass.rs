@@ -5,7 +5,7 @@ use std::io::IsTerminal as _;
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, ClientError, ShowRequest, TokenSelector};
+use tessera_client::{Client, ClientError, ShowRequest, TokenSelector, UserRef};
 
 use super::many::{self, NAMED_MAX};
 use super::search::{self, FoundTokens};
@@ -125,14 +125,41 @@ impl Which {
         if self.is_listed(change) {
             return self.run_listed(client, format, change).await;
         }
+        self.run_at_once(client, format, change).await
+    }
+
+    async fn run_at_once(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
+        let also = if self.blocked_user(change).is_some() {
+            "; any sessions and links of the user have ended"
+        } else {
+            ""
+        };
         let which = TokenSelector { serial: self.serial, user: self.owner.user() };
         let changed = change.request(client, &which).await?;
-        anyhow::ensure!(changed > 0, "no token {}", change.done());
+        anyhow::ensure!(changed > 0, "no token {}{also}", change.done());
         tell(format, change.done(), changed)
+    }
+
+    /// The user from whom the command takes all tokens, and whose sessions have to end even if there is no active token.
+    fn blocked_user(&self, change: Change) -> Option<UserRef> {
+        let takes_away = matches!(change, Change::Disable | Change::Remove | Change::Unassign);
+        // Unassigning always lists the tokens, so the selection is judged as that of a removal.
+        self.owner.user().filter(|_| {
+            takes_away && !self.dry_run && self.serial.is_none() && !self.is_filter(Change::Remove)
+        })
     }
 
     async fn run_listed(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
         let serials = self.list(client, change).await?;
+        let blocked = self.blocked_user(change);
+        if serials.is_empty()
+            && let Some(user) = &blocked
+        {
+            if change != Change::Unassign {
+                return self.run_at_once(client, format, change).await;
+            }
+            end_sessions(client, user).await;
+        }
         anyhow::ensure!(!serials.is_empty(), "no token fits, none {}", change.done());
         if self.dry_run {
             return match format {
@@ -146,6 +173,15 @@ impl Which {
         }
         if !self.yes && !confirmed(&serials, change)? {
             anyhow::bail!("nothing was changed");
+        }
+        match &blocked {
+            Some(user) if change == Change::Unassign => end_sessions(client, user).await,
+            Some(user) => {
+                let which = TokenSelector { serial: None, user: Some(user.clone()) };
+                let changed = usize::try_from(change.request(client, &which).await?)?;
+                return many::report(format, change.done(), changed, &Vec::new());
+            }
+            None => {}
         }
         let total = serials.len();
         let changed = |serial: String| {
@@ -197,6 +233,15 @@ impl Which {
     }
 }
 
+/// Ends the sessions of a user whose tokens are unassigned: `/admin/unassign` takes no user.
+///
+/// The sessions also end with any active token, so a failure, such as a missing right, is only reported.
+async fn end_sessions(client: &Client, user: &UserRef) {
+    if let Err(problem) = client.end_sessions(user).await {
+        output::note(&format!("failed to end the sessions of {}: {problem}", user.login));
+    }
+}
+
 pub(super) fn tokens(number: usize) -> String {
     if number == 1 { "1 token".to_owned() } else { format!("{number} tokens") }
 }
@@ -231,6 +276,18 @@ mod tests {
         let owner = OwnerOptions { owner: owner.map(str::to_owned), realm: None };
         let serial = serial.map(str::to_owned);
         Which { serial, owner, filter: None, token_type: None, dry_run: false, yes: false }
+    }
+
+    #[test]
+    fn taking_all_tokens_of_one_user_blocks_the_user() {
+        let alice = || which(None, Some("alice"));
+        for change in [Change::Disable, Change::Remove, Change::Unassign] {
+            assert!(alice().blocked_user(change).is_some());
+            assert!(which(None, Some("a*")).blocked_user(change).is_none());
+            assert!(Which { dry_run: true, ..alice() }.blocked_user(change).is_none());
+            assert!(Which { token_type: Some("sms".to_owned()), ..alice() }.blocked_user(change).is_none());
+        }
+        assert!(alice().blocked_user(Change::Reset).is_none());
     }
 
     #[test]

@@ -1,0 +1,31 @@
+//! `tessera user end-sessions`: signs a user out everywhere.
+
+use clap::Args;
+use serde_json::json;
+use tessera_client::{Client, EndedSessions, UserRef};
+
+use crate::output::{self, Format};
+
+#[derive(Args, Debug)]
+pub(crate) struct EndSessions {
+    /// Login of the user
+    #[arg(value_name = "LOGIN")]
+    owner: String,
+    /// The user's realm; the default realm if not given
+    #[arg(long)]
+    realm: Option<String>,
+}
+
+impl EndSessions {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let user = UserRef { login: self.owner, realm: self.realm, resolver: None };
+        let EndedSessions { sessions, links, administrator, .. } = client.end_sessions(&user).await?;
+        let also = if administrator { ", also as an administrator" } else { "" };
+        let text = format!("{} is signed out{also}; self-service sessions ended: {sessions}", user.login);
+        output::result(
+            format,
+            &text,
+            &json!({ "sessions": sessions, "links": links, "administrator": administrator }),
+        )
+    }
+}
