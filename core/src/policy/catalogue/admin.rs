@@ -6,7 +6,7 @@ use crate::policy::scope::Scope::Admin;
 actions! { DEFINITIONS in Admin;
     /// Administrators may enable tokens.
     ENABLE: bool = "enable";
-    /// Administrators may disable tokens.
+    /// Administrators may disable tokens and end the sessions of users.
     DISABLE: bool = "disable";
     /// Administrators may remove tokens.
     REMOVE: bool = "remove";
