@@ -328,11 +328,7 @@ async fn answer(
         return plain_page(StatusCode::FORBIDDEN, "The form was sent by another site.");
     }
     let (mut parts, body) = request.into_parts();
-    let path = match path_elements(endpoint, &mut parts).await {
-        Ok(path) => path,
-        Err(page) => return page,
-    };
-    let (params, _room) = match read(shared, endpoint, &parts, body).await {
+    let (path, params, _room) = match read(shared, endpoint, &mut parts, body).await {
         Ok(read) => read,
         Err(page) => return page,
     };
@@ -406,13 +402,14 @@ async fn permit(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The parameters of a request and the room they take, or an error page if they cannot be read.
+/// The path elements and parameters of a request and the room they take, or an error page if they cannot be read.
 async fn read(
     shared: &Shared,
     endpoint: &Endpoint,
-    parts: &Parts,
+    parts: &mut Parts,
     body: Body,
-) -> Result<(Params, Room), Reply> {
+) -> Result<(Vec<(String, String)>, Params, Room), Reply> {
+    let path = path_elements(endpoint, parts).await?;
     // Clients without a session get the small body limit.
     let takes = if endpoint.takes == Takes::File && admission::is_known(shared, parts) {
         Takes::File
@@ -428,7 +425,7 @@ async fn read(
     })?;
     let kind = BodyKind::of(parts.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()));
     let params = by_length(body.len(), || decode(parts.uri.query(), kind, &body.whole()));
-    Ok((params.map_err(error::malformed)?, room))
+    Ok((path, params.map_err(error::malformed)?, room))
 }
 
 /// The path elements named by the route, or an error page if they are not text.

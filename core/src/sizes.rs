@@ -6,7 +6,7 @@
 
 use crate::decision::Refusal;
 use crate::record::{
-    GatewayCredential, InfoValue, Key, Parameter, Pin, Record, SettingValue, TokenInfo, TokenV1,
+    GatewayCredential, InfoValue, Key, Parameter, Pin, Record, ResolverV1, SettingValue, TokenInfo, TokenV1,
 };
 use crate::secret::Sealed;
 use crate::view::View;
@@ -59,7 +59,7 @@ fn check(new: &dyn Fn(Visit<'_>), stored: &dyn Fn(Visit<'_>)) -> Result<(), Refu
         }
         let mut was_as_long = false;
         stored(&mut |stored_name, stored_length, _| {
-            was_as_long |= stored_name == name && stored_length >= length
+            was_as_long |= stored_name == name && stored_length >= length;
         });
         if !was_as_long {
             let problem = format!("it has {length} bytes, and the limit is {limit}");
@@ -85,17 +85,7 @@ fn texts(key: &Key, record: &Record, visit: Visit<'_>) {
         Record::Realm(realm) => {
             visit("resolvers", realm.resolvers.iter().map(|spec| spec.as_str().len()).sum(), TEXT_MAX);
         }
-        Record::Resolver(resolver) => {
-            // The users of a managed resolver are among its parameters, and have a limit of their own.
-            let limit = if resolver.readonly { usize::MAX } else { ENCODED_MAX };
-            for (name, value) in &resolver.parameters {
-                visit("name of a parameter", name.len(), NAME_MAX);
-                match value {
-                    Parameter::Plain(text) => visit(name, text.len(), limit),
-                    Parameter::Secret(sealed) => visit(name, length(sealed), limit),
-                }
-            }
-        }
+        Record::Resolver(resolver) => resolver_texts(resolver, visit),
         Record::Setting(setting) => {
             let name = if let Key::Setting(name) = key { name.as_str() } else { "value" };
             match &setting.value {
@@ -144,6 +134,18 @@ fn texts(key: &Key, record: &Record, visit: Visit<'_>) {
         | Record::CachedLogin(_)
         | Record::Quota(_)
         | Record::SignedOut(_) => {}
+    }
+}
+
+fn resolver_texts(resolver: &ResolverV1, visit: Visit<'_>) {
+    // The users of a managed resolver are among its parameters, and have a limit of their own.
+    let limit = if resolver.readonly { usize::MAX } else { ENCODED_MAX };
+    for (name, value) in &resolver.parameters {
+        visit("name of a parameter", name.len(), NAME_MAX);
+        match value {
+            Parameter::Plain(text) => visit(name, text.len(), limit),
+            Parameter::Secret(sealed) => visit(name, length(sealed), limit),
+        }
     }
 }
 

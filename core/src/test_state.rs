@@ -219,6 +219,21 @@ impl TestState {
         self.put(Key::FormatLevel, Record::FormatLevel(level));
     }
 
+    /// Fails if a transaction reads or writes a key that a member of the cluster's format level cannot decode.
+    fn assert_readable_by_members(&self, txn: &Txn) {
+        let level = self.record(&Key::FormatLevel).map(|slot| slot.record);
+        if matches!(level, Some(Record::FormatLevel(GUARDS_LEVEL..))) {
+            return;
+        }
+        let read = txn.expects.iter().filter_map(|read| match &read.dependency {
+            Dependency::Record(key) => Some(key),
+            Dependency::Index(_) => None,
+        });
+        for key in read.chain(txn.writes.iter().map(|(key, _)| key)) {
+            assert!(*key < Key::ChallengeOrigin("".into()), "{key:?} needs format level {GUARDS_LEVEL}");
+        }
+    }
+
     /// Stores a record outside of any request.
     pub(crate) fn put(&mut self, key: Key, record: Record) {
         self.write(vec![(key, Some(record))]);
@@ -336,7 +351,10 @@ impl TestState {
                 answers: &answers,
             };
             match decide(self, configuration.clone(), facts, request) {
-                Step::Done(decision) => return decision,
+                Step::Done(decision) => {
+                    self.assert_readable_by_members(&decision.txn);
+                    return decision;
+                }
                 Step::Defect(defect) => panic!("defect: {defect}"),
                 Step::Ask(questions) => {
                     self.asked_at_once = self.asked_at_once.max(questions.len());

@@ -137,7 +137,7 @@ async fn act(call: &Call, user: &UserParams, action: &str, page: &str) -> Result
         "enable" => call.run_as("admin/enable", SetActive { selection, active: true }).await.map(drop)?,
         "block" => call.run_as("admin/disable", SetActive { selection, active: false }).await.map(drop)?,
         "sign-out" => {
-            call.run_as("admin/endsessions", EndSessions { user: selection.user }).await.map(drop)?
+            call.run_as("admin/endsessions", EndSessions { user: selection.user }).await?;
         }
         _ => return Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
     }

@@ -316,40 +316,45 @@ impl User {
                 output::note("Users whose tokens you may not see are listed too, as if they had none.");
             }
         }
-        match connection.format() {
-            Format::Json => {
-                let users: Vec<Value> = users
-                    .iter()
-                    .map(|user| {
-                        json!({
-                            "username": user.username,
-                            "userid": user.userid,
-                            "givenname": user.givenname,
-                            "surname": user.surname,
-                            "email": user.email,
-                            "phone": user.phone,
-                            "mobile": user.mobile,
-                            "description": user.description,
-                            "resolver": user.resolver,
-                        })
-                    })
-                    .collect();
-                output::json(&users)?;
-            }
-            Format::Text => {
-                let rows = users.iter().map(|user| {
-                    let name = format!("{} {}", user.givenname, user.surname).trim().to_owned();
-                    vec![
-                        user.username.clone(),
-                        user.userid.clone(),
-                        name,
-                        user.email.clone(),
-                        names_of(std::slice::from_ref(&user.resolver)),
-                    ]
-                });
-                output::table(&["LOGIN", "ID", "NAME", "EMAIL", "RESOLVER"], rows);
-            }
-        }
+        print_users(&users, connection.format())?;
         connected.finish()
     }
+}
+
+fn print_users(users: &[UserRow], format: Format) -> anyhow::Result<()> {
+    match format {
+        Format::Json => {
+            let users: Vec<Value> = users
+                .iter()
+                .map(|user| {
+                    json!({
+                        "username": user.username,
+                        "userid": user.userid,
+                        "givenname": user.givenname,
+                        "surname": user.surname,
+                        "email": user.email,
+                        "phone": user.phone,
+                        "mobile": user.mobile,
+                        "description": user.description,
+                        "resolver": user.resolver,
+                    })
+                })
+                .collect();
+            output::json(&users)?;
+        }
+        Format::Text => {
+            let rows = users.iter().map(|user| {
+                let name = format!("{} {}", user.givenname, user.surname).trim().to_owned();
+                vec![
+                    user.username.clone(),
+                    user.userid.clone(),
+                    name,
+                    user.email.clone(),
+                    names_of(std::slice::from_ref(&user.resolver)),
+                ]
+            });
+            output::table(&["LOGIN", "ID", "NAME", "EMAIL", "RESOLVER"], rows);
+        }
+    }
+    Ok(())
 }

@@ -92,7 +92,8 @@ pub(crate) struct Word {
 /// The reason of somebody who has not tried to log in.
 const ALARM: &str = "unknown_trigger";
 
-fn is_free(info: &TokenInfo) -> bool {
+/// Whether a token is for privacyIDEA's app.
+pub(crate) fn is_free(info: &TokenInfo) -> bool {
     token_info::text(info, APP) == Some(FREE)
 }
 

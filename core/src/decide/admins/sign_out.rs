@@ -60,6 +60,10 @@ pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
 
 /// The time for a sign-in or a sign-out: now, but after the last sign-out even if the clocks of two nodes differ.
 pub(crate) fn next_time(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
+    // The keys that a decision reads travel in the log, so older members must know them.
+    if format_level(cx) < GUARDS_LEVEL {
+        return cx.facts.now;
+    }
     let last = last_sign_out(&mut |key| cx.view.get(key), owner);
     last.map_or(cx.facts.now, |last| cx.facts.now.max(UnixMillis(last.0.saturating_add(1))))
 }

@@ -87,6 +87,7 @@ cases! {
         site.set_active("H1", false);
         site.with_administrators();
         site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL - 1));
+        assert_eq!(site.admin_session("hans", "1").began_at, site.state.now);
         site.set_active("H1", false);
         assert!(site.state.run(&EndSessions { user: UserParams::login("hans@linotp_admins") }).is_err());
         assert!(site.state.record(&key).is_none());

@@ -114,14 +114,12 @@ impl Person<'_> {
                 "Mehrere Personen des Realms haben dieses Login.",
             ),
             Reason::SilentStore => ("A user store does not answer.", "Eine Benutzerquelle antwortet nicht."),
-            Reason::AccountDisabled => (
-                "The account is disabled in Active Directory.",
-                "Das Konto ist im Active Directory deaktiviert.",
-            ),
-            Reason::AccountExpired => (
-                "The account has expired in Active Directory.",
-                "Das Konto ist im Active Directory abgelaufen.",
-            ),
+            Reason::AccountDisabled => {
+                ("The directory account is disabled.", "Das Verzeichniskonto ist deaktiviert.")
+            }
+            Reason::AccountExpired => {
+                ("The directory account has expired.", "Das Verzeichniskonto ist abgelaufen.")
+            }
         };
         language.say(english, german).to_owned()
     }

@@ -31,7 +31,7 @@ impl Preference {
         let mut preference = Self { all: login.is_second_step && entry.is_self_service(), types: Vec::new() };
         match login.auth.user {
             Some(user) => {
-                preference.add(value_at(cx, entry, &CHALLENGE_RESPONSE, Who::user(user))?.as_deref())
+                preference.add(value_at(cx, entry, &CHALLENGE_RESPONSE, Who::user(user))?.as_deref());
             }
             None => {
                 for realm in realms_concerned(cx, serials) {

@@ -6,6 +6,8 @@ use super::finding::{Finding, Tokens};
 use crate::decide::tokens::first_code::is_awaited;
 use crate::record::{Key, PAIRING, Record, TokenInfo, TokenType, TokenV1};
 use crate::state::StateRead;
+use crate::token::phone::pairing::PAIRING_UNTIL;
+use crate::token::push;
 use crate::token_info;
 
 /// A finding names at most this many tokens.
@@ -26,8 +28,8 @@ pub(super) fn is_second_factor(token: &TokenV1) -> bool {
 /// Whether a `qr` or `push` token waits for LinOTP's app without a deadline, as earlier versions left it.
 fn pairs_for_ever(info: &TokenInfo) -> bool {
     matches!(token_info::text(info, PAIRING), Some("pairing_url_sent" | "unpaired"))
-        && token_info::text(info, "push_app") != Some("privacyidea")
-        && !info.contains_key("pairing_until")
+        && !push::is_free(info)
+        && !info.contains_key(PAIRING_UNTIL)
 }
 
 /// Reads all tokens. `names_serials` must be false unless the caller may list them: the serial is the only secret of an old

@@ -3,7 +3,6 @@
 use tessera_core::decide::login::plugin::PollTransaction;
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
 use tessera_core::decide::login::validate::CheckSerial;
-use tessera_core::txn::Dependency;
 
 use super::*;
 use crate::policies::site::{O, answer, request};
@@ -254,8 +253,9 @@ fn a_challenge_from_before_the_upgrade_can_be_answered_after_it() {
     assert_eq!([(); 2].map(|()| site.state.run(&collect).unwrap().accepted), [true, false]);
 }
 
+/// The test state checks that no key of level 5 is used below that level.
 #[test]
-fn members_of_the_previous_format_level_get_no_record_that_they_cannot_read() {
+fn challenges_work_with_members_of_the_previous_format_level() {
     let mut site = site();
     site.state.set_level(4);
     site.add_phone("r1");
@@ -263,14 +263,6 @@ fn members_of_the_previous_format_level_get_no_record_that_they_cannot_read() {
     let id = transaction(&site.verdict("hans", PIN));
     let code = site.received_code();
     for check in [request("hans", PIN), answer("hans", &code, &id)] {
-        let decision = site.state.decide(&check);
-        assert_ne!(decision.reply.unwrap(), Verdict::default());
-        // What a transaction has read travels in the log too.
-        let read = decision.txn.expects.iter().filter_map(|read| match &read.dependency {
-            Dependency::Record(key) => Some(key),
-            Dependency::Index(_) => None,
-        });
-        let newest = read.chain(decision.txn.writes.iter().map(|(key, _)| key)).max().unwrap();
-        assert!(*newest < Key::ChallengeOrigin("".into()), "{newest:?}");
+        assert_ne!(site.state.decide(&check).reply.unwrap(), Verdict::default());
     }
 }

@@ -19,7 +19,8 @@ const STEPS: usize = 60;
 
 #[test]
 fn a_password_alone_gets_no_one_in() {
-    let worlds = std::env::var("TESSERA_MODEL_WORLDS").map_or(WORLDS, |number| number.parse().unwrap());
+    let worlds = std::env::var_os("TESSERA_MODEL_WORLDS")
+        .map_or(WORLDS, |number| number.to_str().unwrap().parse().unwrap());
     let mut reached = std::collections::BTreeSet::new();
     for seed in 0..worlds {
         let mut world = World::draw(seed);

@@ -48,7 +48,7 @@ impl Thief {
         check.user.res_conf =
             world.pick(&[None, None, None, Some("res1"), Some("mirror")]).map(str::to_owned);
         let entry = world.pick(&LOGINS);
-        self.send(world, entry, check);
+        self.send(world, entry, &check);
     }
 
     fn go_on(&mut self, world: &mut World) {
@@ -64,14 +64,14 @@ impl Thief {
             check.user = UserParams::login(world.pick(&["hans", "hans@office", "hans@wifi", "hans@lab"]));
             check = world.calling(check);
         }
-        self.send(world, entry, check);
+        self.send(world, entry, &check);
         if self.seeds.is_empty() {
             let is_valid = world.site.is_valid(&id);
             world.require(!is_valid, "a client that polls lets the thief in");
         }
     }
 
-    fn send(&mut self, world: &mut World, entry: EntryPoint, check: Check) {
+    fn send(&mut self, world: &mut World, entry: EntryPoint, check: &Check) {
         let (user, pass) = (&check.user, check.pass.as_ref().unwrap().expose());
         world.tell(format!("thief sends {pass:?} as {user:?} to {entry:?} for {:?}", check.transaction_id));
         let (rows, verdict) = (world.site.state.audit.len(), world.site.log_in_at(entry, check.clone()));
@@ -147,7 +147,7 @@ impl Thief {
             return;
         }
         let foreign = world.calling(answer("hans", code, &transaction(&opened)));
-        self.send(world, entry, foreign);
+        self.send(world, entry, &foreign);
         if world
             .site
             .from("203.0.113.66")
