@@ -55,9 +55,10 @@ pub(crate) async fn remote_tokens(site: &mut Site, second: &mut Site) {
     site.turn += 1;
     site.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
     site.check("hans", &with_pin("000000"), false).await;
-    assert_eq!((site.fail_count("U1").await, second.fail_count("T1").await), (json!(2), json!(2)));
+    // Only the server that checks the OTPs can tell the repeated one from a wrong one.
+    assert_eq!((site.fail_count("U1").await, second.fail_count("T1").await), (json!(2), json!(1)));
     site.check("hans", &format!("wrong{}", SECOND_OTPS[1]), false).await;
-    assert_eq!(second.fail_count("T1").await, 2, "without the PIN nobody is asked");
+    assert_eq!(second.fail_count("T1").await, 1, "without the PIN nobody is asked");
     site.check("hans", &with_pin(SECOND_OTPS[1]), true).await;
 
     // The second cluster checks the PIN as well, which is 1234 there.

@@ -29,6 +29,7 @@ struct Frozen {
     path: &'static str,
     key: &'static str,
     token: &'static str,
+    secrets: u64,
     counts: &'static [(&'static str, u64)],
 }
 
@@ -39,6 +40,7 @@ const LEVEL_1: Frozen = Frozen {
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1.backup"),
     key: "dd4ae99e252fea37f7cfc8b0b89b854dcc9ea722f8265a5ecccfb900066880ce",
     token: "GOLDH1",
+    secrets: 6,
     counts: &[
         ("administrators", 1),
         ("cluster secrets", 2),
@@ -57,6 +59,7 @@ const LEVEL_3: Frozen = Frozen {
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-3.backup"),
     key: "49bd6919593e45bc1bc6f11e854ae65e7d81ed83239d1955f19c12e1a5e21852",
     token: "GOLDH3",
+    secrets: 6,
     counts: &[
         ("administrators", 1),
         ("cluster secrets", 3),
@@ -64,6 +67,29 @@ const LEVEL_3: Frozen = Frozen {
         ("lists of nodes", 1),
         ("lists of upgrades", 1),
         ("policies", 1),
+        ("realms", 1),
+        ("resolvers", 1),
+        ("settings", 36),
+        ("token usages", 2),
+        ("tokens", 2),
+    ],
+};
+
+/// One node, with a RADIUS client.
+const LEVEL_4: Frozen = Frozen {
+    level: 4,
+    revision: 6,
+    path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-4.backup"),
+    key: "48ae2919a980271a83394ea448f5c442e888359f37d33edce719def21e188b10",
+    token: "GOLDH4",
+    secrets: 7,
+    counts: &[
+        ("RADIUS clients", 1),
+        ("administrators", 1),
+        ("cluster secrets", 3),
+        ("format levels", 1),
+        ("lists of nodes", 1),
+        ("lists of upgrades", 1),
         ("realms", 1),
         ("resolvers", 1),
         ("settings", 36),
@@ -109,7 +135,7 @@ async fn opens_whole(backup: &Frozen) -> (Node, tempfile::TempDir) {
     assert_eq!(content.counts, backup.counts.iter().copied().collect::<BTreeMap<_, _>>());
     assert_eq!(content.included_keys, Some(vec![KeyId(1)]));
     let [key] = content.keys.as_slice() else { panic!("{:?}", content.keys) };
-    assert_eq!((key.sealed, key.unreadable), (6, 0));
+    assert_eq!((key.sealed, key.unreadable), (backup.secrets, 0));
 
     let config = without_key(folder.path());
     assert!(restored_from(backup, &config, folder.path()).unwrap().wrote_key_file);
@@ -135,6 +161,14 @@ async fn a_backup_of_format_level_3_is_restored_by_this_version() {
     let (node, _folder) = opens_whole(&LEVEL_3).await;
     let policy = node.store().view().record(&Key::Policy("pins".into())).map(|slot| slot.record);
     assert!(matches!(policy, Some(Record::Policy(policy)) if &*policy.action == "challenge_response=hmac"));
+    node.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backup_of_format_level_4_is_restored_and_keeps_its_defaults() {
+    let (node, _folder) = opens_whole(&LEVEL_4).await;
+    let settings = &node.configuration().settings;
+    assert!(!settings.userservice_needs_factor() && !settings.restricts_passkey_origins());
     node.shutdown().await;
 }
 

@@ -117,7 +117,8 @@ async fn smspin_sends_an_sms_to_whoever_knows_the_pin() {
     let sent = server.post("/validate/smspin", "user=alice&pass=mypin").await;
     assert_eq!((sent.value(), &sent.json()["detail"]["message"]), (json!(true), &json!("sms submitted")));
     let again = server.post("/validate/smspin", "user=alice&pass=mypin").await;
-    assert_eq!(again.json()["detail"]["transactionid"], sent.json()["detail"]["transactionid"]);
+    assert_eq!(again.value(), true);
+    assert_ne!(again.json()["detail"]["transactionid"], sent.json()["detail"]["transactionid"]);
     let text = std::fs::read_to_string(&file).unwrap();
     let otp = text.strip_prefix("555:").unwrap();
     assert_eq!(server.post("/validate/check", &format!("user=alice&pass=mypin{otp}")).await.value(), true);

@@ -30,6 +30,8 @@ impl<'a> Browser<'a> {
         std::fs::write(file, users).unwrap();
         let admin = first.admin().await;
         first.realm(&admin).await;
+        // Most cases are about replies, and make their changes with the password alone, as LinOTP allows.
+        admin.post("/system/setConfig", "security.userservice_factor=False").await.value();
         Self { nodes, turn: Cell::new(0), cookie: RefCell::new(("none", String::new())), admin }
     }
 

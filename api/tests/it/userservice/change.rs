@@ -5,6 +5,18 @@ use serde_json::{Value, json};
 use super::browser::Browser;
 use crate::server::OTPS;
 
+pub(super) async fn a_change_needs_a_second_factor_unless_a_policy_waives_it(browser: &Browser<'_>) {
+    browser.admin.post("/system/setConfig", "security.userservice_factor=True").await.value();
+    browser.admin.enroll("OWN", "user=alice").await;
+    browser.allow("delete").await;
+    browser.sign_in().await;
+    let delete = || browser.post("delete", json!({ "serial": "OWN" }));
+    let (code, message, _) = delete().await.error();
+    assert!(code == 410 && message.contains("fresh second factor"), "{message}");
+    browser.allow("delete, fresh_factor=0").await;
+    assert_eq!(delete().await.value(), json!({ "delete token": 1 }));
+}
+
 pub(super) async fn each_change_needs_its_right_and_a_token_of_ones_own(browser: &Browser<'_>) {
     browser.admin.enroll("OWN", "user=alice").await;
     browser.admin.enroll("BOBS", "user=bob").await;

@@ -38,6 +38,7 @@ async fn signing_in() {
 async fn changing_tokens() {
     let cluster = Trio::start().await;
     everywhere(&cluster, change::each_change_needs_its_right_and_a_token_of_ones_own).await;
+    everywhere(&cluster, change::a_change_needs_a_second_factor_unless_a_policy_waives_it).await;
     everywhere(&cluster, change::tokens_are_taken_from_stock).await;
     everywhere(&cluster, change::tokens_are_listed_and_tried_and_leave_a_history).await;
 }

@@ -68,5 +68,6 @@ async fn three_nodes_agree_when_a_lock_ends() {
     for server in &trio.servers {
         assert_eq!(log_in(server, OTPS[1]).await, false, "it is used up at every node");
     }
-    assert_eq!(shown(&trio, &admin).await, vec![(Value::Null, json!(3)); 3]);
+    // The last accepted OTP counts no failure.
+    assert_eq!(shown(&trio, &admin).await, vec![(Value::Null, json!(0)); 3]);
 }

@@ -122,6 +122,7 @@ const CALLS: &[(&str, &str, &str)] = &[
     ("system/setconfig", "Settings changed", "Einstellungen geändert"),
     ("system/setdefault", "Settings changed", "Einstellungen geändert"),
     ("system/delconfig", "Setting removed", "Einstellung entfernt"),
+    ("system/doctor", "Checked for weaknesses", "Auf Schwachstellen geprüft"),
     ("system/getconfig", "Settings looked at", "Einstellungen angesehen"),
     ("system/setsupport", "Subscription installed", "Subskription eingespielt"),
     ("system/getsupportinfo", "Subscription looked at", "Subskription angesehen"),
