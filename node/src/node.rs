@@ -1,5 +1,7 @@
 //! A running node: its store, its keys, its connections to the outside world, and its background tasks.
 
+mod error;
+
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
@@ -18,7 +20,7 @@ use tessera_core::message::Outgoing;
 use tessera_core::secret::Keyring;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision, Txn};
-use tessera_raft::cluster::{CommitError, OpenError, State, Store};
+use tessera_raft::cluster::{CommitError, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
 use tessera_raft::job::keep_at;
 use tessera_raft::level::FORMAT_LEVEL;
@@ -26,16 +28,17 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
+pub use self::error::{Fatal, NotReady, StartError};
 use crate::admission::note_removal;
 use crate::certificates::Certificates;
 use crate::config::{NodeConfig, TimingProfile};
 use crate::keyring::NodeKeys;
-use crate::keys::{self, ClusterKeys, KeyCheck, KeyFileError};
+use crate::keys::{self, ClusterKeys, KeyCheck};
 use crate::lane::Lanes;
 use crate::metrics::NodeMetrics;
 use crate::retention::RetentionError;
 use crate::run::{ANSWER_TIMEOUT, Answered, Replica, RunDefect, RunError, Runner};
-use crate::tls::{self, NodeTls, TlsError};
+use crate::tls::{self, NodeTls};
 use crate::turns::{LongLists, Pinned, Turns};
 use crate::vitals::Vitals;
 use crate::{admission, audit, autopilot, background, file, outbox, retention, rotation, telemetry, upgrade};
@@ -67,75 +70,6 @@ impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Node({})", self.inner.config.node.id)
     }
-}
-
-/// Why a node does not start. The texts are for operators and contain no secret.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    /// The cluster key file.
-    #[error("the cluster key file cannot be used")]
-    Keys(#[from] KeyFileError),
-    /// The TLS files of the node.
-    #[error("the TLS files of the node cannot be used")]
-    Tls(#[from] TlsError),
-    /// The data folder, or the address for other nodes.
-    #[error("the store cannot be opened")]
-    Open(#[source] OpenError),
-    /// The key file is not that of this cluster.
-    #[error(transparent)]
-    WrongKeys(#[from] Fatal),
-    /// Two metrics have the same name.
-    #[error("the metrics cannot be set up")]
-    Metrics(#[from] prometheus::Error),
-}
-
-/// Why a running node must stop.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fatal {
-    /// The secrets of the cluster do not open with this node's keys.
-    #[error("the cluster key file is not that of this cluster: use the file of the other nodes")]
-    WrongKeys,
-    /// Secrets of the cluster are sealed under a key that this node does not hold.
-    #[error(
-        "the cluster key file lacks a key that secrets of the cluster are still sealed under: use the file of the \
-         other nodes"
-    )]
-    MissingKeys,
-    /// Replication has stopped for good: the disk failed, or an invariant is broken.
-    #[error("replication has stopped for good: see the errors above, most often the disk")]
-    ReplicationStopped,
-    /// The cluster does not admit this data directory; the text says why and what to do.
-    #[error("this node cannot take part in the cluster: {0}")]
-    NotAdmitted(String),
-    /// The node was removed from the cluster, as requested.
-    #[error("this node was removed from the cluster")]
-    Removed,
-}
-
-/// Why a node cannot serve requests now.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotReady {
-    /// It is being stopped.
-    #[error("the node is stopping")]
-    Stopping,
-    /// It is about to be removed from the cluster.
-    #[error("the node is leaving the cluster")]
-    Leaving,
-    /// It is not a member of a cluster yet.
-    #[error("the node is not a member of a cluster yet")]
-    NoCluster,
-    /// It has not caught up yet, and does not vote.
-    #[error("the node is catching up with the cluster and has no vote yet")]
-    NoVote,
-    /// No leader is known or about to be elected, or the leader has lost its majority.
-    #[error("no leader with a majority is known")]
-    NoLeader,
-    /// The first start of the cluster is not complete, or the node has not caught up with it.
-    #[error("the first start of the cluster is not complete on this node")]
-    FirstStart,
-    /// It cannot serve any more and is about to stop.
-    #[error(transparent)]
-    Failed(#[from] Fatal),
 }
 
 impl Node {
@@ -296,7 +230,7 @@ impl Node {
         permission: Permission,
         caller: &Caller,
     ) -> Result<Result<(), Refusal>, RunError> {
-        self.inner.runner.reply(&permission, caller).await
+        self.reply_locally(&permission, caller).await
     }
 
     /// What an administrator may do, as far as this node knows; works as [`Self::permits`] does.
@@ -304,7 +238,7 @@ impl Node {
     /// # Errors
     /// [`RunError`].
     pub async fn rights_of(&self, caller: &Caller) -> Result<Result<AdminView, Refusal>, RunError> {
-        self.inner.runner.reply(&OwnRights, caller).await
+        self.reply_locally(&OwnRights, caller).await
     }
 
     /// The reply to a request that changes nothing; works as [`Self::permits`] does.

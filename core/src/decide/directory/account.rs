@@ -37,7 +37,7 @@ impl Barred {
     pub(crate) fn of_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
         // The entries in an administrator's request may come from the user cache.
         if cx.may_remember() {
-            for owner in std::iter::once(&user.owner).chain(&user.also) {
+            for owner in user.owners() {
                 if let Some(barred) = Self::of_owner(cx, owner)? {
                     return Ok(Some(barred));
                 }

@@ -204,7 +204,7 @@ fn challenged_realm(
     Ok(None)
 }
 
-/// Whether the user may log in at all. Everybody whom the directory allows may, until a policy has the action.
+/// Whether the user may log in at all. Until a policy has the action, the directory alone decides.
 pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool, Stop> {
     if let Some(user) = visitor.known()
         && !account::allows(cx, user)?
@@ -297,7 +297,7 @@ fn success(user: Option<&KnownUser>, used: Option<UsedToken>) -> SuccessDetail {
             let attributes = user.entry.attributes.iter();
             attributes.map(|(name, value)| (name.clone(), filled(value))).collect()
         }),
-        is_admin: user.map(|user| user.realm.as_str() == ADMIN_REALM),
+        is_admin: user.map(KnownUser::is_administrator),
         token_type: used.as_ref().map(|used| used.token_type.stored_name().to_owned()),
         serial: used.map(|used| used.serial.to_string()),
     }

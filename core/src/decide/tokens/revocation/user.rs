@@ -12,7 +12,6 @@ use crate::decide::tokens::pending::{Origin, discard};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::ADMIN_REALM;
 use crate::user::Owner;
 
 /// `admin/endsessions`: signs a user out everywhere, also as an administrator. Tokens and the helpdesk's links keep working.
@@ -42,7 +41,7 @@ impl Request for EndSessions {
             Identified::Unknown(user) => return Err(Refusal::UnknownUser(user.login).into()),
             Identified::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
         };
-        if user.realm.as_str() == ADMIN_REALM && format_level(cx) < GUARDS_LEVEL {
+        if user.is_administrator() && format_level(cx) < GUARDS_LEVEL {
             let text = "the sessions of administrators can be ended once all nodes run this version";
             return Err(Refusal::Other(text.to_owned()).into());
         }
@@ -60,7 +59,7 @@ pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> 
 }
 
 fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: Links) -> Result<Ended, Stop> {
-    let owners: BTreeSet<Owner> = std::iter::once(&user.owner).chain(&user.also).cloned().collect();
+    let owners: BTreeSet<Owner> = user.owners().cloned().collect();
     let owners = identities::of(cx, owners)?;
     let keys = owners.iter().flat_map(|owner| cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
     let serials =

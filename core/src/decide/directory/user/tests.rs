@@ -1,0 +1,256 @@
+use super::*;
+use crate::context::Request;
+use crate::decide::sample::{add_admins, add_token, owner_of};
+use crate::facts::{Answer, Question};
+use crate::test_state::TestState;
+
+/// Identifies a user and lists their tokens and realms.
+struct Probe(UserParams);
+
+impl Request for Probe {
+    type Reply = (Identified, Vec<Serial>, Vec<RealmName>);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let identified = identify(cx, &self.0)?;
+        let Identified::Known(user) = &identified else {
+            return Ok((identified, Vec::new(), Vec::new()));
+        };
+        let tokens = tokens_of(cx, user)?;
+        let realms = realms_of(cx, &user.owner);
+        Ok((identified, tokens, realms))
+    }
+}
+
+fn params(user: &str, realm: &str, res_conf: &str) -> UserParams {
+    let some = |text: &str| Some(text.to_owned());
+    UserParams { user: user.to_owned(), realm: some(realm), res_conf: some(res_conf) }
+}
+
+fn directory() -> TestState {
+    let mut state = TestState::with_users();
+    state.add_user("staff", "alice@corp.example", "upn");
+    state.add_user("guests", "a@b", "ab");
+    state.add_user("guests", "CORP\\carol", "odd");
+    state
+}
+
+/// `user@realm#id` if known, `?user@realm` if unknown, `!user@realm` if ambiguous, `-` if none is named.
+fn outcome(identified: &Identified) -> String {
+    let realm = |user: &RequestUser| user.realm.as_ref().map_or(String::new(), ToString::to_string);
+    match identified {
+        Identified::NoUser => "-".to_owned(),
+        Identified::Unknown(user) => format!("?{}@{}", user.login, realm(user)),
+        Identified::Ambiguous(user) => format!("!{}@{}", user.login, realm(user)),
+        Identified::Known(user) => format!("{}@{}#{}", user.login, user.realm, user.owner.user_id),
+    }
+}
+
+#[track_caller]
+fn check(state: &mut TestState, params: UserParams, expected: &str) {
+    let shown = format!("{params:?}");
+    let (identified, ..) = state.run(&Probe(params)).unwrap();
+    assert_eq!(outcome(&identified), expected, "{shown}");
+}
+
+#[test]
+fn logins_are_split_and_completed_with_a_realm() {
+    let table = [
+        // 1. None of the parameters.
+        ("true", "", "", "", "-"),
+        ("true", "", "corp", "", "-"),
+        // 2. A realm parameter: no splitting, any case.
+        ("true", "alice", "corp", "", "alice@corp#u1"),
+        ("true", "alice", " CORP ", "", "alice@corp#u1"),
+        ("true", " alice ", "corp", "", "alice@corp#u1"),
+        ("true", "a@b", "lab", "", "a@b@lab#ab"),
+        ("true", "CORP\\carol", "lab", "", "CORP\\carol@lab#odd"),
+        ("true", "alice@corp", "corp", "", "?alice@corp@corp"),
+        ("true", "alice", "nowhere", "", "?alice@nowhere"),
+        ("true", "alice", "*", "", "?alice@*"),
+        // 3. Splitting at the last @, else at the first backslash.
+        ("true", "carol@lab", "", "", "carol@lab#u3"),
+        ("true", "carol@LAB", "", "", "carol@lab#u3"),
+        ("TRUE", "a@b@lab", "", "", "a@b@lab#ab"),
+        ("true", "LAB\\carol", "", "", "carol@lab#u3"),
+        ("true", "LAB\\CORP\\carol", "", "", "CORP\\carol@lab#odd"),
+        ("true", "alice@corp.example", "", "", "?alice@corp.example"),
+        ("true", "carol", "", "", "?carol@corp"),
+        ("true", "Alice", "", "", "?Alice@corp"),
+        // Blanks beside the login, which phones add.
+        ("true", "carol @lab", "", "", "carol@lab#u3"),
+        ("true", "carol@lab ", "", "", "carol@lab#u3"),
+        ("true", "lab\\carol ", "", "", "carol@lab#u3"),
+        ("true", " alice", "", "", "alice@corp#u1"),
+        ("false", "alice ", "", "", "alice@corp#u1"),
+        ("false", "carol @lab", "", "", "carol@lab#u3"),
+        ("true", "al ice", "", "", "?al ice@corp"),
+        ("true", "  ", "", "", "?@corp"),
+        // 4. The default realm.
+        ("true", "alice", "", "", "alice@corp#u1"),
+        ("true", "alice@", "", "", "alice@corp#u1"),
+        ("true", "@lab", "", "", "?@lab"),
+        // 5. A second reading where an @ is left.
+        ("true", "carol@lab@nowhere", "", "", "carol@lab#u3"),
+        ("true", "alice@nowhere@lab", "", "", "?alice@nowhere@lab"),
+        ("false", "alice@corp.example", "", "", "alice@corp.example@corp#upn"),
+        ("false", "carol@lab", "", "", "carol@lab#u3"),
+        ("false", "carol@nowhere", "", "", "?carol@nowhere@corp"),
+        ("false", "LAB\\carol", "", "", "?LAB\\carol@corp"),
+        ("false", "carol@lab", "corp", "", "?carol@lab@corp"),
+        ("1", "carol@lab", "", "staff", "?carol@lab@corp"),
+        // 6. resConf limits the look-up; brackets are dropped, any case.
+        ("true", "alice", "", "staff", "alice@corp#u1"),
+        ("true", "alice", "", "STAFF (useridresolver.Passwd)", "alice@corp#u1"),
+        ("true", "alice", "", "guests", "?alice@corp"),
+        ("true", "carol", "lab", "guests", "carol@lab#u3"),
+    ];
+    for (split, user, realm, res_conf, expected) in table {
+        let mut state = directory();
+        state.set("splitAtSign", split);
+        check(&mut state, params(user, realm, res_conf), expected);
+    }
+}
+
+/// `ü` is U+00FC, or U+0075 and U+0308 (Unicode Standard Annex 15). It is the same user, also in the audit trail.
+#[test]
+fn decomposed_letters_name_the_same_user() {
+    let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
+    for stored in [one, two] {
+        for typed in [one, two] {
+            let mut state = directory();
+            state.add_user("staff", stored, "u7");
+            check(&mut state, params(typed, "corp", ""), &format!("{one}@corp#u7"));
+            let row = state.last_audit();
+            assert_eq!((&*row.user, &*row.action_detail, &*row.info), (one, "", ""));
+        }
+    }
+    let mut state = directory();
+    check(&mut state, params(one, "corp", ""), &format!("?{one}@corp"));
+    check(&mut state, params(two, "corp", ""), &format!("?{one}@corp"));
+}
+
+#[test]
+fn without_default_realm_only_qualified_users_are_found() {
+    let mut state = directory();
+    state.set("DefaultRealm", "");
+    check(&mut state, params("alice", "", ""), "?alice@");
+    check(&mut state, params("alice@corp", "", ""), "alice@corp#u1");
+    check(&mut state, params("alice", "", "staff"), "alice@corp#u1");
+    check(&mut state, params("alice", "", "nobody"), "?alice@");
+}
+
+#[test]
+fn different_ids_in_two_resolvers_are_ambiguous() {
+    let mut state = TestState::with_users();
+    state.add_realm("both", &["staff", "guests"]);
+    state.add_user("guests", "alice", "u9");
+    check(&mut state, params("alice", "both", ""), "!alice@both");
+    check(&mut state, params("alice", "both", "guests"), "alice@both#u9");
+    assert_eq!(
+        Identified::Ambiguous(RequestUser { login: "alice".into(), realm: None }).known(),
+        Err(Refusal::AmbiguousUser("alice".into()))
+    );
+}
+
+/// The person logging in may be either of the two, and nobody can tell them apart.
+#[test]
+fn a_login_that_one_resolver_gives_to_two_users_is_refused_in_the_others_too() {
+    for resolvers in [["staff", "guests"], ["guests", "staff"]] {
+        let mut state = TestState::with_users();
+        state.add_realm("both", &resolvers);
+        let twins = state.directory.iter().map(|user| user.entry.clone()).take(2).collect();
+        let of_guests = |state: &mut TestState| {
+            let question = state.asked.iter().find(|question| {
+                matches!(question, Question::UserByLogin { resolver, .. }
+                        if resolver.spec == TestState::spec("guests"))
+            });
+            question.cloned().unwrap()
+        };
+        check(&mut state, params("alice", "both", ""), "alice@both#u1");
+        let question = of_guests(&mut state);
+        state.answers.push((question, Answer::Users(twins)));
+        check(&mut state, params("alice", "both", ""), "!alice@both");
+        check(&mut state, params("alice", "both", "staff"), "alice@both#u1");
+    }
+}
+
+/// Any of them may be down, and all of them together then take as long as one.
+#[test]
+fn all_resolvers_of_a_realm_are_asked_at_once() {
+    let mut state = TestState::with_users();
+    state.add_realm("all", &["staff", "guests", "others"]);
+    state.unavailable.extend(["guests", "others"].map(TestState::spec));
+    check(&mut state, params("alice", "all", ""), "alice@all#u1");
+    assert_eq!((state.asked.len(), state.asked_at_once), (3, 3));
+    // A name that can be written in two ways is looked up everywhere in both, or two people could be taken for one.
+    state.unavailable.clear();
+    state.asked.clear();
+    state.add_user("guests", "m\u{fc}ller", "u7");
+    check(&mut state, params("m\u{fc}ller", "all", ""), "m\u{fc}ller@all#u7");
+    assert_eq!(state.asked.len(), 6);
+    state.asked.clear();
+    check(&mut state, params("alice", "corp", ""), "alice@corp#u1");
+    assert_eq!(state.asked.len(), 1, "an ordinary login is one question");
+}
+
+#[test]
+fn same_id_in_two_resolvers_is_one_user_and_the_last_resolver_wins() {
+    let mut state = TestState::with_users();
+    state.add_realm("both", &["staff", "guests"]);
+    state.add_user("guests", "alice", "u1");
+    add_token(&mut state, "B", Some(("staff", "u1")), &["both"]);
+    add_token(&mut state, "A", Some(("guests", "u1")), &["both"]);
+    let (identified, tokens, _) = state.run(&Probe(params("alice", "both", ""))).unwrap();
+    let Identified::Known(user) = identified else { panic!("{identified:?}") };
+    assert_eq!(user.owner, owner_of("guests", "u1"));
+    assert_eq!(user.also, [owner_of("staff", "u1")]);
+    assert_eq!(tokens, [Serial::from("A"), Serial::from("B")]);
+}
+
+#[test]
+fn an_unavailable_resolver_is_passed_over_and_noted() {
+    let mut state = TestState::with_users();
+    state.add_realm("both", &["guests", "staff"]);
+    state.unavailable.insert(TestState::spec("guests"));
+    check(&mut state, params("alice", "both", ""), "alice@both#u1");
+    let detail = "Failed to connect to:useridresolver.PasswdIdResolver.IdResolver.guests, ";
+    assert_eq!(&*state.last_audit().action_detail, detail);
+    check(&mut state, params("carol", "both", ""), "?carol@both");
+    assert_eq!(&*state.last_audit().action_detail, detail);
+}
+
+#[test]
+fn tokens_of_a_user_are_those_in_its_realm_or_in_none() {
+    let mut state = TestState::with_users();
+    state.add_realm("second", &["staff"]);
+    add_token(&mut state, "T3", Some(("staff", "u1")), &[]);
+    add_token(&mut state, "T1", Some(("staff", "u1")), &["corp", "lab"]);
+    add_token(&mut state, "T2", Some(("staff", "u1")), &["lab"]);
+    add_token(&mut state, "T4", Some(("staff", "u2")), &["corp"]);
+    add_token(&mut state, "T5", Some(("guests", "u1")), &["corp"]);
+    let (_, tokens, realms) = state.run(&Probe(params("alice", "", ""))).unwrap();
+    assert_eq!(tokens, [Serial::from("T1"), Serial::from("T3")]);
+    assert_eq!(realms, [RealmName::from("corp"), RealmName::from("second")]);
+    let (_, tokens, _) = state.run(&Probe(params("alice", "second", ""))).unwrap();
+    assert_eq!(tokens, [Serial::from("T3")]);
+}
+
+#[test]
+fn the_audit_row_names_the_user_of_the_request() {
+    let mut state = TestState::with_users();
+    for (user, realm, expected) in
+        [("carol@LAB", "", ("carol", "lab")), ("nobody", "", ("nobody", "corp")), ("", "Lab", ("", "lab"))]
+    {
+        state.run(&Probe(params(user, realm, ""))).unwrap();
+        assert_eq!((&*state.last_audit().user, &*state.last_audit().realm), expected);
+    }
+}
+
+#[test]
+fn local_administrators_are_found_without_asking() {
+    let mut state = TestState::with_users();
+    add_admins(&mut state);
+    check(&mut state, params("root", "linotp_admins", ""), "root@linotp_admins#root");
+    check(&mut state, params("nobody", "linotp_admins", ""), "?nobody@linotp_admins");
+    assert!(state.asked.is_empty());
+}
