@@ -69,7 +69,7 @@ impl Findings {
     }
 }
 
-/// Begins the findings of a request, and says whose refusals it may add to: nobody's unless it allows guessing.
+/// Begins the findings of a request, and says whose refusals it may add to: none unless it allows guessing.
 pub(crate) fn begin(
     shared: &Shared,
     configuration: &Configuration,

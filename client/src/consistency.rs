@@ -110,7 +110,7 @@ impl Client {
         self.history(url, "from", from).await
     }
 
-    /// Has the cluster sign the newest row of its audit trail, and waits until the node at `url` has the signature.
+    /// Has the cluster sign the newest row of its audit log, and waits until the node at `url` has the signature.
     ///
     /// # Errors
     /// Same as [`Self::compare_states`].

@@ -42,7 +42,7 @@ pub(crate) fn check_writes(view: &View<'_>) -> Result<(), Refusal> {
     })
 }
 
-/// The same for one token, for requests that go on with other tokens after a refusal.
+/// The same for one token, for requests that continue with other tokens after a refusal.
 pub(crate) fn check_token(token: &TokenV1, stored: Option<&TokenV1>) -> Result<(), Refusal> {
     check(&|visit| token_texts(token, visit), &|visit| {
         if let Some(stored) = stored {

@@ -30,7 +30,7 @@ pub use tessera_raft::history::SearchResult;
 
 /// This many numbers take about a megabyte; callers that keep more for long take turns.
 const NUMBERS_MAX: u64 = 100_000;
-/// How backups appear in the audit trail: taken with the command, and in the browser.
+/// How backups appear in the audit log: taken with the command, and in the browser.
 const BACKUPS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 
 /// Why a search has no answer.
@@ -86,7 +86,7 @@ impl Node {
         Trail { node: self.clone(), history, head, key: self.audit_key() }
     }
 
-    /// When the last backup was taken; `None` if the audit trail on this node has none, or cannot be searched.
+    /// When the last backup was taken; `None` if the audit log on this node has none, or cannot be searched.
     pub async fn last_backup(&self) -> Option<UnixMillis> {
         let exactly = |column, texts: &[&str]| Condition {
             column,

@@ -39,9 +39,9 @@ pub(crate) async fn run<R: Request>(
     Ok(reply)
 }
 
-/// A request that stays undecided if it turns out to be about somebody beyond a limit.
+/// A request that stays undecided if it turns out to be about a user beyond a limit.
 ///
-/// So nobody learns whether a guess was right, and no OTP is used up for a withheld answer.
+/// So the caller does not learn whether a guess was right, and no OTP is used up for a withheld answer.
 struct Guarded<'a, R> {
     request: R,
     shared: &'a Shared,

@@ -60,7 +60,7 @@ pub struct Admitted {
     pub credential: Option<SecretText>,
     /// The administrator's id in the resolver.
     pub user_id: UserId,
-    /// When the administrator was admitted. A session counts as begun then.
+    /// When the administrator was admitted. The session starts at this time.
     pub at: UnixMillis,
 }
 

@@ -1,7 +1,7 @@
 //! Binds a transaction to the login that opened it.
 //!
 //! An answer has to come to the same entry point, for the same user and realm, from the same RADIUS client and station. The
-//! client's address may differ, because login servers run in pools: the id is a secret that only the opener was told.
+//! client's address may differ, because login servers run in pools: the id is a secret that only the opener received.
 //!
 //! A challenge has no origin if an administrator's enrollment made it, or if it is older than the format level.
 

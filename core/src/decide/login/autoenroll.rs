@@ -109,7 +109,7 @@ fn offered(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Optio
     Ok(if owned.permits(cx, user, &AUTOENROLLMENT)? { wanted(&written) } else { None })
 }
 
-/// Whether a token that a login has begun may be finished. It may not if the user has got a second factor since.
+/// Whether a token that a login has started may be finished. It may not if the user has got a second factor since.
 pub(crate) fn may_finish(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Enrollment::of(cx, user)?.any.permits(cx, user, &AUTOENROLLMENT)
 }

@@ -199,7 +199,7 @@ impl CheckPasskey {
         let challenge = if self.signs_text { base64url::encode(text.as_bytes()) } else { text };
         let question =
             match Question::for_login(cx, (&token, Who::user(user)), challenge, FIRST_FACTOR.to_owned()) {
-                // No signature was checked yet, so the reason is only for the audit trail.
+                // No signature was checked yet, so the reason is only for the audit log.
                 Err(Stop::Refuse(refusal)) => {
                     cx.note(&refusal.to_string());
                     return Ok(Verdict::default());

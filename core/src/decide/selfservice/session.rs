@@ -255,7 +255,7 @@ impl Session {
     }
 }
 
-/// The wanted one of these tokens, which the audit row then names.
+/// The requested one of these tokens, which the audit row then names.
 pub(super) fn pick(
     cx: &mut Context<'_>,
     tokens: Vec<(Serial, Arc<TokenV1>)>,

@@ -1,4 +1,4 @@
-//! Limits on what is sent to one user. The counters are replicated, so they hold for all nodes together.
+//! Limits on what is sent to one user. The counters are replicated, so they apply to all nodes together.
 
 use std::sync::Arc;
 

@@ -38,7 +38,7 @@ struct Revoked {
     devices: BTreeSet<Serial>,
 }
 
-/// Revokes what the tokens that a decision has changed stood for. Reads nothing if no token is revoked.
+/// Ends the sessions, links and cached logins of the tokens that a decision revokes. Reads nothing if no token is revoked.
 pub(crate) fn follow_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let mut revoked = Revoked::default();
     for TokenChange { serial, before, after } in cx.view.token_changes() {

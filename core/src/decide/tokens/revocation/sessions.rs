@@ -1,4 +1,4 @@
-//! Ends the sessions of users, and withdraws what these sessions have begun.
+//! Ends the sessions of users, and withdraws what these sessions have started.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -71,7 +71,7 @@ fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(K
     if is_recorded || has_sessions() { of_owner(cx, owner) } else { Vec::new() }
 }
 
-/// Removes the tokens that a user has begun to set up. A thief may know their seeds, and enabling all tokens of the user would
+/// Removes the tokens that a user has started to set up. A thief may know their seeds, and enabling all tokens of the user would
 /// activate them.
 ///
 /// The list is unrecorded: a session that begins a token meanwhile changes its own record, which is a precondition.
