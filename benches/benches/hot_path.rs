@@ -1,7 +1,7 @@
 //! The hot path of a login, piece by piece: opening a seed, the decision for one user, and
 //! applying its transaction to a state of 100,000 tokens.
 //!
-//! `cargo bench -p tessera-benches --bench hot_path`.
+//! `cargo bench -p tessera-benches --features criterion --bench hot_path`.
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a benchmark stops at the first surprise")]
 
 use std::collections::BTreeMap;

@@ -1,5 +1,5 @@
 //! Cost of policies for one `/validate/check`: all its look-ups, with 1,000 policies in the store.
-//! `cargo bench -p tessera-benches --bench policies`. The limit is 20 microseconds.
+//! `cargo bench -p tessera-benches --features criterion --bench policies`. The limit is 20 microseconds.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a benchmark stops at the first surprise")]
 
 use std::hint::black_box;

@@ -37,7 +37,6 @@ use tracing::Span;
 
 use self::job::Job;
 use crate::entropy::{self, NoEntropy};
-use crate::heap::in_place;
 use crate::keyring::NodeKeys;
 use crate::lane::Lanes;
 use crate::metrics::NodeMetrics;
@@ -262,7 +261,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         job: &'a mut Job<'_>,
         caller: &'a Caller,
     ) -> BoxFuture<'a, Result<Answered<(), S::State>, RunError>> {
-        in_place(|| self.run_job(job, caller))
+        Box::pin(self.run_job(job, caller))
     }
 
     async fn run_job(&self, job: &mut Job<'_>, caller: &Caller) -> Result<Answered<(), S::State>, RunError> {

@@ -30,20 +30,19 @@ where
     H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
     F: Future<Output = Result<Reply, Failure>> + Send + 'static,
 {
-    Box::new(move |call| tessera_node::in_place(|| handler(call)))
+    Box::new(move |call| Box::pin(handler(call)))
 }
 
 /// A route table under construction.
 pub(super) struct Table {
     pub(super) shared: Arc<Shared>,
     router: Router,
-    routes: Vec<Arc<Route>>,
     lines: Vec<Line>,
 }
 
 impl Table {
     pub(super) fn new(shared: &Arc<Shared>) -> Self {
-        Self { shared: shared.clone(), router: Router::new(), routes: Vec::new(), lines: Vec::new() }
+        Self { shared: shared.clone(), router: Router::new(), lines: Vec::new() }
     }
 
     pub(super) fn add<H, F>(
@@ -134,7 +133,6 @@ impl Table {
         let (guarded, has_pattern) = (limits::guards(path), path.contains('{'));
         let endpoint = Endpoint { methods, access, takes, doc, guarded, is_page, has_pattern, metrics };
         let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
-        self.routes.push(route.clone());
         let service = service_fn(move |request| routed(route.clone(), request).map(Ok::<_, Infallible>));
         self.router = self.router.route(path, any_service(service));
         if let Some(bare) = path.strip_suffix('/').filter(|bare| !bare.is_empty()) {
@@ -159,7 +157,7 @@ impl Table {
                 page.secured(https).header(request_id::HEADER, id.header()).into_response()
             }
         });
-        Routes::new(self.routes, router)
+        router.into()
     }
 }
 

@@ -92,7 +92,7 @@ async fn connections_are_kept_until_the_server_stops() {
     assert!(TcpStream::connect(address).await.is_err());
 }
 
-/// RFC 9110 section 9.3.2. Only HEAD passes through the router here.
+/// RFC 9110 section 9.3.2.
 #[tokio::test(flavor = "multi_thread")]
 async fn head_and_get_are_answered_with_the_same_fields() {
     let server = Server::start().await;
