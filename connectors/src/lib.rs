@@ -24,6 +24,7 @@ mod signing_key;
 #[path = "../tests/it"]
 #[allow(dead_code, clippy::wildcard_enum_match_arm, reason = "the integration tests use the rest of it")]
 mod test_servers {
+    pub(crate) mod clock;
     pub(crate) mod gateway;
     pub(crate) mod slapd;
     pub(crate) mod support;

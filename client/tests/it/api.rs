@@ -5,11 +5,11 @@ use tessera_client::{
     UserRef, passwd_resolver_spec,
 };
 
-use crate::server::{Answer, Server, error, ok, status, value};
+use crate::server::{Answer, Server, builder, error, ok, status, value};
 
 async fn asked(answer: Answer) -> (Server, Client) {
     let server = Server::start(move |_| answer.clone()).await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     (server, client)
 }
 
@@ -193,7 +193,7 @@ async fn a_passwd_resolver_is_created_or_updated() {
             _ => value("true"),
         })
         .await;
-        let client = Client::builder().url(&server.url).build().unwrap();
+        let client = builder().url(&server.url).build().unwrap();
         client.set_passwd_resolver("pwres", "/new").await.unwrap();
         assert_eq!(server.received()[1].body, sent);
     }

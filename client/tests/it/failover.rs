@@ -1,20 +1,20 @@
 //! Which requests are sent to a second node.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tessera_client::{CheckRequest, Client, ClientError, TokenSelector, UrlChoice};
 
-use crate::server::{Answer, Server, ok, status, value};
+use crate::server::{Answer, HANG_GUARD, Server, builder, ok, status, value};
 
 const TRUE: &str = r#"{"result": {"status": true, "value": true}, "id": 0}"#;
 
 fn client(urls: &[&str]) -> Client {
-    Client::builder().urls(urls.iter().copied()).timeout(Duration::from_secs(5)).build().unwrap()
+    builder().urls(urls.iter().copied()).build().unwrap()
 }
 
 #[tokio::test]
 async fn a_refused_connection_is_tried_at_the_next_node_even_for_validate() {
-    let down = Server::refused_url().await;
+    let down = Server::refused_url();
     let up = Server::start(|_| ok(TRUE)).await;
     let client = client(&[&down, &up.url]);
     for _ in 0..4 {
@@ -25,7 +25,7 @@ async fn a_refused_connection_is_tried_at_the_next_node_even_for_validate() {
 
 #[tokio::test]
 async fn with_all_nodes_down_the_error_names_a_node_and_no_otp() {
-    let down = Server::refused_url().await;
+    let down = Server::refused_url();
     let error = client(&[&down]).check(&CheckRequest::user("alice", "755224")).await.unwrap_err();
     assert!(matches!(&error, ClientError::Connect { url, .. } if *url == down), "{error}");
     assert!(!error.outcome_is_unknown());
@@ -90,7 +90,7 @@ async fn changes_are_not_repeated_after_503() {
 #[tokio::test]
 async fn the_503_of_one_node_outweighs_the_refusal_of_another() {
     let first = Server::start(|_| status(503, "")).await;
-    let down = Server::refused_url().await;
+    let down = Server::refused_url();
     let error = client(&[&first.url, &down]).list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::Status { code: 503 }), "{error}");
 }
@@ -99,11 +99,8 @@ async fn the_503_of_one_node_outweighs_the_refusal_of_another() {
 async fn a_silent_node_is_a_timeout_and_not_repeated() {
     let silent = Server::start(|_| Answer::Silence).await;
     let second = Server::start(|_| value("{}")).await;
-    let client = Client::builder()
-        .urls([&silent.url, &second.url])
-        .timeout(Duration::from_millis(200))
-        .build()
-        .unwrap();
+    let client =
+        builder().urls([&silent.url, &second.url]).timeout(Duration::from_millis(200)).build().unwrap();
     let error = client.list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::Timeout { .. }) && error.outcome_is_unknown(), "{error}");
     assert_eq!(second.received().len(), 0);
@@ -114,11 +111,9 @@ async fn a_silent_node_is_a_timeout_and_not_repeated() {
 async fn a_frozen_node_does_not_hold_up_what_others_can_tell() {
     let frozen = Server::start(|_| Answer::Silence).await;
     let second = Server::start(|_| value("{}")).await;
-    let client =
-        Client::builder().urls([&frozen.url, &second.url]).timeout(Duration::from_secs(60)).build().unwrap();
-    let begun = Instant::now();
-    assert_eq!(client.list_realms().await.unwrap(), Vec::new());
-    assert!(begun.elapsed() < Duration::from_secs(30));
+    let client = builder().urls([&frozen.url, &second.url]).timeout(100 * HANG_GUARD).build().unwrap();
+    let realms = tokio::time::timeout(HANG_GUARD, client.list_realms()).await;
+    assert_eq!(realms.expect("it waits for the frozen node").unwrap(), Vec::new());
     assert_eq!((frozen.received().len(), second.received().len()), (1, 1));
 }
 
@@ -126,7 +121,7 @@ async fn a_frozen_node_does_not_hold_up_what_others_can_tell() {
 async fn requests_go_round_robin_or_stay_with_one_node() {
     for (choice, expected) in [(UrlChoice::RoundRobin, (2, 2)), (UrlChoice::Pinned, (4, 0))] {
         let (first, second) = (Server::start(|_| ok(TRUE)).await, Server::start(|_| ok(TRUE)).await);
-        let client = Client::builder().urls([&first.url, &second.url]).url_choice(choice).build().unwrap();
+        let client = builder().urls([&first.url, &second.url]).url_choice(choice).build().unwrap();
         for _ in 0..4 {
             client.check(&CheckRequest::user("alice", "1")).await.unwrap();
         }
@@ -136,13 +131,10 @@ async fn requests_go_round_robin_or_stay_with_one_node() {
 
 #[tokio::test]
 async fn a_pinned_client_moves_on_when_its_node_is_gone_and_stays_there() {
-    let down = Server::refused_url().await;
+    let down = Server::refused_url();
     let (second, third) = (Server::start(|_| ok(TRUE)).await, Server::start(|_| ok(TRUE)).await);
-    let client = Client::builder()
-        .urls([&down, &second.url, &third.url])
-        .url_choice(UrlChoice::Pinned)
-        .build()
-        .unwrap();
+    let client =
+        builder().urls([&down, &second.url, &third.url]).url_choice(UrlChoice::Pinned).build().unwrap();
     for _ in 0..3 {
         client.check(&CheckRequest::user("alice", "1")).await.unwrap();
     }
@@ -153,7 +145,7 @@ async fn a_pinned_client_moves_on_when_its_node_is_gone_and_stays_there() {
 async fn health_is_asked_of_every_node() {
     let ready = Server::start(|_| ok("ok")).await;
     let learner = Server::start(|_| status(503, "no leader\n")).await;
-    let down = Server::refused_url().await;
+    let down = Server::refused_url();
     let found = client(&[&ready.url, &learner.url, &down]).readyz().await;
     let summary: Vec<_> =
         found.iter().map(|node| (node.healthy, node.message.as_str(), node.error.is_some())).collect();

@@ -2,7 +2,7 @@
 
 use tessera_client::{Client, ShowRequest, TokenSelector, UserRef};
 
-use crate::server::{Answer, Received, Server, error, ok, value};
+use crate::server::{Answer, Received, Server, builder, error, ok, value};
 
 fn of(user: &str, realm: &str) -> ShowRequest {
     ShowRequest { user: Some(user.to_owned()), realm: Some(realm.to_owned()), ..ShowRequest::default() }
@@ -16,7 +16,7 @@ fn page(serials: &[&str]) -> Answer {
 
 async fn asked(answer: impl Fn(&Received) -> Answer + Send + Sync + 'static) -> (Server, Client) {
     let server = Server::start(answer).await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     (server, client)
 }
 

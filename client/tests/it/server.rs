@@ -1,10 +1,20 @@
 //! A scripted HTTP/1.1 server on a free port: one handler function, every request recorded.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
+use tessera_client::{Client, ClientBuilder};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinHandle;
+
+/// After this time a test that still waits counts as hanging.
+pub(crate) const HANG_GUARD: Duration = Duration::from_secs(120);
+
+/// A builder with timeouts that a slow machine does not reach.
+pub(crate) fn builder() -> ClientBuilder {
+    Client::builder().connect_timeout(HANG_GUARD).timeout(HANG_GUARD)
+}
 
 /// A request as received.
 #[derive(Debug, Clone, Default)]
@@ -95,10 +105,13 @@ impl Server {
         self.received.lock().unwrap().clone()
     }
 
-    /// A URL where nobody listens.
-    pub(crate) async fn refused_url() -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        format!("http://{}", listener.local_addr().unwrap())
+    /// A URL where nobody listens. Its port stays bound as long as the process runs, so that no other test gets it.
+    pub(crate) fn refused_url() -> String {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let url = format!("http://{}", socket.local_addr().unwrap());
+        std::mem::forget(socket);
+        url
     }
 }
 

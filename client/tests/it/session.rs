@@ -1,8 +1,8 @@
 //! Login, cookies, CSRF.
 
-use tessera_client::{CheckRequest, Client, ClientError, Session, TokenSelector};
+use tessera_client::{CheckRequest, ClientError, Session, TokenSelector};
 
-use crate::server::{Answer, Received, Server, error, ok, status, value};
+use crate::server::{Answer, Received, Server, builder, error, ok, status, value};
 
 const CLEARED: &str = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/";
 
@@ -54,7 +54,7 @@ const SECOND: &str = "access_token_cookie=jwt-2; csrf_access_token=csrf-2";
 #[tokio::test]
 async fn the_session_is_sent_with_a_csrf_value_on_post_only_and_refreshed_by_any_reply() {
     let server = Server::start(server).await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     client.login("admin", "geheim & mehr").await.unwrap();
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
     client.show_tokens(&tessera_client::ShowRequest::default()).await.unwrap();
@@ -70,7 +70,7 @@ async fn the_session_is_sent_with_a_csrf_value_on_post_only_and_refreshed_by_any
 #[tokio::test]
 async fn a_refused_login_is_an_error_without_the_password() {
     let server = Server::start(server).await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     let error = client.login("admin", "falsch").await.unwrap_err();
     assert!(
         matches!(&error, ClientError::NotAuthenticated { message } if message == "Bad username or password")
@@ -82,11 +82,10 @@ async fn a_refused_login_is_an_error_without_the_password() {
 #[tokio::test]
 async fn a_session_goes_on_in_another_client_and_at_another_node() {
     let (first, second) = (Server::start(server).await, Server::start(server).await);
-    let session =
-        Client::builder().url(&first.url).build().unwrap().login("admin", "geheim & mehr").await.unwrap();
+    let session = builder().url(&first.url).build().unwrap().login("admin", "geheim & mehr").await.unwrap();
     let stored = serde_json::to_string(&session).unwrap();
     let session: Session = serde_json::from_str(&stored).unwrap();
-    let client = Client::builder().url(&second.url).session(session).build().unwrap();
+    let client = builder().url(&second.url).session(session).build().unwrap();
     client.disable_tokens(&TokenSelector::serial("A1")).await.unwrap();
     assert_eq!(cookie_of(&second.received()[0]), (Some(FIRST), Some("csrf-1")));
 }
@@ -98,7 +97,7 @@ async fn the_session_is_not_sent_to_validate() {
         _ => server(request),
     })
     .await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     client.login("admin", "geheim & mehr").await.unwrap();
     client.check(&CheckRequest::user("alice", "755224")).await.unwrap();
     assert_eq!(cookie_of(&server.received()[1]), (None, None));
@@ -107,7 +106,7 @@ async fn the_session_is_not_sent_to_validate() {
 #[tokio::test]
 async fn logout_forgets_the_session() {
     let server = Server::start(server).await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     client.login("admin", "geheim & mehr").await.unwrap();
     client.logout().await.unwrap();
     assert!(client.session().is_none());
@@ -120,7 +119,7 @@ async fn logout_forgets_the_session() {
 #[tokio::test]
 async fn an_expired_session_is_reported_as_not_authenticated() {
     let server = Server::start(|_| status(401, &error(-311, "Not authenticated"))).await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     let error = client.list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::NotAuthenticated { message } if message == "Not authenticated"));
 }

@@ -6,11 +6,11 @@ use rcgen::{CertifiedKey, generate_simple_self_signed};
 use rustls::ServerConfig;
 use rustls::crypto::ring;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
-use tessera_client::{Client, ClientError};
+use tessera_client::ClientError;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-use crate::server::{serve, value};
+use crate::server::{builder, serve, value};
 
 /// Starts a server with a self-signed certificate for `localhost`; returns its URL and the certificate.
 async fn start() -> (String, String) {
@@ -37,14 +37,14 @@ async fn start() -> (String, String) {
 #[tokio::test]
 async fn only_a_trusted_certificate_is_accepted() {
     let (url, pem) = start().await;
-    let trusting = Client::builder().url(&url).ca_certificate_pem(pem).build().unwrap();
+    let trusting = builder().url(&url).ca_certificate_pem(pem).build().unwrap();
     trusting.list_realms().await.unwrap();
-    let careless = Client::builder().url(&url).insecure(true).build().unwrap();
+    let careless = builder().url(&url).insecure(true).build().unwrap();
     careless.list_realms().await.unwrap();
-    let default = Client::builder().url(&url).build().unwrap();
+    let default = builder().url(&url).build().unwrap();
     let error = default.list_realms().await.unwrap_err();
     assert!(matches!(error, ClientError::Connect { .. }), "{error}");
     let (_, other) = start().await;
-    let elsewhere = Client::builder().url(&url).ca_certificate_pem(other).build().unwrap();
+    let elsewhere = builder().url(&url).ca_certificate_pem(other).build().unwrap();
     assert!(elsewhere.list_realms().await.is_err());
 }

@@ -2,11 +2,11 @@
 
 use tessera_client::{CheckRequest, Client, ClientError, Verdict};
 
-use crate::server::{Answer, Server, ok, status};
+use crate::server::{Answer, Server, builder, ok, status};
 
 async fn asked(answer: Answer) -> (Server, Client) {
     let server = Server::start(move |_| answer.clone()).await;
-    let client = Client::builder().url(&server.url).build().unwrap();
+    let client = builder().url(&server.url).build().unwrap();
     (server, client)
 }
 

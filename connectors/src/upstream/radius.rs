@@ -207,6 +207,7 @@ mod tests {
     use md5::{Digest as _, Md5};
 
     use super::*;
+    use crate::test_servers::clock::Clock;
 
     /// Accepts one request (RFC 2865 sections 3 and 4.2).
     async fn accept(socket: &UdpSocket) {
@@ -219,6 +220,7 @@ mod tests {
 
     #[tokio::test]
     async fn each_address_of_a_name_gets_its_chance() {
+        let clock = Clock::stop();
         let mut sockets = Vec::new();
         for _ in 0..2 {
             sockets.push(UdpSocket::bind("127.0.0.1:0").await.unwrap());
@@ -232,7 +234,7 @@ mod tests {
         for _ in 0..2 {
             let end = Instant::now() + 10 * INTERVAL;
             let asking = ask_at(addresses.clone(), &server, &known, &request, end);
-            let (outcome, ()) = tokio::join!(asking, accept(answering));
+            let (outcome, ()) = clock.run(futures::future::join(asking, accept(answering))).await;
             assert_eq!(outcome.map_err(|error| error.to_string()), accepted);
             // The first time it is asked twice, the second time not at all.
             let mut packet = [0; PACKET_MAX];

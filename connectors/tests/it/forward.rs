@@ -9,7 +9,8 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
-use super::support::keyring;
+use super::clock::Clock;
+use super::support::{keyring, reserved_port};
 use super::tls_server::TlsServer;
 
 /// A server that answers one request and returns it.
@@ -53,9 +54,8 @@ pub(crate) fn reply(status: &str, body: &str) -> String {
     format!("HTTP/1.1 {status}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}", body.len())
 }
 
-pub(crate) async fn nobody() -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    format!("http://{}/validate/check", listener.local_addr().unwrap())
+pub(crate) fn nobody() -> String {
+    format!("http://127.0.0.1:{}/validate/check", reserved_port())
 }
 
 async fn ask(urls: Vec<String>) -> Answer {
@@ -71,9 +71,10 @@ async fn ask(urls: Vec<String>) -> Answer {
 
 #[tokio::test]
 async fn the_login_is_posted_as_a_form_to_the_first_server_that_is_there() {
+    let _clock = Clock::stop();
     let body = r#"{"result":{"status":true,"value":true}}"#;
     let (url, task) = server(reply("200 OK", body)).await;
-    let answer = ask(vec![nobody().await, url]).await;
+    let answer = ask(vec![nobody(), url]).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Http(body.to_owned())));
     let request = task.await.unwrap();
     assert!(request.starts_with("POST /validate/check HTTP/1.1\r\n"), "{request}");
@@ -85,6 +86,7 @@ async fn the_login_is_posted_as_a_form_to_the_first_server_that_is_there() {
 /// A node that cannot decide says 503; a load balancer whose nodes are gone says 502.
 #[tokio::test]
 async fn a_server_that_cannot_decide_is_passed_over() {
+    let _clock = Clock::stop();
     for status in ["502 Bad Gateway", "503 Service Unavailable"] {
         let (first, _task) = server(reply(status, "")).await;
         let (second, _task) = server(reply("200 OK", "{}")).await;
@@ -98,6 +100,7 @@ async fn a_server_that_cannot_decide_is_passed_over() {
 /// A server that replied has decided, whatever it replied: the next one is not asked.
 #[tokio::test]
 async fn replies_that_are_no_answer_are_told_without_the_password() {
+    let _clock = Clock::stop();
     for (first, expected) in [
         (reply("500 Oops", ""), "the server replied with HTTP status 500"),
         (reply("302 Found", ""), "the server replied with HTTP status 302"),
@@ -110,15 +113,17 @@ async fn replies_that_are_no_answer_are_told_without_the_password() {
         task.abort();
     }
     let refused = "127.0.0.1 cannot be reached: Connection refused (os error 111)".to_owned();
-    assert_eq!(ask(vec![nobody().await]).await, Answer::Unavailable(refused));
+    assert_eq!(ask(vec![nobody()]).await, Answer::Unavailable(refused));
     let unparsable = "forward_server contains something that is no URL".to_owned();
     assert_eq!(ask(vec!["http://[".to_owned()]).await, Answer::Unavailable(unparsable));
 }
 
 /// The administrator learns why nobody can log in.
 #[tokio::test]
+#[ignore = "servers: needs openssl"]
 async fn a_server_with_an_unknown_certificate_gets_no_password() {
-    let Some(server) = TlsServer::start() else { return };
+    let _clock = Clock::stop();
+    let server = TlsServer::start();
     let answer = ask(vec![format!("https://{}/validate/check", server.address)]).await;
     let expected = "127.0.0.1 cannot be reached: invalid peer certificate: UnknownIssuer".to_owned();
     assert_eq!(answer, Answer::Unavailable(expected));

@@ -11,7 +11,8 @@ pub(crate) const SECRET: &str = "geheim$1#x";
 pub(crate) const PASSWORD: &str = "correct horse battery staple!";
 /// The OTP of max.
 pub(crate) const OTP: &str = "287082";
-const START_LIMIT: Duration = Duration::from_secs(20);
+/// After this time a server that does not listen counts as hanging.
+const HANG_GUARD: Duration = Duration::from_secs(120);
 
 /// Hans has a password at the client `otp`, max has an OTP; eva is challenged whatever she sends, and her answer is 4711.
 fn configuration(folder: &Path, port: u16) -> String {
@@ -94,13 +95,12 @@ impl Drop for FreeRadius {
     }
 }
 
-/// Its program; `None` where it is missing and not required.
+/// Its program. Fails the test if there is none.
 pub(crate) fn program() -> Option<&'static str> {
     let found = ["freeradius", "radiusd"].into_iter().find(|name| {
         Command::new(name).arg("-v").stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok()
     });
-    let required = std::env::var_os("TESSERA_REQUIRE_TOOLS").is_some();
-    assert!(found.is_some() || !required, "FreeRADIUS is not installed");
+    assert!(found.is_some(), "FreeRADIUS is not installed; `./test servers` installs it");
     found
 }
 
@@ -129,7 +129,7 @@ impl FreeRadius {
             if server.process.try_wait().unwrap().is_some() {
                 return None;
             }
-            assert!(begin.elapsed() < START_LIMIT, "FreeRADIUS does not listen");
+            assert!(begin.elapsed() < HANG_GUARD, "FreeRADIUS does not listen");
             std::thread::yield_now();
         }
         Some(server)

@@ -13,8 +13,19 @@ use tokio::net::{TcpListener, TcpStream};
 /// same.
 pub(crate) struct Gateway {
     pub(crate) address: SocketAddr,
-    /// How often it has forgotten its connections.
-    times: Arc<AtomicUsize>,
+    counts: Arc<Counts>,
+}
+
+#[derive(Default)]
+struct Counts {
+    /// How often the gateway has forgotten its connections.
+    forgotten: AtomicUsize,
+    /// The number of the newest connection, from 1.
+    newest: AtomicUsize,
+    /// The highest number of a connection that has lost a packet.
+    lossy: AtomicUsize,
+    /// Packets that are being delayed.
+    delayed: AtomicUsize,
 }
 
 /// What happens to the answers of the server.
@@ -39,18 +50,19 @@ impl Gateway {
     pub(crate) async fn with(server: u16, answers: Answers) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let times = Arc::new(AtomicUsize::new(0));
-        let forgotten = Arc::clone(&times);
+        let counts = Arc::new(Counts::default());
+        let shared = Arc::clone(&counts);
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
+                let number = shared.newest.fetch_add(1, Ordering::Relaxed) + 1;
                 let (from_client, to_client) = client.into_split();
                 let server = TcpStream::connect(("127.0.0.1", server)).await.unwrap();
                 let (from_server, to_server) = server.into_split();
-                tokio::spawn(forward(from_client, to_server, ALL, Arc::clone(&forgotten)));
-                tokio::spawn(forward(from_server, to_client, answers, Arc::clone(&forgotten)));
+                tokio::spawn(forward(from_client, to_server, ALL, number, Arc::clone(&shared)));
+                tokio::spawn(forward(from_server, to_client, answers, number, Arc::clone(&shared)));
             }
         });
-        Self { address, times }
+        Self { address, counts }
     }
 
     pub(crate) fn port(&self) -> u16 {
@@ -58,7 +70,19 @@ impl Gateway {
     }
 
     pub(crate) fn forget(&self) {
-        self.times.fetch_add(1, Ordering::Relaxed);
+        self.counts.forgotten.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Whether an answer has arrived from the server and is being delayed.
+    #[allow(dead_code, reason = "only the unit tests, which share this file, delay answers")]
+    pub(crate) fn is_delaying(&self) -> bool {
+        self.counts.delayed.load(Ordering::Relaxed) > 0
+    }
+
+    /// Whether the newest connection has lost a packet, so that its client waits in vain.
+    pub(crate) fn is_stalled(&self) -> bool {
+        let lossy = self.counts.lossy.load(Ordering::Relaxed);
+        lossy > 0 && lossy == self.counts.newest.load(Ordering::Relaxed)
     }
 }
 
@@ -66,15 +90,24 @@ async fn forward(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
     answers: Answers,
-    forgotten: Arc<AtomicUsize>,
+    number: usize,
+    counts: Arc<Counts>,
 ) {
+    let Counts { forgotten, lossy, delayed, .. } = &*counts;
     let born = forgotten.load(Ordering::Relaxed);
     let (mut packet, mut passed) = ([0; 4096], 0);
     while let Ok(length @ 1..) = from.read(&mut packet).await {
         let data = packet.get(..length).unwrap();
-        tokio::time::sleep(answers.delay).await;
+        // On a stopped clock even a sleep of zero may never end.
+        if !answers.delay.is_zero() {
+            delayed.fetch_add(1, Ordering::Relaxed);
+            tokio::time::sleep(answers.delay).await;
+            delayed.fetch_sub(1, Ordering::Relaxed);
+        }
         let passes = forgotten.load(Ordering::Relaxed) == born && passed < answers.count;
-        if passes && to.write_all(data).await.is_err() {
+        if !passes {
+            lossy.fetch_max(number, Ordering::Relaxed);
+        } else if to.write_all(data).await.is_err() {
             return;
         }
         passed += 1;

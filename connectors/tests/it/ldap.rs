@@ -6,9 +6,10 @@ use std::net::TcpListener;
 use tessera_core::facts::{Answer, ResolverTest};
 use tessera_core::record::ResolverKind;
 
+use super::clock::Clock;
 use super::log::Log;
 use super::slapd::{SERVICE, Slapd, has_ipv6, parameters};
-use super::support::{Silent, Store, free_port, installed, resolver};
+use super::support::{Silent, Store, reserved_port, resolver};
 
 /// Names with their values.
 type Pairs<'a> = &'a [(&'a str, &'a str)];
@@ -22,11 +23,10 @@ pub(crate) fn uri(port: u16) -> String {
     format!("ldap://127.0.0.1:{port}")
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn another_password_is_noticed_without_reading_it() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let elsewhere = Silent::new();
     let slapd = Slapd::start(0, elsewhere.port(), false);
     for uid_type in ["DN", "entryUUID"] {
@@ -39,11 +39,10 @@ async fn another_password_is_noticed_without_reading_it() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn users_are_found_and_their_passwords_checked() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let elsewhere = Silent::new();
     let slapd = Slapd::start(0, elsewhere.port(), false);
     let guid = "00ff102030405060708090a0b0c0d0e0";
@@ -107,11 +106,10 @@ async fn users_are_found_and_their_passwords_checked() {
 }
 
 /// OpenLDAP answers with `uid`, `sn` and `mail`, and its own tools take filters with blanks.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn attributes_and_filters_may_be_written_as_other_programs_take_them() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let changes = [
         ("LOGINNAMEATTRIBUTE", "userid"),
@@ -127,13 +125,12 @@ async fn attributes_and_filters_may_be_written_as_other_programs_take_them() {
     assert_eq!(store.search(&[("surname", "A*")]).await.unwrap(), ["alice"]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn the_next_server_is_asked_only_if_one_cannot_answer() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let (dead, second) = (free_port(), Silent::new());
+    let (dead, second) = (reserved_port(), Silent::new());
     let store =
         store(&format!("{}, {}, {}", uri(dead), uri(slapd.port), uri(second.port())), &[("UIDTYPE", "DN")]);
     let alice = "uid=alice,dc=example";
@@ -176,6 +173,7 @@ fn refusing(data: &str) -> u16 {
 /// Active Directory calls any password of such an account wrong. Runs on one thread, because only its log is captured.
 #[tokio::test]
 async fn the_log_says_what_is_wrong_with_an_account_and_not_that_a_password_is_wrong() {
+    let _clock = Clock::stop();
     let alice = "uid=alice,dc=example";
     let (log, _kept) = Log::keep();
     for (data, reason) in
@@ -197,20 +195,20 @@ async fn the_log_says_what_is_wrong_with_an_account_and_not_that_a_password_is_w
 }
 
 /// A directory counts each wrong password and locks the account after a few.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_password_that_was_sent_is_not_sent_to_another_server() {
+    let clock = Clock::stop();
     let (first, second) = (Silent::new(), Silent::new());
     let store = store(&format!("{},{}", uri(first.port()), uri(second.port())), &[("UIDTYPE", "DN")]);
-    let problem = store.accepts_id("uid=alice,dc=example", "x").await.unwrap_err();
+    let problem = clock.skip(store.accepts_id("uid=alice,dc=example", "x")).await.unwrap_err();
     assert!(problem.contains("no answer to a bind"), "{problem}");
     assert!(first.was_asked() && !second.was_asked());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn connections_are_encrypted_and_certificates_checked_as_configured() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let (slapd, plain) = (Slapd::start(0, 1, true), Slapd::start(0, 1, false));
     let (ldap, ldaps) = (uri(slapd.port), format!("ldaps://localhost:{}", slapd.tls_port));
     let not_accepted = Some("certificate is not accepted");
@@ -244,11 +242,10 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
 }
 
 /// Ten thousand users, which the server sends 500 at a time.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn long_lists_come_in_pages_and_a_test_stops_at_the_size_limit() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(10_000, 1, false);
     let store = store(&uri(slapd.port), &[]);
     assert_eq!(store.search(&[]).await.unwrap().len(), 10_002);
@@ -263,14 +260,13 @@ async fn long_lists_come_in_pages_and_a_test_stops_at_the_size_limit() {
     assert_eq!(careless.by_login("x").await.unwrap_err(), "2 users");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn administrators_are_told_what_is_wrong_and_no_password() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let here = uri(slapd.port);
-    let nobody = uri(free_port());
+    let nobody = uri(reserved_port());
     let mistakes: [(&str, Pairs<'_>, &str); 9] = [
         (&here, &[("BINDPW", "geheim-falsch")], "invalidCredentials"),
         (&here, &[("LDAPBASE", "dc=other")], "noSuchObject"),
@@ -320,8 +316,9 @@ fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
     port
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn nonsense_from_a_server_is_no_user_and_no_harm() {
+    let _clock = Clock::stop();
     let answers: [(&'static [u8], usize, &str); 5] = [
         (ENTRY, 100_000, "more entries than can be taken"),
         (b"HTTP/1.1 400 Bad Request\r\n\r\n", 100, ""),
@@ -341,11 +338,12 @@ async fn nonsense_from_a_server_is_no_user_and_no_harm() {
 }
 
 /// A server that accepts connections and stays silent: the first request notices it, later ones do not wait.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_silent_server_is_left_alone_after_one_attempt() {
+    let clock = Clock::stop();
     let silent = Silent::new();
     let store = store(&uri(silent.port()), &[]);
-    let problem = store.by_login("alice").await.unwrap_err();
+    let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("no answer within"), "{problem}");
     assert!(silent.was_asked());
     for _ in 0..100 {
@@ -354,6 +352,6 @@ async fn a_silent_server_is_left_alone_after_one_attempt() {
     }
     assert!(!silent.was_asked());
     // A test asks the server regardless.
-    assert!(matches!(store.test().await, Answer::Unavailable(_)));
+    assert!(matches!(clock.skip(store.test()).await, Answer::Unavailable(_)));
     assert!(silent.was_asked());
 }

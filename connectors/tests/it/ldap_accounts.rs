@@ -3,15 +3,14 @@
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
 
+use super::clock::Clock;
 use super::ldap::{store, uri};
 use super::slapd::Slapd;
-use super::support::installed;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn a_user_of_active_directory_comes_with_the_status_of_the_account() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let directory = store(&uri(slapd.port), &[("UIDTYPE", "objectGUID")]);
     let other = store(&uri(slapd.port), &[]);

@@ -8,10 +8,11 @@ use ldap3::LdapConnAsync;
 use tessera_core::facts::{Answer, Question, ResolverTest};
 use tessera_core::user::UserEntry;
 
+use super::clock::Clock;
 use super::ldap::{store, uri};
 use super::log::Log;
 use super::slapd::{ROOT, Slapd};
-use super::support::{Store, installed};
+use super::support::Store;
 
 /// Adds an entry through the server, which then treats it like any other.
 async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
@@ -33,11 +34,10 @@ fn values<'a>(user: &'a UserEntry, name: &str) -> Vec<&'a str> {
     user.values(name).unwrap_or_default().iter().map(String::as_str).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn a_user_has_one_login_whatever_was_typed() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let person = |uids: &'static [&'static str], mails: &'static [&'static str]| {
         [
@@ -78,10 +78,9 @@ async fn a_user_has_one_login_whatever_was_typed() {
 
 /// Runs on one thread, because only its log is captured.
 #[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn an_id_that_is_one_of_several_values_is_logged_once() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let (log, _kept) = Log::keep();
     for (uid_type, times) in [("uid", 0), ("mail", 1)] {
@@ -94,11 +93,10 @@ async fn an_id_that_is_one_of_several_values_is_logged_once() {
 }
 
 /// A misspelt attribute would silently leave its field empty for everybody.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn a_test_names_attributes_that_nobody_has() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let wrong = "the account of the nodes sees no user with the attribute ";
     let cases: [(&[(&str, &str)], &str); 4] = [
@@ -117,11 +115,10 @@ async fn a_test_names_attributes_that_nobody_has() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn groups_are_read_if_a_policy_looks_at_them() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     for (name, member) in [("vpn", "alice"), ("staff", "alice"), ("admins", "bob")] {
         let (dn, member) = (format!("cn={name},dc=example"), format!("uid={member},dc=example"));
@@ -228,13 +225,17 @@ const ACTIVE_DIRECTORY: [(&str, &str); 6] = [
 ];
 
 /// Only users whose groups take the directory too long are kept out.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn late_groups_of_one_user_do_not_make_a_server_silent() {
+    let clock = Clock::stop();
     let (port, searches) = active_directory(false);
     let mut store = looking_at(store(&uri(port), &ACTIVE_DIRECTORY), &["memberOf"]);
-    assert!(store.by_login("bob").await.is_err());
+    // Time passes only once the directory has all searches for groups.
+    let has_searches = |count| searches.lock().unwrap().len() >= count;
+    assert!(clock.skip_while(|| has_searches(1), store.by_login("bob")).await.is_err());
     // At the same time, so that no answer comes between them.
-    let late = tokio::join!(store.by_login("bob"), store.by_login("bob"), store.by_login("bob"));
+    let three = futures::future::join3(store.by_login("bob"), store.by_login("bob"), store.by_login("bob"));
+    let late = clock.skip_while(|| has_searches(4), three).await;
     assert!(late.0.is_err() && late.1.is_err() && late.2.is_err(), "{late:?}");
     assert_eq!(searches.lock().unwrap().len(), 4);
     assert_eq!(store.connectors.outlook().blocked_servers, 0);
@@ -242,8 +243,9 @@ async fn late_groups_of_one_user_do_not_make_a_server_silent() {
     assert!(store.by_login("bob").await.unwrap().is_some());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn active_directory_tells_the_groups_of_groups() {
+    let _clock = Clock::stop();
     let (port, searches) = active_directory(true);
     let changes = ACTIVE_DIRECTORY;
     let plain = store(&uri(port), &changes);

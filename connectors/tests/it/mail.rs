@@ -11,18 +11,19 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufStream};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
+use super::clock::Clock;
 use super::message::{OTP, deliver, provider};
-use super::support::installed;
+use super::support::require;
 
 /// What a server was sent.
-struct Received {
+pub(crate) struct Received {
     hello: String,
     recipient: String,
-    source: String,
+    pub(crate) source: String,
 }
 
 /// A server that takes one e-mail. It has no extensions, so everything it gets must be ASCII.
-async fn server() -> (u16, JoinHandle<Received>) {
+pub(crate) async fn server() -> (u16, JoinHandle<Received>) {
     server_that("250 yes", true).await
 }
 
@@ -71,6 +72,7 @@ print(json.dumps({
 
 /// An e-mail as Python reads it.
 fn read(source: &str) -> Value {
+    require("python3", "--version");
     let mut reader = Command::new("python3")
         .args(["-c", READER])
         .stdin(Stdio::piped())
@@ -81,11 +83,9 @@ fn read(source: &str) -> Value {
     serde_json::from_slice(&reader.wait_with_output().unwrap().stdout).unwrap()
 }
 
-#[tokio::test]
-async fn names_subjects_and_domains_may_have_any_letters() {
-    if !installed("python3", "--version") {
-        return;
-    }
+/// Sends e-mails with letters beyond ASCII everywhere. Returns what the server received, and what a reader should find.
+async fn send_international_mails() -> Vec<(Received, Value)> {
+    let mut mails = Vec::new();
     let subject =
         "Ihr Einmalkennwort für das Bürgerportal der Städtischen Kliniken Köln, gültig für fünf Minuten";
     let text = MailText {
@@ -113,21 +113,37 @@ async fn names_subjects_and_domains_may_have_any_letters() {
         let sent =
             deliver(Channel::Email, vec![post], "alice@müller.example", Wording::Mail(text.clone())).await;
         assert_eq!(sent, Ok(()));
-        let Received { hello, recipient, source } = task.await.unwrap();
+        let expected = json!({
+            "from": [["Klinik Büro", "otp@example.com"]], "to": [["", "alice@xn--mller-kva.example"]],
+            "subject": subject, "id": null, "version": "1.0", "type": kind, "text": content,
+        });
+        mails.push((task.await.unwrap(), expected));
+    }
+    mails
+}
+
+#[tokio::test]
+async fn names_subjects_and_domains_may_have_any_letters() {
+    let _clock = Clock::stop();
+    for (Received { hello, recipient, source }, _) in send_international_mails().await {
         assert_eq!(hello, "EHLO otp1.example.com\r\n");
         // By Python's codec `idna`.
         assert_eq!(recipient, "RCPT TO:<alice@xn--mller-kva.example>\r\n");
         assert!(source.is_ascii(), "{source}");
         // RFC 2047 section 2.
         assert!(source.lines().all(|line| line.len() <= 76), "{source}");
+    }
+}
+
+#[tokio::test]
+#[ignore = "servers: needs python3"]
+async fn a_reader_decodes_names_subjects_and_texts_with_any_letters() {
+    let _clock = Clock::stop();
+    for (Received { source, .. }, expected) in send_international_mails().await {
         let mut mail = read(&source);
         let id = mail["id"].take();
         let id = id.as_str().unwrap();
         assert!(id.len() > 32 && id.starts_with('<') && id.ends_with("@example.com>"), "{id}");
-        let expected = json!({
-            "from": [["Klinik Büro", "otp@example.com"]], "to": [["", "alice@xn--mller-kva.example"]],
-            "subject": subject, "id": null, "version": "1.0", "type": kind, "text": content,
-        });
         assert_eq!(mail, expected, "{source}");
     }
 }
@@ -135,6 +151,7 @@ async fn names_subjects_and_domains_may_have_any_letters() {
 /// Google's relay closes connections from clients that call themselves `[127.0.0.1]`.
 #[tokio::test]
 async fn a_server_is_greeted_by_a_name() {
+    let _clock = Clock::stop();
     let (port, task) = server().await;
     let config = json!({
         "mailserver": "127.0.0.1", "mailserver_port": port, "mailsender": "otp@example.com",
@@ -149,6 +166,7 @@ async fn a_server_is_greeted_by_a_name() {
 /// What the server has said by then counts.
 #[tokio::test]
 async fn nobody_waits_for_the_answer_to_a_goodbye() {
+    let _clock = Clock::stop();
     for on_recipient in ["250 yes", "550 nobody"] {
         let (port, _server) = server_that(on_recipient, false).await;
         let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com"});

@@ -4,10 +4,10 @@
     clippy::unwrap_used,
     clippy::panic,
     clippy::wildcard_enum_match_arm,
-    clippy::print_stderr,
-    reason = "a test helper that cannot go on, or gets another variant than it needs, fails its test, and one that is skipped says so"
+    reason = "a test helper that cannot go on, or gets another variant than it needs, fails its test"
 )]
 
+mod clock;
 mod connectors;
 mod forward;
 mod freeradius;

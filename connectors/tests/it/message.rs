@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
@@ -21,8 +20,9 @@ use tessera_core::sealed_places::provider_place;
 use tessera_core::secret::Purpose;
 use tessera_core::user::ProviderName;
 
+use super::clock::Clock;
 use super::forward::{nobody, reply, server, server_of};
-use super::support::{free_port, installed, keyring};
+use super::support::{keyring, require, reserved_port, wait_for_port};
 
 pub(crate) const OTP: &str = "287082";
 
@@ -74,12 +74,12 @@ struct MailServer {
 }
 
 impl MailServer {
-    fn start() -> Option<Self> {
+    fn start() -> Self {
         Self::start_with(&[])
     }
 
     /// One that accepts mails only over STARTTLS, with the certificate and key in these files.
-    fn start_encrypted(certificate: &Path, key: &Path) -> Option<Self> {
+    fn start_encrypted(certificate: &Path, key: &Path) -> Self {
         Self::start_with(&[
             "--tlscert".as_ref(),
             certificate.as_os_str(),
@@ -88,11 +88,9 @@ impl MailServer {
         ])
     }
 
-    fn start_with(arguments: &[&OsStr]) -> Option<Self> {
-        if !installed("aiosmtpd", "--version") {
-            return None;
-        }
-        let port = free_port();
+    fn start_with(arguments: &[&OsStr]) -> Self {
+        require("aiosmtpd", "--version");
+        let port = reserved_port();
         let mut process = Command::new("aiosmtpd")
             .args(["--nosetuid", "--listen", &format!("127.0.0.1:{port}")])
             .args(arguments)
@@ -101,13 +99,9 @@ impl MailServer {
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        let end = Instant::now() + Duration::from_secs(30);
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(Instant::now() < end, "aiosmtpd does not listen");
-            std::thread::yield_now();
-        }
+        wait_for_port("aiosmtpd", &mut process, port);
         let output = BufReader::new(process.stdout.take().unwrap());
-        Some(Self { process, output, port })
+        Self { process, output, port }
     }
 
     /// The next message, as it came.
@@ -129,6 +123,7 @@ impl Drop for MailServer {
 
 #[tokio::test]
 async fn a_gateway_is_sent_what_its_settings_say() {
+    let _clock = Clock::stop();
     let (url, task) = server(reply("500 Oops", "ID 4711")).await;
     let config = json!({
         "URL": url.replace("http://", "http://me:geheim@"), "PARAMETER": {"account": "x"}, "MSISDN": true,
@@ -146,6 +141,7 @@ async fn a_gateway_is_sent_what_its_settings_say() {
 
 #[tokio::test]
 async fn the_reply_of_a_gateway_is_final() {
+    let _clock = Clock::stop();
     for (status, body, rule, taken) in [
         ("200 OK", "ERROR 7", json!({"RETURN_SUCCESS_REGEX": "^ID \\d+"}), false),
         ("200 OK", "failure: no credit", json!({"RETURN_FAIL": "failure"}), false),
@@ -154,7 +150,7 @@ async fn the_reply_of_a_gateway_is_final() {
         let (url, _task) = server(reply(status, body)).await;
         let mut config = rule.clone();
         config["URL"] = json!(url);
-        let next = provider(Channel::Sms, "B", "HttpSMSProvider", &json!({"URL": nobody().await}));
+        let next = provider(Channel::Sms, "B", "HttpSMSProvider", &json!({"URL": nobody()}));
         let sent = sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config), next]).await;
         let Err(error) = sent else {
             assert!(taken, "{rule}");
@@ -168,6 +164,7 @@ async fn the_reply_of_a_gateway_is_final() {
 /// Usually a redirect from `http` to `https`. A 301 turns the POST into a GET without the message (RFC 9110 section 15.4.2).
 #[tokio::test]
 async fn a_gateway_that_sends_a_message_on_has_not_taken_it() {
+    let _clock = Clock::stop();
     let query = "?phone=%2B49+%28170%29+111&sms=Gr%C3%BC%C3%9Fe+%26+287082";
     let same = format!("/new{query}");
     let rest = json!({"SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text"});
@@ -204,19 +201,21 @@ async fn a_gateway_that_sends_a_message_on_has_not_taken_it() {
 /// It accepted the connection and stays silent. It may have the message, but the user is waiting for one.
 #[tokio::test]
 async fn a_silent_gateway_is_passed_over_in_time() {
+    let clock = Clock::stop();
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", silent.local_addr().unwrap());
     let mut first = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({ "URL": url }));
     Arc::make_mut(&mut first.definition).timeout = "0.2".into();
     let (url, task) = server(reply("200 OK", "")).await;
     let next = provider(Channel::Sms, "B", "HttpSMSProvider", &json!({ "URL": url }));
-    assert_eq!(sms(vec![first, next]).await, Ok(()));
+    assert_eq!(clock.run(sms(vec![first, next])).await, Ok(()));
     assert!(task.await.unwrap().contains(OTP));
 }
 
 /// The response is made with Python's `hashlib` by RFC 2069.
 #[tokio::test]
 async fn a_gateway_may_ask_for_a_digest() {
+    let _clock = Clock::stop();
     let asks = |what: &str| {
         format!(
             "HTTP/1.1 401 No\r\nwww-authenticate: {what}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n"
@@ -244,6 +243,7 @@ async fn a_gateway_may_ask_for_a_digest() {
 
 #[tokio::test]
 async fn json_gateways_and_the_voice_service_get_their_bodies() {
+    let _clock = Clock::stop();
     let body =
         |request: &str| -> Value { serde_json::from_str(request.split_once("\r\n\r\n").unwrap().1).unwrap() };
     let (url, task) = server(reply("201 Created", "")).await;
@@ -275,9 +275,11 @@ async fn json_gateways_and_the_voice_service_get_their_bodies() {
 }
 
 #[tokio::test]
+#[ignore = "servers: needs aiosmtpd"]
 async fn types_of_providers_may_be_mixed() {
-    let Some(mut server) = MailServer::start() else { return };
-    let gone = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({"URL": nobody().await}));
+    let _clock = Clock::stop();
+    let mut server = MailServer::start();
+    let gone = provider(Channel::Sms, "A", "HttpSMSProvider", &json!({"URL": nobody()}));
     let config = json!({
         "mailserver": format!("127.0.0.1:{}", server.port), "mailsender": "otp@example.org",
         "mailto": "gateway@example.org", "subject": "<phone>",
@@ -291,8 +293,10 @@ async fn types_of_providers_may_be_mixed() {
 }
 
 #[tokio::test]
+#[ignore = "servers: needs aiosmtpd"]
 async fn e_mails_use_the_wording_of_the_policies_or_a_template() {
-    let Some(mut server) = MailServer::start() else { return };
+    let _clock = Clock::stop();
+    let mut server = MailServer::start();
     let mut config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": server.port, "EMAIL_SUBJECT": "Código"});
     let attributes = BTreeMap::from([("givenname".to_owned(), "Jörg".to_owned())]);
     let text = MailText { subject: None, body: Some("Grüße, ${givenname}: ".into()), attributes };
@@ -346,6 +350,7 @@ pub(crate) async fn test(channel: Channel, class: &str, config: &Value) -> Resul
 
 #[tokio::test]
 async fn whoever_tests_a_gateway_reads_its_answer_but_no_password() {
+    let _clock = Clock::stop();
     let answers = ["ID 7 for geheim", "ERR geheim is no account"].map(|body| reply("200 OK", body));
     let (url, requests) = server_of(answers).await;
     let config = json!({ "URL": url, "PARAMETER": { "password": "geheim" }, "RETURN_SUCCESS": "ID" });
@@ -370,14 +375,16 @@ async fn whoever_tests_a_gateway_reads_its_answer_but_no_password() {
 }
 
 #[tokio::test]
+#[ignore = "servers: needs aiosmtpd"]
 async fn mails_go_out_encrypted_to_the_right_server_or_not_at_all() {
+    let _clock = Clock::stop();
     let folder = tempfile::tempdir().unwrap();
     let [authority, certificate, key] = certificates();
     let path = |name: &str| folder.path().join(name);
     for (name, pem) in [("ca.pem", &authority), ("tls.pem", &certificate), ("key.pem", &key)] {
         std::fs::write(path(name), pem).unwrap();
     }
-    let Some(mut server) = MailServer::start_encrypted(&path("tls.pem"), &path("key.pem")) else { return };
+    let mut server = MailServer::start_encrypted(&path("tls.pem"), &path("key.pem"));
     let port = server.port;
     let config = |trusted: &Value| {
         json!({
@@ -414,6 +421,7 @@ async fn mails_go_out_encrypted_to_the_right_server_or_not_at_all() {
 
 #[tokio::test]
 async fn providers_are_tested_without_a_message() {
+    let _clock = Clock::stop();
     let (url, task) = server(reply("404 Not Found", "")).await;
     assert_eq!(
         test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": format!("{url}?key=k") })).await,
@@ -423,7 +431,7 @@ async fn providers_are_tested_without_a_message() {
     let (url, _task) = server(reply("401 No", "")).await;
     let refused = test(Channel::Sms, "RestSMSProvider", &json!({ "URL": url })).await;
     assert_eq!(refused, Err("it does not accept the login".to_owned()));
-    assert!(test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": nobody().await })).await.is_err());
+    assert!(test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": nobody() })).await.is_err());
     for (status, works) in [("400 Bad Request", true), ("200 OK", false)] {
         let (url, task) = server(reply(status, "")).await;
         assert_eq!(
@@ -438,7 +446,8 @@ async fn providers_are_tested_without_a_message() {
 
 #[tokio::test]
 async fn templates_stay_in_their_folder() {
-    let Some(mut server) = MailServer::start() else { return };
+    let _clock = Clock::stop();
+    let (port, received) = super::mail::server().await;
     let place = tempfile::tempdir().unwrap();
     let folder = place.path().join("templates");
     std::fs::create_dir(&folder).unwrap();
@@ -446,7 +455,7 @@ async fn templates_stay_in_their_folder() {
     std::fs::write(folder.join("otp.eml"), "Subject: from a file\n\nIt is ${otp}").unwrap();
     std::os::unix::fs::symlink(place.path().join("x"), folder.join("link")).unwrap();
     let send = async |template: &str, folder: Option<&Path>| {
-        let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": server.port, "TEMPLATE": template});
+        let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "TEMPLATE": template});
         let provider = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
         let wording = Wording::Mail(MailText::default());
         let (to, serial, transaction) = ("hans@example.org".to_owned(), "S1".to_owned(), "77".to_owned());
@@ -469,7 +478,7 @@ async fn templates_stay_in_their_folder() {
     let error = send("file://otp.eml", None).await.unwrap_err();
     assert!(error.contains("mail_template_dir"), "{error}");
     assert_eq!(send("file://otp.eml", Some(&folder)).await, Ok(()));
-    let message = server.message();
+    let message = received.await.unwrap().source;
     assert!(
         message.contains("Subject: from a file") && message.contains(&format!("It is {OTP}")),
         "{message}"

@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use tempfile::TempDir;
 use tessera_connectors::password::{PasswordVerdict, UnusableHash};
@@ -12,6 +12,8 @@ use tessera_connectors::resolver::{
 };
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::user::UserId;
+
+use super::support::HANG_GUARD;
 
 /// Hashes from `openssl passwd -1 -salt abcdefgh`, `-5 -salt saltsalt` and `crypt(3)`; the password is `password`.
 const USERS: &str = "\
@@ -218,7 +220,7 @@ async fn every_kind_of_change_is_noticed() {
 async fn a_change_becomes_visible_to_lookups_by_itself() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     fs::write(dir.path().join("users"), "bob:x:2:1:\n").unwrap();
-    let deadline = Instant::now() + Duration::from_secs(20);
+    let deadline = Instant::now() + HANG_GUARD;
     while uid_of(&resolver, "bob").await.is_none() {
         assert!(Instant::now() < deadline, "the change was never noticed");
         tokio::task::yield_now().await;

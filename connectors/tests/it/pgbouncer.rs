@@ -1,13 +1,12 @@
 //! Users in PostgreSQL behind `PgBouncer`.
 
 use std::fs;
-use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
+use super::clock::Clock;
 use super::sql::{USERS, store};
 use super::sql_server::{ACCOUNT, DATABASE, Kind, SqlServer};
-use super::support::{free_port, installed};
+use super::support::{require, reserved_port, wait_for_port};
 
 struct PgBouncer {
     process: Child,
@@ -25,7 +24,8 @@ impl Drop for PgBouncer {
 impl PgBouncer {
     /// With its defaults except for the mode, and two connections to the server.
     fn start(server: &SqlServer, mode: &str) -> Self {
-        let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+        require("pgbouncer", "--version");
+        let (folder, port) = (tempfile::tempdir().unwrap(), reserved_port());
         let (name, password) = ACCOUNT;
         let users = folder.path().join("users");
         fs::write(&users, format!("\"{name}\" \"{password}\"\n")).unwrap();
@@ -47,28 +47,23 @@ impl PgBouncer {
             }
             command.args(["--user", "nobody"]);
         }
-        let process = command
+        let mut process = command
             .arg("--quiet")
             .arg(&configuration)
             .stdin(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        let end = Instant::now() + Duration::from_secs(30);
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(Instant::now() < end, "PgBouncer does not listen");
-            std::thread::yield_now();
-        }
+        wait_for_port("PgBouncer", &mut process, port);
         Self { process, port, _folder: folder }
     }
 }
 
 /// Several nodes share few connections, which know the statements of all of them.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs PostgreSQL and PgBouncer"]
 async fn users_are_found_through_pgbouncer() {
-    if !super::sql_server::installed(Kind::Postgres) || !installed("pgbouncer", "--version") {
-        return;
-    }
+    let _clock = Clock::stop();
     let server = SqlServer::start(Kind::Postgres);
     server.run(USERS);
     // In sessions each client keeps its connection, and a node has two.

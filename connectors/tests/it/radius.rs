@@ -1,11 +1,13 @@
 //! Logins forwarded to a RADIUS server, a real FreeRADIUS.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tokio::time::Instant;
 
+use super::clock::Clock;
 use super::freeradius::{FreeRadius, PASSWORD, SECRET, free_port, program};
 use super::support::keyring;
 
@@ -24,13 +26,11 @@ async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&
     Connectors::new(PathBuf::new()).answer(&Question::AskServer { servers, login }, &keyring()).await
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs FreeRADIUS"]
 async fn freeradius_decides_and_challenges() {
-    let Some(program) = program() else {
-        eprintln!("skipped: FreeRADIUS is not installed");
-        return;
-    };
-    let radius = tokio::task::spawn_blocking(|| FreeRadius::start(program)).await.unwrap();
+    let clock = Clock::stop();
+    let radius = FreeRadius::start(program().unwrap());
     let right = || vec![server(radius.port, SECRET)];
     assert_eq!(ask(right(), "hans", PASSWORD, None).await, Answer::Remote(RemoteReply::Accepted));
     assert_eq!(ask(right(), "hans", "wrong", None).await, Answer::Remote(RemoteReply::Rejected));
@@ -42,15 +42,23 @@ async fn freeradius_decides_and_challenges() {
 
     // A missing server is skipped; one that does not know the secret is silent.
     let silent = vec![server(free_port(), SECRET), server(radius.port, SECRET)];
-    assert_eq!(ask(silent, "hans", PASSWORD, None).await, Answer::Remote(RemoteReply::Accepted));
+    // Each of two servers has 1.8 s before the next one is asked.
     let begin = Instant::now();
-    let answer = ask(vec![server(radius.port, "another")], "hans", PASSWORD, None).await;
+    let first_has_time = || begin.elapsed() < Duration::from_millis(1900);
+    let answer = clock.skip_while(first_has_time, ask(silent, "hans", PASSWORD, None)).await;
+    assert_eq!(answer, Answer::Remote(RemoteReply::Accepted));
+    let begin = Instant::now();
+    let answer = clock.skip(ask(vec![server(radius.port, "another")], "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
     assert!(begin.elapsed() > Duration::from_secs(3), "three attempts");
 
     // A reject comes after a second (FreeRADIUS's default), when the next server has already been asked.
     let several = (0..4).map(|_| server(radius.port, SECRET)).collect();
-    assert_eq!(ask(several, "hans", "wrong", None).await, Answer::Remote(RemoteReply::Rejected));
+    // Each of four servers has 1.2 s.
+    let begin = Instant::now();
+    let first_has_time = || begin.elapsed() < Duration::from_millis(1300);
+    let answer = clock.skip_while(first_has_time, ask(several, "hans", "wrong", None)).await;
+    assert_eq!(answer, Answer::Remote(RemoteReply::Rejected));
 
     let Answer::Unavailable(text) = ask(right(), "hans", &"x".repeat(129), None).await else {
         panic!("long")

@@ -2,16 +2,18 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use futures::future::{join, join3};
 use md5::{Digest as _, Md5};
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tokio::net::UdpSocket;
 use tokio::sync::Notify;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
-use super::support::keyring;
+use super::clock::Clock;
+use super::support::{HANG_GUARD, keyring};
 
 const SECRET: &str = "geheim";
 /// RFC 2865 section 4.
@@ -55,18 +57,28 @@ async fn answer(socket: &UdpSocket, code: u8, go: Option<&Notify>, done: &Notify
     done.notify_one();
 }
 
+/// Waits for requests that get no answer. A server counts as silent only after 1.2 s of real time; the rest is skipped.
+async fn wait_out<T>(clock: &Clock, requests: impl Future<Output = T>) -> T {
+    let mut requests = Box::pin(requests);
+    assert!(clock.run(timeout(Duration::from_millis(1250), &mut requests)).await.is_err(), "it did not wait");
+    clock.skip(requests).await
+}
+
 /// Their common back end has used up the OTP for the first one.
 #[tokio::test]
 async fn a_late_yes_counts_more_than_a_quick_no() {
+    let clock = Clock::stop();
     let ((first, one), (second, two)) = (silent().await, silent().await);
     let (has_answered, done) = (Notify::new(), Notify::new());
     let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());
     let question = login(&[&one, &two]);
-    let (decided, (), ()) = tokio::join!(
-        connectors.answer(&question, &keys),
-        answer(&first, ACCESS_ACCEPT, Some(&has_answered), &done),
-        answer(&second, ACCESS_REJECT, None, &has_answered),
-    );
+    let (decided, (), ()) = clock
+        .skip(join3(
+            connectors.answer(&question, &keys),
+            answer(&first, ACCESS_ACCEPT, Some(&has_answered), &done),
+            answer(&second, ACCESS_REJECT, None, &has_answered),
+        ))
+        .await;
     assert_eq!(decided, Answer::Remote(RemoteReply::Accepted));
 }
 
@@ -75,7 +87,7 @@ async fn a_late_yes_counts_more_than_a_quick_no() {
 async fn a_server_is_known_to_be_down_although_the_clients_hang_up() {
     let (_socket, server) = silent().await;
     let (connectors, keys, question) = (Connectors::new(PathBuf::new()), keyring(), login(&[&server]));
-    let end = Instant::now() + Duration::from_secs(60);
+    let end = Instant::now() + HANG_GUARD;
     while connectors.outlook().blocked_servers == 0 {
         assert!(Instant::now() < end, "nobody notices");
         let _ = timeout(Duration::from_millis(100), connectors.answer(&question, &keys)).await;
@@ -85,22 +97,24 @@ async fn a_server_is_known_to_be_down_although_the_clients_hang_up() {
 /// A login waits only briefly for a server that is down, yet the first one after its return succeeds.
 #[tokio::test]
 async fn a_server_that_is_down_is_asked_all_the_same() {
+    let clock = Clock::stop();
     let (socket, right) = silent().await;
     let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());
     let RemoteServer::Radius { port, .. } = right else { panic!() };
     // It ignores clients with another secret, at nobody else's expense.
     let (wrong, right) = (login(&[&server(port, "another")]), login(&[&right]));
     for _ in 0..3 {
-        let answer = connectors.answer(&wrong, &keys).await;
+        let answer = wait_out(&clock, connectors.answer(&wrong, &keys)).await;
         assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
     }
     assert_eq!(connectors.outlook().blocked_servers, 1);
     let waited = async |question| {
+        // The test's clock, not the system's.
         let begun = Instant::now();
         assert!(matches!(connectors.answer(question, &keys).await, Answer::Unavailable(_)));
         begun.elapsed()
     };
-    let (briefly, fully) = tokio::join!(waited(&wrong), waited(&right));
+    let (briefly, fully) = wait_out(&clock, join(waited(&wrong), waited(&right))).await;
     assert!(briefly < TIMEOUT && fully >= TIMEOUT, "{briefly:?} {fully:?}");
 
     let mut request = [0; 4096];

@@ -3,13 +3,10 @@
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write as _;
 use std::fs;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
-use super::support::free_port;
-
-const START_LIMIT: Duration = Duration::from_secs(30);
+use super::support::{require, reserved_port, wait_for_port};
 
 /// The service account and its password.
 pub(crate) const SERVICE: (&str, &str) = ("cn=otp,dc=example", "dienst");
@@ -130,14 +127,6 @@ pub(crate) fn has_ipv6() -> bool {
 }
 
 impl Slapd {
-    /// Starts one with alice, bob and this many more users.
-    pub(crate) fn start(users: usize, referral: u16, with_tls: bool) -> Self {
-        // Somebody else may take a port before it does.
-        let started = (0..5).find_map(|_| Self::try_start(users, referral, with_tls));
-        assert!(started.is_some(), "slapd does not run");
-        started.unwrap()
-    }
-
     /// Gives a user another password.
     pub(crate) async fn set_password(&self, dn: &str, password: &str) {
         self.set(dn, "userPassword", password).await;
@@ -154,7 +143,9 @@ impl Slapd {
         ldap.unbind().await.unwrap();
     }
 
-    fn try_start(users: usize, referral: u16, with_tls: bool) -> Option<Self> {
+    /// Starts one with alice, bob and this many more users.
+    pub(crate) fn start(users: usize, referral: u16, with_tls: bool) -> Self {
+        require("slapd", "-VV");
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
         fs::create_dir(path("db")).unwrap();
@@ -182,7 +173,7 @@ impl Slapd {
             .unwrap();
         assert!(added.status.success(), "{}", String::from_utf8_lossy(&added.stderr));
 
-        let (port, tls_port) = (free_port(), free_port());
+        let (port, tls_port) = (reserved_port(), reserved_port());
         let mut addresses = format!("ldap://127.0.0.1:{port}");
         if with_tls {
             write!(addresses, " ldaps://127.0.0.1:{tls_port}").unwrap();
@@ -198,14 +189,7 @@ impl Slapd {
             .spawn()
             .unwrap();
         let mut server = Self { process, port, tls_port, certificate, _folder: folder };
-        let begin = Instant::now();
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            if server.process.try_wait().unwrap().is_some() {
-                return None;
-            }
-            assert!(begin.elapsed() < START_LIMIT, "slapd does not listen");
-            std::thread::yield_now();
-        }
-        Some(server)
+        wait_for_port("slapd", &mut server.process, port);
+        server
     }
 }

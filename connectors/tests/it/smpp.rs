@@ -1,16 +1,15 @@
 //! SMS by SMPP to an independent SMS centre, the Python library `smpp34`.
 
 use std::io::{BufRead as _, BufReader};
-use std::net::TcpStream;
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use tessera_core::message::text::{SmsText, Wording};
 use tessera_core::record::Channel;
 
+use super::clock::Clock;
 use super::message::{OTP, deliver, provider, test};
-use super::support::free_port;
+use super::support::{reserved_port, wait_for_port};
 
 const CENTRE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/smsc.py");
 
@@ -29,25 +28,20 @@ impl Drop for Centre {
 }
 
 impl Centre {
-    /// `None` where the library is missing and not required. `TESSERA_PYTHON` names the Python that has it.
-    fn start() -> Option<Self> {
+    /// `TESSERA_PYTHON` names the Python that has the library.
+    fn start() -> Self {
         let python = std::env::var_os("TESSERA_PYTHON").unwrap_or_else(|| "python3".into());
         let found = Command::new(&python).args(["-c", "import smpp34"]).stderr(Stdio::null()).status();
-        if !found.is_ok_and(|status| status.success()) {
-            assert!(std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none(), "smpp34 is not installed");
-            eprintln!("skipped: the Python library smpp34 is not installed");
-            return None;
-        }
-        let port = free_port();
+        assert!(
+            found.is_ok_and(|status| status.success()),
+            "the Python library smpp34 is not installed; `./test servers` installs it"
+        );
+        let port = reserved_port();
         let mut process =
             Command::new(&python).args([CENTRE, &port.to_string()]).stdout(Stdio::piped()).spawn().unwrap();
-        let end = Instant::now() + Duration::from_secs(30);
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(Instant::now() < end, "the SMS centre does not listen");
-            std::thread::yield_now();
-        }
+        wait_for_port("the SMS centre", &mut process, port);
         let output = BufReader::new(process.stdout.take().unwrap());
-        Some(Self { process, output, port })
+        Self { process, output, port }
     }
 
     fn message(&mut self) -> Value {
@@ -58,8 +52,10 @@ impl Centre {
 }
 
 #[tokio::test]
+#[ignore = "servers: needs the Python library smpp34"]
 async fn an_sms_centre_takes_short_and_long_messages() {
-    let Some(mut centre) = Centre::start() else { return };
+    let _clock = Clock::stop();
+    let mut centre = Centre::start();
     let mut config = json!({
         "server": "127.0.0.1", "port": centre.port, "system_id": "otp", "password": "geheim", "source_addr": "4930",
         "MSISDN": true,
@@ -96,7 +92,7 @@ async fn an_sms_centre_takes_short_and_long_messages() {
 
     let error = send(&config, "0", "<otp>").await.unwrap_err();
     assert!(error.contains("does not take the message (status 0xb)") && !error.contains(OTP), "{error}");
-    config["port"] = json!(free_port());
+    config["port"] = json!(reserved_port());
     let error = send(&config, "1", "<otp>").await.unwrap_err();
     assert!(error.starts_with("no sms provider can be reached: A: "), "{error}");
 }

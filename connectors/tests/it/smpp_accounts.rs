@@ -14,6 +14,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
+use super::clock::Clock;
 use super::message::{deliver_by, provider};
 
 /// Requests, by SMPP 3.4 section 5.1.2.1.
@@ -125,6 +126,7 @@ async fn send(node: &Connectors, gateways: &[&ProviderRef]) -> Result<(), String
 /// Operators allow few sessions, and there are several nodes.
 #[tokio::test]
 async fn one_session_is_enough_for_many_messages_and_nodes() {
+    let clock = Clock::stop();
     let (gateway, centre) = Centre::start([0; 3]).await;
     let nodes = [Connectors::new(PathBuf::new()), Connectors::new(PathBuf::new())];
     let [first, second] = &nodes;
@@ -144,15 +146,13 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::select! {
-        () = other => {}
-        () = steady => {}
-    }
+    clock.run(futures::future::select(Box::pin(other), Box::pin(steady))).await;
 }
 
 /// It is up, just busy: the next message may go to it again.
 #[tokio::test]
 async fn a_busy_centre_is_passed_over_and_not_left_alone() {
+    let clock = Clock::stop();
     let busy = [
         [ALREADY_BOUND, ALREADY_BOUND, 0],
         [BIND_FAILED, BIND_FAILED, 0],
@@ -166,12 +166,13 @@ async fn a_busy_centre_is_passed_over_and_not_left_alone() {
         assert_eq!(centre.messages.load(Ordering::Relaxed), 1);
         assert_eq!(node.outlook().blocked_servers, 0, "{statuses:?}");
     });
-    futures::future::join_all(sending).await;
+    clock.run(futures::future::join_all(sending)).await;
 }
 
 /// Nothing was sent by then, so another provider may have the message.
 #[tokio::test]
 async fn a_connection_that_breaks_at_the_login_is_not_the_end() {
+    let _clock = Clock::stop();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let broken = gateway(listener.local_addr().unwrap().port());
     tokio::spawn(async move { while listener.accept().await.is_ok() {} });
@@ -181,10 +182,11 @@ async fn a_connection_that_breaks_at_the_login_is_not_the_end() {
 
 #[tokio::test]
 async fn an_account_may_have_to_receive_in_order_to_send() {
+    let clock = Clock::stop();
     for refusal in [INVALID_BIND_STATUS, BIND_FAILED] {
         let (gateway, centre) = Centre::start([refusal, 0, 0]).await;
         let node = Connectors::new(PathBuf::new());
-        assert_eq!(send(&node, &[&gateway]).await, Ok(()), "{refusal:#x}");
+        assert_eq!(clock.run(send(&node, &[&gateway])).await, Ok(()), "{refusal:#x}");
         assert_eq!(centre.messages.load(Ordering::Relaxed), 1);
     }
     let (gateway, _centre) = Centre::start([INVALID_BIND_STATUS, 0x0e, 0]).await;

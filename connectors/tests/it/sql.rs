@@ -1,21 +1,25 @@
 //! Users of real databases.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use futures::future::join_all;
 use sqlx::ConnectOptions as _;
 use tessera_core::facts::{Answer, Question, ResolverTest};
 use tessera_core::record::ResolverKind;
+use tokio::time::Instant;
 
+use super::clock::Clock;
 use super::gateway::Gateway;
 use super::log::Log;
-use super::sql_server::{ACCOUNT, DATABASE, Kind, SqlServer, installed};
-use super::support::{Silent, Store, free_port, resolver};
+use super::sql_server::{ACCOUNT, DATABASE, Kind, SqlServer};
+use super::support::{Silent, Store, reserved_port, resolver};
 
 /// Names with their values.
 pub(crate) type Pairs<'a> = &'a [(&'a str, &'a str)];
@@ -192,21 +196,18 @@ async fn check_spelling(driver: &str, port: u16, changes: Pairs<'_>, columns: &[
 
 /// With the 100,000 users in the table `many`.
 async fn check_many(store: &Store, name: &str) {
-    let begin = Instant::now();
     assert_eq!(store.search(&[]).await.unwrap().len(), 100_000, "{name}");
     assert_eq!(store.search(&[("username", "user0*")]).await.unwrap().len(), 1000, "{name}");
     assert_eq!(store.by_login("user077777").await.unwrap().unwrap().user_id.as_str(), "77777", "{name}");
-    assert!(begin.elapsed() < Duration::from_secs(30), "{name}");
 }
 
 const MANY: Pairs<'_> =
     &[("Table", "many"), ("Map", r#"{"userid": "id", "username": "login"}"#), ("Where", "")];
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs PostgreSQL"]
 async fn users_of_postgresql() {
-    if !installed(Kind::Postgres) {
-        return;
-    }
+    let clock = Clock::stop();
     let mut server = SqlServer::start(Kind::Postgres);
     server.run(USERS);
     server.run(
@@ -246,7 +247,7 @@ async fn users_of_postgresql() {
     let host = format!("localhost:{}", server.port);
     let with_port = store(driver, 0, &[("Server", &host), ("Port", "")]);
     assert!(with_port.by_login("alice").await.unwrap().is_some());
-    let nobody = free_port().to_string();
+    let nobody = reserved_port().to_string();
     let mistakes: [(Pairs<'_>, &str); 12] = [
         (&[("Password", "geheim-falsch")], "password authentication failed"),
         (&[("Database", "other")], "database \"other\" does not exist"),
@@ -280,7 +281,7 @@ async fn users_of_postgresql() {
     // The kept connections ended with the server.
     server.restart();
     assert!(whole.by_login("alice").await.unwrap().is_some());
-    check_locked_table(driver, &server).await;
+    check_locked_table(&clock, driver, &server).await;
 }
 
 /// Once an authority is given, certificates are checked, including the name of the server.
@@ -320,7 +321,7 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
 
 /// A server that accepts connections but does not answer about the table: this is noticed within the time of a login, later
 /// logins do not wait, and a test brings the server back.
-async fn check_locked_table(driver: &str, server: &SqlServer) {
+async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     let store = store(driver, server.port, &[]);
     let mut tool = server.tool().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     let mut input = tool.stdin.take().unwrap();
@@ -328,8 +329,8 @@ async fn check_locked_table(driver: &str, server: &SqlServer) {
     let mut line = String::new();
     BufReader::new(tool.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let begin = Instant::now();
-    assert!(store.by_login("alice").await.unwrap_err().contains("no answer within"));
-    assert!(begin.elapsed() < Duration::from_secs(4));
+    assert!(clock.skip(store.by_login("alice")).await.unwrap_err().contains("no answer within"));
+    assert!(begin.elapsed() < Duration::from_secs(4), "on the test's clock");
     let problem = store.by_login("alice").await.unwrap_err();
     assert!(problem.contains("is tried again in"), "{problem}");
     drop(input);
@@ -338,11 +339,10 @@ async fn check_locked_table(driver: &str, server: &SqlServer) {
     assert!(store.by_login("alice").await.unwrap().is_some());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs MariaDB"]
 async fn users_of_mariadb() {
-    if !installed(Kind::MariaDb) {
-        return;
-    }
+    let _clock = Clock::stop();
     let mut server = SqlServer::start(Kind::MariaDb);
     server.run(&format!("SET sql_mode = 'ANSI_QUOTES'; {USERS}"));
     server.run(
@@ -381,8 +381,9 @@ async fn users_of_mariadb() {
     assert!(whole.by_login("alice").await.unwrap().is_some());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn users_of_sqlite() {
+    let _clock = Clock::stop();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("users.db");
     let options = sqlx::sqlite::SqliteConnectOptions::new().filename(&file).create_if_missing(true);
@@ -425,37 +426,40 @@ async fn users_of_sqlite() {
 }
 
 /// A server gets at most ten look-ups at once. Those that queue run out of time, which is not its fault.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs PostgreSQL"]
 async fn look_ups_that_waited_for_others_do_not_make_a_server_silent() {
-    if !installed(Kind::Postgres) {
-        return;
-    }
+    let clock = Clock::stop();
     let server = SqlServer::start(Kind::Postgres);
-    server.run(&format!("{USERS} CREATE TABLE pause (seconds FLOAT); INSERT INTO pause VALUES (0);"));
-    let slow = [("Where", "(SELECT pg_sleep(seconds) FROM pause) IS NOT NULL")];
-    let store = Arc::new(store("postgresql", server.port, &slow));
+    server.run(&format!(
+        "{USERS} CREATE TABLE pause (seconds FLOAT); INSERT INTO pause VALUES (0);
+         CREATE SEQUENCE asked; GRANT USAGE ON asked TO otp;"
+    ));
+    // Look-ups after the tenth get no answer while the test runs.
+    let sleep = "pg_sleep(seconds * CASE WHEN nextval('asked') > 10 THEN 1000 ELSE 1 END)";
+    let slow = format!("(SELECT {sleep} FROM pause) IS NOT NULL");
+    let store = store("postgresql", server.port, &[("Where", &slow)]);
     let answered = async |look_ups: usize| {
-        let ask = |store: Arc<Store>| async move { store.by_login("alice").await.is_ok() };
-        let asking: Vec<_> = (0..look_ups).map(|_| tokio::spawn(ask(Arc::clone(&store)))).collect();
-        let mut answered = 0;
-        for look_up in asking {
-            answered += usize::from(look_up.await.unwrap());
-        }
-        answered
+        let answered = Cell::new(0);
+        let ask = async |_| {
+            let is_answered = store.by_login("alice").await.is_ok();
+            answered.set(answered.get() + usize::from(is_answered));
+        };
+        clock.run_while(|| answered.get() >= 10, join_all((0..look_ups).map(ask))).await;
+        answered.get()
     };
     // The connections are made while nothing is slow.
     assert_eq!(answered(10).await, 10);
-    server.run("UPDATE pause SET seconds = 2.5;");
+    server.run("UPDATE pause SET seconds = 2.5; ALTER SEQUENCE asked RESTART;");
     assert_eq!(answered(15).await, 10);
     assert_eq!(store.connectors.outlook().blocked_servers, 0);
 }
 
 /// Kept connections lead nowhere after a fail-over of the address, or behind a firewall that drops them.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs PostgreSQL"]
 async fn look_ups_on_connections_that_lead_nowhere_are_made_on_new_ones() {
-    if !installed(Kind::Postgres) {
-        return;
-    }
+    let clock = Clock::stop();
     let server = SqlServer::start(Kind::Postgres);
     server.run(USERS);
     let gateway = Gateway::start(server.port).await;
@@ -467,16 +471,18 @@ async fn look_ups_on_connections_that_lead_nowhere_are_made_on_new_ones() {
     };
     assert_eq!(Box::pin(four()).await, [true; 4]);
     gateway.forget();
-    assert_eq!(Box::pin(four()).await, [true; 4]);
+    // A look-up waits 1.2 s on a kept connection.
+    let begun = Instant::now();
+    let waits = || begun.elapsed() < Duration::from_millis(1300);
+    assert_eq!(clock.skip_while(waits, four()).await, [true; 4]);
     assert_eq!(store.connectors.outlook().blocked_servers, 0);
 }
 
 /// Its only cipher suite is no longer accepted. Runs on one thread, because the log is captured for that thread only.
 #[tokio::test]
+#[ignore = "servers: needs MariaDB"]
 async fn a_server_with_which_tls_fails_is_asked_without_and_the_log_says_so() {
-    if !installed(Kind::MariaDb) {
-        return;
-    }
+    let _clock = Clock::stop();
     let mut server = SqlServer::start(Kind::MariaDb);
     server.run(&format!("SET sql_mode = 'ANSI_QUOTES'; {USERS}"));
     server.restart_with(&["--tls-version=TLSv1.2", "--ssl-cipher=AES256-SHA256"]);
@@ -497,8 +503,9 @@ async fn a_server_with_which_tls_fails_is_asked_without_and_the_log_says_so() {
 }
 
 /// Otherwise an attacker could cut connections in order to read the next ones.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_connection_that_breaks_is_not_made_again_without_encryption() {
+    let _clock = Clock::stop();
     // Agrees to TLS, or begins to greet, and ends the connection.
     let greeting = b"\x4a\x00\x00\x00\x0a11.8";
     for (driver, answer) in [("postgresql", &b"S"[..]), ("mysql", &greeting[..])] {
@@ -518,11 +525,12 @@ async fn a_connection_that_breaks_is_not_made_again_without_encryption() {
 }
 
 /// As in LinOTP, an unreachable server fails the call, but a resolver with a wrong table is stored.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_silent_server_is_left_alone_and_cannot_be_set() {
+    let clock = Clock::stop();
     let silent = Silent::new();
-    let store = store("mysql", silent.port(), &[]);
-    let problem = store.by_login("alice").await.unwrap_err();
+    let store = store("mysql", silent.port(), &[("Server", "127.0.0.1")]);
+    let problem = clock.skip(store.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("no answer within"), "{problem}");
     assert!(silent.was_asked());
     assert_eq!(store.connectors.outlook().blocked_servers, 1);
@@ -532,7 +540,7 @@ async fn a_silent_server_is_left_alone_and_cannot_be_set() {
     }
     assert!(!silent.was_asked());
     let load = Question::LoadResolver { resolver: store.resolver.clone() };
-    assert!(matches!(store.ask(&load).await, Answer::Unavailable(_)));
+    assert!(matches!(clock.skip(store.ask(&load)).await, Answer::Unavailable(_)));
     assert!(silent.was_asked());
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("empty.db");
@@ -543,8 +551,9 @@ async fn a_silent_server_is_left_alone_and_cannot_be_set() {
 }
 
 /// Whatever a server sends is an error and does no harm.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn nonsense_from_a_server_is_no_user_and_no_harm() {
+    let _clock = Clock::stop();
     let answers: [&[u8]; 8] = [
         b"HTTP/1.1 400 Bad Request\r\n\r\n",
         b"",

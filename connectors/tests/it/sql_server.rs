@@ -6,13 +6,12 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use tempfile::TempDir;
 
-use super::support::{self, free_port};
+use super::support::{HANG_GUARD, require, reserved_port};
 
-const START_LIMIT: Duration = Duration::from_secs(60);
 /// The user `nobody`, who runs PostgreSQL if the tests run as root, because it refuses to.
 const NOBODY: u32 = 65534;
 
@@ -39,14 +38,6 @@ pub(crate) struct SqlServer {
 impl Drop for SqlServer {
     fn drop(&mut self) {
         self.end();
-    }
-}
-
-/// Whether a server of this kind can be started. One that is missing fails the test where all are required.
-pub(crate) fn installed(kind: Kind) -> bool {
-    match kind {
-        Kind::Postgres => support::installed(&postgres("initdb").to_string_lossy(), "--version"),
-        Kind::MariaDb => support::installed("mariadbd", "--version"),
     }
 }
 
@@ -84,6 +75,10 @@ fn run(mut command: Command, input: &str) -> Result<String, String> {
 impl SqlServer {
     /// Starts one with TLS and an empty database. The account may read the tables that are made later.
     pub(crate) fn start(kind: Kind) -> Self {
+        match kind {
+            Kind::Postgres => require(&postgres("initdb").to_string_lossy(), "--version"),
+            Kind::MariaDb => require("mariadbd", "--version"),
+        }
         let folder = tempfile::tempdir().unwrap();
         let key = rcgen::KeyPair::generate().unwrap();
         let names = ["localhost".to_owned()];
@@ -98,13 +93,8 @@ impl SqlServer {
             }
         }
         make_data(kind, &folder.path().join("db"));
-        // Somebody else may take a port before the server does.
-        let started = (0..5).find_map(|_| {
-            let port = free_port();
-            launch(kind, folder.path(), port, &[]).map(|process| (process, port))
-        });
-        assert!(started.is_some(), "{kind:?} does not run");
-        let (process, port) = started.unwrap();
+        let port = reserved_port();
+        let process = launch(kind, folder.path(), port, &[]);
         let (name, password) = ACCOUNT;
         let sql = match kind {
             Kind::Postgres => format!(
@@ -138,9 +128,7 @@ impl SqlServer {
     /// As [`Self::restart`], with further options.
     pub(crate) fn restart_with(&mut self, options: &[&str]) {
         self.end();
-        let started = (0..5).find_map(|_| launch(self.kind, self.folder.path(), self.port, options));
-        assert!(started.is_some(), "{:?} does not run again", self.kind);
-        self.process = started.unwrap();
+        self.process = launch(self.kind, self.folder.path(), self.port, options);
     }
 
     /// Runs statements as the administrator of the server and returns what they print.
@@ -171,7 +159,7 @@ fn make_data(kind: Kind, folder: &Path) {
     run(command, "").unwrap();
 }
 
-fn launch(kind: Kind, folder: &Path, port: u16, options: &[&str]) -> Option<Child> {
+fn launch(kind: Kind, folder: &Path, port: u16, options: &[&str]) -> Child {
     let path = |name: &str| folder.join(name).display().to_string();
     let port_text = port.to_string();
     let mut command = match kind {
@@ -193,12 +181,10 @@ fn launch(kind: Kind, folder: &Path, port: u16, options: &[&str]) -> Option<Chil
     let mut process = command.spawn().unwrap();
     let begin = Instant::now();
     while run(tool(kind, folder, port, ""), "SELECT 1;").is_err() {
-        if process.try_wait().unwrap().is_some() {
-            return None;
-        }
-        assert!(begin.elapsed() < START_LIMIT, "{kind:?} does not answer");
+        assert_eq!(process.try_wait().unwrap(), None, "{kind:?} has ended");
+        assert!(begin.elapsed() < HANG_GUARD, "{kind:?} does not answer");
     }
-    Some(process)
+    process
 }
 
 fn tool(kind: Kind, folder: &Path, port: u16, database: &str) -> Command {

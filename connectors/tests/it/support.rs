@@ -2,16 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
-use std::net::{SocketAddr, TcpListener};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, Question, ResolverRef, SearchTerm};
 use tessera_core::record::{Parameter, ResolverKind, ResolverV1};
 use tessera_core::secret::{KeyId, Keyring, Purpose, SecretText};
 use tessera_core::user::{ResolverSpec, UserEntry};
+use tokio::net::TcpSocket;
+
+/// After this time a test that still waits counts as hanging.
+pub(crate) const HANG_GUARD: Duration = Duration::from_secs(120);
 
 /// The keys the secrets in the tests are sealed under.
 pub(crate) fn keyring() -> Keyring {
@@ -115,25 +120,38 @@ fn user(answer: Answer) -> Result<Option<Arc<UserEntry>>, String> {
     }
 }
 
-/// Whether a program can be started, which `version` makes it prove. One that is missing fails the test where all are required.
-pub(crate) fn installed(program: &str, version: &str) -> bool {
+/// Fails the test unless the program can be started, which the argument `version` makes it prove.
+pub(crate) fn require(program: &str, version: &str) {
     let found = Command::new(program)
         .arg(version)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .status();
-    let required = std::env::var_os("TESSERA_REQUIRE_TOOLS").is_some();
-    assert!(found.is_ok() || !required, "{program} is not installed");
-    if found.is_err() {
-        eprintln!("skipped: {program} is not installed");
-    }
-    found.is_ok()
+    assert!(found.is_ok(), "{program} is not installed; `./test servers` installs it");
 }
 
-/// A port nobody listens on.
-pub(crate) fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+/// A port that refuses connections until the test starts a server on it.
+///
+/// It stays bound as long as the process runs, so the system gives it to no other test. A server that sets `SO_REUSEADDR`
+/// can still listen on it.
+pub(crate) fn reserved_port() -> u16 {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_reuseaddr(true).unwrap();
+    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
+    let port = socket.local_addr().unwrap().port();
+    std::mem::forget(socket);
+    port
+}
+
+/// Waits until a server that was just started accepts connections.
+pub(crate) fn wait_for_port(name: &str, server: &mut Child, port: u16) {
+    let begun = Instant::now();
+    while TcpStream::connect(("127.0.0.1", port)).is_err() {
+        assert_eq!(server.try_wait().unwrap(), None, "{name} has ended");
+        assert!(begun.elapsed() < HANG_GUARD, "{name} does not listen");
+        std::thread::yield_now();
+    }
 }
 
 /// Notices whether anybody connects; answers nobody.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use super::message::certificates;
-use super::support::installed;
+use super::support::require;
 
 /// It replies to every request with a page about the connection, and runs until this is dropped.
 pub(crate) struct TlsServer {
@@ -16,11 +16,8 @@ pub(crate) struct TlsServer {
 }
 
 impl TlsServer {
-    /// `None` where `openssl` is missing and not required.
-    pub(crate) fn start() -> Option<Self> {
-        if !installed("openssl", "version") {
-            return None;
-        }
+    pub(crate) fn start() -> Self {
+        require("openssl", "version");
         let folder = tempfile::tempdir().unwrap();
         let [authority, certificate, key] = certificates();
         for (name, pem) in [("ca.pem", authority), ("tls.pem", certificate), ("key.pem", key)] {
@@ -37,7 +34,7 @@ impl TlsServer {
             .unwrap();
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
         let address = lines.find_map(|line| Some(line.strip_prefix("ACCEPT ")?.to_owned())).unwrap();
-        Some(Self { process, address, folder })
+        Self { process, address, folder }
     }
 
     /// The file with the authority.

@@ -2,17 +2,17 @@
 
 #![expect(clippy::indexing_slicing, reason = "packets of our own client; a malformed one fails the test")]
 
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use md5::{Digest as _, Md5};
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
+use tokio::net::UdpSocket;
 
+use super::clock::Clock;
 use super::support::keyring;
 
 const SECRET: &[u8] = b"geheim";
@@ -23,7 +23,6 @@ const ACCESS_ACCEPT: u8 = 2;
 struct Server {
     address: SocketAddr,
     socket: Arc<UdpSocket>,
-    ended: Arc<AtomicBool>,
     waiting: Arc<Mutex<Vec<Reply>>>,
 }
 
@@ -31,33 +30,30 @@ struct Server {
 type Reply = (SocketAddr, Vec<u8>);
 
 impl Server {
-    fn start() -> Self {
-        let socket = Arc::new(UdpSocket::bind("127.0.0.1:0").unwrap());
-        socket.set_read_timeout(Some(Duration::from_millis(50))).unwrap();
-        let (address, ended) = (socket.local_addr().unwrap(), Arc::new(AtomicBool::new(false)));
-        let server = Self { address, socket, ended, waiting: Arc::default() };
-        let (socket, ended) = (Arc::clone(&server.socket), Arc::clone(&server.ended));
-        let waiting = Arc::clone(&server.waiting);
-        std::thread::spawn(move || {
+    async fn start() -> Self {
+        let socket = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
+        let server = Self { address: socket.local_addr().unwrap(), socket, waiting: Arc::default() };
+        let (socket, waiting) = (Arc::clone(&server.socket), Arc::clone(&server.waiting));
+        tokio::spawn(async move {
             let mut buffer = [0; 4096];
-            while !ended.load(Ordering::Relaxed) {
-                let Ok((length, client)) = socket.recv_from(&mut buffer) else { continue };
+            while let Ok((length, client)) = socket.recv_from(&mut buffer).await {
                 let request = &buffer[..length];
                 let user = user_name(request);
                 let reply = accept(request, user.starts_with('s'));
                 if user.ends_with('w') {
                     waiting.lock().unwrap().push((client, reply));
                 } else {
-                    socket.send_to(&reply, client).unwrap();
+                    socket.send_to(&reply, client).await.unwrap();
                 }
             }
         });
         server
     }
 
-    fn release(&self) {
-        for (client, reply) in self.waiting.lock().unwrap().drain(..) {
-            self.socket.send_to(&reply, client).unwrap();
+    async fn release(&self) {
+        let replies = std::mem::take(&mut *self.waiting.lock().unwrap());
+        for (client, reply) in replies {
+            self.socket.send_to(&reply, client).await.unwrap();
         }
     }
 
@@ -76,12 +72,6 @@ impl Server {
             parameters: Vec::new(),
         };
         Question::AskServer { servers: vec![server], login }
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        self.ended.store(true, Ordering::Relaxed);
     }
 }
 
@@ -122,38 +112,42 @@ fn check_unsigned(answer: Answer) {
     assert!(problem.contains("has no Message-Authenticator"), "{problem}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_server_that_once_signed_has_to_go_on() {
-    let (server, other) = (Server::start(), Server::start());
+    let clock = Clock::stop();
+    let (server, other) = (Server::start().await, Server::start().await);
     let connectors = Connectors::new(PathBuf::new());
     let keys = keyring();
     let ask = async |server: &Server, user| connectors.answer(&server.question(user, false), &keys).await;
     assert_eq!(ask(&server, "eva").await, accepted(), "an old server");
     assert_eq!(ask(&server, "signed").await, accepted());
-    check_unsigned(ask(&server, "eva").await);
+    check_unsigned(clock.skip(ask(&server, "eva")).await);
     assert_eq!(ask(&server, "signed").await, accepted(), "it is still asked");
     assert_eq!(ask(&other, "eva").await, accepted(), "of others nothing is known");
 }
 
 /// A forged reply must not get through because its request was sent before the server was known to sign.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn requests_in_flight_learn_it_too() {
-    let server = Server::start();
+    let clock = Clock::stop();
+    let server = Server::start().await;
     let connectors = Arc::new(Connectors::new(PathBuf::new()));
     let (asking, question) = (Arc::clone(&connectors), server.question("eva-w", false));
     let early = tokio::spawn(async move { asking.answer(&question, &keyring()).await });
     while server.waiting.lock().unwrap().is_empty() {
+        assert!(!early.is_finished(), "the request has not arrived");
         tokio::task::yield_now().await;
     }
     assert_eq!(connectors.answer(&server.question("signed", false), &keyring()).await, accepted());
-    server.release();
-    check_unsigned(early.await.unwrap());
+    server.release().await;
+    check_unsigned(clock.skip(early).await.unwrap());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn it_can_be_required_from_the_first_reply_on() {
-    let server = Server::start();
+    let clock = Clock::stop();
+    let server = Server::start().await;
     let connectors = Connectors::new(PathBuf::new());
-    check_unsigned(connectors.answer(&server.question("eva", true), &keyring()).await);
+    check_unsigned(clock.skip(connectors.answer(&server.question("eva", true), &keyring())).await);
     assert_eq!(connectors.answer(&server.question("signed", true), &keyring()).await, accepted());
 }

@@ -14,7 +14,8 @@ use tokio::net::TcpListener;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
-use super::support::keyring;
+use super::clock::Clock;
+use super::support::{keyring, reserved_port};
 use super::tls_server::TlsServer;
 
 const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
@@ -87,15 +88,15 @@ fn check_status(answer: &Answer, status: &str) {
 }
 
 /// An address nobody listens on.
-async fn nobody() -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    format!("http://{}/verify", listener.local_addr().unwrap())
+fn nobody() -> String {
+    format!("http://127.0.0.1:{}/verify", reserved_port())
 }
 
 #[tokio::test]
 async fn next_server_is_asked_when_one_does_not_answer() {
+    let _clock = Clock::stop();
     let (url, task) = server("OK").await;
-    let answer = ask(vec![nobody().await, url]).await;
+    let answer = ask(vec![nobody(), url]).await;
     check_status(&answer, "OK");
     let Answer::Yubico { nonce, .. } = answer else { panic!() };
     // Old servers take 16 to 32 characters, others up to 40.
@@ -110,6 +111,7 @@ async fn next_server_is_asked_when_one_does_not_answer() {
 /// What the protocol calls an error says nothing about the OTP.
 #[tokio::test]
 async fn next_server_is_asked_when_one_has_a_problem() {
+    let _clock = Clock::stop();
     for status in [
         "BACKEND_ERROR",
         "NOT_ENOUGH_ANSWERS",
@@ -133,17 +135,19 @@ async fn next_server_is_asked_when_one_has_a_problem() {
 /// The second server shares the memory of the first one, which still has the answer.
 #[tokio::test]
 async fn a_slow_server_is_waited_for_and_not_asked_twice() {
+    let clock = Clock::stop();
     let go = Arc::new(Notify::new());
     let (first, _task) = slow_server("OK", Some(Arc::clone(&go))).await;
     let (second, asked) = server("REPLAYED_REQUEST").await;
     let answering = tokio::spawn(ask(vec![first, second]));
-    asked.await.unwrap();
+    clock.skip(asked).await.unwrap();
     go.notify_one();
     check_status(&answering.await.unwrap(), "OK");
 }
 
 #[tokio::test]
 async fn errors_are_told_without_the_otp() {
+    let _clock = Clock::stop();
     let long = super::forward::server(super::forward::reply("200 OK", &"x".repeat(10_000))).await.0;
     let unsigned = super::forward::server(super::forward::reply("200 OK", "h=eA==\r\nstatus=OK\r\n")).await.0;
     for (urls, expected) in [
@@ -151,7 +155,7 @@ async fn errors_are_told_without_the_otp() {
         (vec![server("BACKEND_ERROR").await.0], "replied BACKEND_ERROR"),
         (vec![long], "reasonable length"),
         (vec![unsigned], "not signed with yubico.secret"),
-        (vec![nobody().await], "cannot be reached: Connection refused"),
+        (vec![nobody()], "cannot be reached: Connection refused"),
         (vec!["nonsense".to_owned()], "no URL"),
         (Vec::new(), "no validation server answers"),
     ] {
@@ -167,15 +171,24 @@ async fn errors_are_told_without_the_otp() {
 /// Tells child processes of the tests below where the server is and which problem to expect.
 const CHILD: [&str; 2] = ["TESSERA_TEST_YUBICO_URL", "TESSERA_TEST_YUBICO_PROBLEM"];
 
+/// A child process also succeeds if it selects no test, so the count is checked.
+#[track_caller]
+fn check_child(output: &std::process::Output) {
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && printed.contains(" 1 passed;"), "{printed}");
+}
+
 /// As with all other servers. Whom a machine trusts is set in the environment, hence the processes.
 #[tokio::test]
+#[ignore = "servers: needs openssl"]
 async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
+    let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
         let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("it has no answers") };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
         return;
     }
-    let Some(server) = TlsServer::start() else { return };
+    let server = TlsServer::start();
     let url = format!("https://{}/wsapi/2.0/verify", server.address);
     for (trusted, expected) in [
         (Some(server.authority()), "replied without a status"),
@@ -183,16 +196,18 @@ async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
     ] {
         let mut test = std::process::Command::new(std::env::current_exe().unwrap());
         test.args(["--exact", "yubico::an_own_server_needs_a_certificate_that_this_machine_trusts"]);
+        test.arg("--include-ignored");
         test.envs(CHILD.into_iter().zip([url.as_str(), expected]));
         test.envs(trusted.map(|file| ("SSL_CERT_FILE", file)));
         let output = test.output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+        check_child(&output);
     }
 }
 
 /// For nodes that reach the internet only through a proxy.
 #[tokio::test]
 async fn the_proxy_of_the_machine_is_asked() {
+    let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
         let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("it has no answers") };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
@@ -215,6 +230,6 @@ async fn the_proxy_of_the_machine_is_asked() {
         .env_remove("no_proxy")
         .output()
         .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+    check_child(&output);
     assert!(asked.join().unwrap().starts_with("CONNECT yubico.invalid:443 "));
 }

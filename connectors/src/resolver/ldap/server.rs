@@ -341,15 +341,15 @@ mod tests {
 
     use super::super::super::Definition;
     use super::*;
+    use crate::test_servers::clock::Clock;
     use crate::test_servers::slapd::{Slapd, parameters};
-    use crate::test_servers::support::{installed, keyring, resolver};
+    use crate::test_servers::support::{keyring, resolver};
 
     /// A firewall may have dropped it, and then the first logins of the morning would wait.
-    #[tokio::test(flavor = "multi_thread")]
+    #[tokio::test]
+    #[ignore = "servers: needs slapd"]
     async fn a_connection_that_was_unused_for_a_minute_is_replaced() {
-        if !installed("slapd", "-VV") {
-            return;
-        }
+        let _clock = Clock::stop();
         let slapd = Slapd::start(0, 1, false);
         let parameters = parameters(&format!("ldap://127.0.0.1:{}", slapd.port), &[]);
         let resolver = resolver(ResolverKind::Ldap, &parameters);

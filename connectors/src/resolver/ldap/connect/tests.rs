@@ -1,14 +1,18 @@
 //! Names with several addresses, of which a real OpenLDAP server has one.
 
+use std::cell::Cell;
+
+use futures::FutureExt as _;
 use futures::future::join_all;
 use tessera_core::record::ResolverKind;
 use tokio::net::{TcpListener, TcpSocket};
 
 use super::super::super::Definition;
 use super::*;
+use crate::test_servers::clock::Clock;
 use crate::test_servers::gateway::{ALL, Answers, Gateway};
 use crate::test_servers::slapd::{SERVICE, Slapd, parameters};
-use crate::test_servers::support::{free_port, installed, keyring, resolver};
+use crate::test_servers::support::{keyring, reserved_port, resolver};
 
 /// What the only server of a resolver has for a connection and a bind.
 const TIME: Duration = Duration::from_millis(2400);
@@ -20,10 +24,36 @@ fn connector(changes: &[(&str, &str)]) -> Connector {
 
 /// Binds as the service account at a server with these addresses, and says at which one.
 async fn bind(connector: &Connector, addresses: &[SocketAddr], time: Duration) -> Result<Endpoint, String> {
+    bind_noting(connector, addresses, time, &Cell::default()).await
+}
+
+/// As [`bind`], on a clock that runs except during an attempt at the address of the real server.
+async fn bind_in_time(
+    clock: &Clock,
+    slapd: &Slapd,
+    connector: &Connector,
+    addresses: &[SocketAddr],
+    time: Duration,
+) -> Result<Endpoint, String> {
+    let current = Cell::default();
+    let runs = || current.get() != Some(local(slapd.port));
+    clock.run_while(runs, bind_noting(connector, addresses, time, &current)).await
+}
+
+/// As [`bind`]. Keeps the address of the newest attempt in `current` until an attempt ends.
+async fn bind_noting(
+    connector: &Connector,
+    addresses: &[SocketAddr],
+    time: Duration,
+    current: &Cell<Option<SocketAddr>>,
+) -> Result<Endpoint, String> {
     let server = Server::of("ldap://corp.example").unwrap();
     let password = SecretText::from(SERVICE.1);
     let login = Login { dn: SERVICE.0, password: &password };
-    let attempt = |stream| connector.bind_over(stream, &server, login);
+    let attempt = |stream: TcpStream| {
+        current.set(stream.peer_addr().ok());
+        connector.bind_over(stream, &server, login).inspect(|_| current.set(None))
+    };
     let bound = connector.first_of(addresses.to_vec(), time, attempt).await;
     let ((_, result), place) = bound.map_err(|problem| problem.unwrap_or_else(|| "late".to_owned()))?;
     assert_eq!(result.rc, 0);
@@ -70,16 +100,15 @@ fn servers_are_found_by_their_uris() {
 }
 
 /// A domain whose other controllers are behind firewalls has such names.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn each_address_of_a_name_gets_its_chance() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
     let slapd = Slapd::start(0, 1, false);
     let good = local(slapd.port);
     let ten = join_all((0..10).map(|_| dead())).await;
     let many = [&*ten, &[good]].concat();
-    let (dead, silent, refused) = (ten[0], silent().await, local(free_port()));
+    let (dead, silent, refused) = (ten[0], silent().await, local(reserved_port()));
+    let clock = Clock::stop();
     for (addresses, time) in [
         (&*many, TIME),
         // One of two servers.
@@ -90,7 +119,7 @@ async fn each_address_of_a_name_gets_its_chance() {
         (&[dead, silent, refused, good], TIME),
     ] {
         let connector = connector(&[]);
-        let place = bind(&connector, addresses, time).await.unwrap();
+        let place = bind_in_time(&clock, &slapd, &connector, addresses, time).await.unwrap();
         assert_eq!(place.address, good.to_string(), "{addresses:?}");
         // By now it is known which one works.
         let named = addresses.iter().map(|address| (address.to_string(), *address)).collect();
@@ -100,29 +129,29 @@ async fn each_address_of_a_name_gets_its_chance() {
 }
 
 /// Nor does a second address that is as slow.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn an_address_that_refuses_takes_no_time_from_a_slow_one() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let answers = Answers { delay: Duration::from_millis(1500), ..ALL };
-    let slow = Gateway::with(slapd.port, answers).await.address;
+    let gateway = Gateway::with(slapd.port, answers).await;
+    let slow = gateway.address;
     let as_slow = Gateway::with(slapd.port, answers).await.address;
-    for addresses in [[local(free_port()), slow], [slow, as_slow]] {
-        assert_eq!(bind(&connector(&[]), &addresses, TIME).await.unwrap().address, slow.to_string());
+    for addresses in [[local(reserved_port()), slow], [slow, as_slow]] {
+        let bound = clock.skip_while(|| gateway.is_delaying(), bind(&connector(&[]), &addresses, TIME)).await;
+        assert_eq!(bound.unwrap().address, slow.to_string());
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn of_several_problems_the_one_that_tells_most_is_shown() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
     let slapd = Slapd::start(0, 1, true);
     let connector = || connector(&[("EnforceTLS", "True"), ("CACERTIFICATE", &slapd.certificate)]);
     // The certificate is for another name.
-    let (wrong, refused, dead) = (local(slapd.port), local(free_port()), dead().await);
+    let (wrong, refused, dead) = (local(slapd.port), local(reserved_port()), dead().await);
+    let clock = Clock::stop();
     for (addresses, expected) in [
         (&[refused, wrong][..], "certificate is not accepted"),
         (&[wrong, refused], "certificate is not accepted"),
@@ -130,17 +159,16 @@ async fn of_several_problems_the_one_that_tells_most_is_shown() {
         (&[refused, dead], "refused"),
         (&[dead], "late"),
     ] {
-        let problem = bind(&connector(), addresses, TIME).await.unwrap_err();
+        let problem = bind_in_time(&clock, &slapd, &connector(), addresses, TIME / 4).await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
     }
 }
 
 /// It accepts binds, and is the first one of its name: the next connection has to lead to another.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
 async fn an_address_that_was_late_with_a_search_is_asked_last() {
-    if !installed("slapd", "-VV") {
-        return;
-    }
+    let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let addresses = [Gateway::with(slapd.port, Answers { count: 1, ..ALL }).await.address, local(slapd.port)];
     let (connector, uri) = (connector(&[]), "ldap://corp.example");

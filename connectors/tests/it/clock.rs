@@ -1,0 +1,85 @@
+//! A clock that moves only when the test lets it, so that the speed of the machine does not decide which timeout expires.
+
+use std::pin::Pin;
+use std::sync::mpsc::{Sender, channel};
+use std::time::Duration;
+
+use tokio::task::spawn_blocking;
+use tokio::time::{advance, pause};
+
+use super::support::HANG_GUARD;
+
+/// How far a running clock moves in one step. Every task can run between two steps.
+const STEP: Duration = Duration::from_millis(10);
+/// The least real time per step of [`Clock::run`]. Longer than a step, so that the system's clock is always ahead.
+const SLOW: Duration = Duration::from_millis(12);
+/// The least real time per step of [`Clock::skip`].
+const FAST: Duration = Duration::from_millis(1);
+
+/// Tokio's clock, stopped. The runtime must have one thread.
+///
+/// A paused clock alone jumps to the next timeout whenever all tasks wait for sockets. It does not jump while a blocking
+/// task runs, so this keeps one.
+pub(crate) struct Clock(Sender<()>);
+
+impl Clock {
+    /// Stops the clock for the rest of the test: servers may take as long as they need.
+    pub(crate) fn stop() -> Self {
+        pause();
+        let (sender, receiver) = channel();
+        spawn_blocking(move || receiver.recv_timeout(HANG_GUARD));
+        Self(sender)
+    }
+
+    /// Runs the clock at nearly real speed until `work` is done, for code that also reads the system's clock.
+    pub(crate) fn run<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
+        self.run_while(|| true, work)
+    }
+
+    /// As [`Self::run`], but the clock stands still whenever `runs` returns false.
+    pub(crate) fn run_while<F: Future>(
+        &self,
+        runs: impl Fn() -> bool,
+        work: F,
+    ) -> impl Future<Output = F::Output> {
+        step_during(Box::pin(work), SLOW, runs)
+    }
+
+    /// Runs the clock fast until `work` is done. Servers that have to answer must be tasks of the test's runtime.
+    pub(crate) fn skip<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
+        self.skip_while(|| true, work)
+    }
+
+    /// As [`Self::skip`], but the clock stands still whenever `runs` returns false. Any server can answer then.
+    pub(crate) fn skip_while<F: Future>(
+        &self,
+        runs: impl Fn() -> bool,
+        work: F,
+    ) -> impl Future<Output = F::Output> {
+        step_during(Box::pin(work), FAST, runs)
+    }
+}
+
+impl Drop for Clock {
+    /// After the guard, all timeouts expire. A test that needed one of them must not pass.
+    fn drop(&mut self) {
+        let was_stopped = self.0.send(()).is_ok();
+        assert!(was_stopped || std::thread::panicking(), "the test hung while the clock was stopped");
+    }
+}
+
+#[expect(clippy::disallowed_methods, reason = "real time passes on a thread of the blocking pool")]
+async fn step_during<F: Future>(mut work: Pin<Box<F>>, real: Duration, runs: impl Fn() -> bool) -> F::Output {
+    let begun = std::time::Instant::now();
+    loop {
+        tokio::select! {
+            biased;
+            output = &mut work => return output,
+            _ = spawn_blocking(move || std::thread::sleep(real)) => {}
+        }
+        assert!(begun.elapsed() < HANG_GUARD, "the test hangs");
+        if runs() {
+            advance(STEP).await;
+        }
+    }
+}
