@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 RELEASE = Path(os.environ.get("CARGO_TARGET_DIR", Path(__file__).parent.parent / "target")).resolve() / "release"
+LOAD_GENERATOR = Path(os.environ.get("TESSERA_BENCH", RELEASE / "tessera-bench"))
 PASSWORD = "password of the benchmark"
 START_SECONDS = 300
 
@@ -58,14 +59,15 @@ class Server:
 
     def command(self, clients: int, seconds: int, *more: str) -> list[Any]:
         load = [f"--connections={clients}", f"--seconds={seconds}", *more]
-        return [RELEASE / "tessera-bench", "--json", *(f"--url={url}" for url in self.urls), *self.options, *load]
+        return [LOAD_GENERATOR, "--json", *(f"--url={url}" for url in self.urls), *self.options, *load]
 
     def load(self, clients: int, seconds: int, *more: str) -> dict[str, Any]:
         """The report of one run. A wrong verdict ends the benchmark."""
         run = subprocess.run(self.command(clients, seconds, *more), stdout=subprocess.PIPE, text=True, check=False)
         if run.returncode:
             raise RuntimeError(f"the load ended with status {run.returncode}: {run.stdout}")
-        return json.loads(run.stdout)
+        report: dict[str, Any] = json.loads(run.stdout)
+        return report
 
 
 @dataclass
@@ -76,7 +78,7 @@ class Cluster(Server):
     def run(self, *words: object) -> str:
         """What a command of the administrator prints."""
         account = {"TESSERA_URL": ",".join(self.urls), "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
-        command = [self.program, *map(str, words)]
+        command = [str(word) for word in (self.program, *words)]
         return subprocess.run(
             command, env=account | {"HOME": str(self.folder)}, stdout=subprocess.PIPE, text=True, check=True
         ).stdout

@@ -4,11 +4,13 @@
 # they can be tried without a container engine: deploy/tests/pods.py does.
 
 FROM rust:1.95-slim-bookworm AS build
-RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates python3 \
+    && rustup component add llvm-tools
 WORKDIR /source
 COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/source/target \
-    deploy/image/assemble-root "$(deploy/image/build)" /root-of-image \
+    program=$(deploy/dist/build) \
+    && deploy/image/assemble-root "$program" /root-of-image \
     && mkdir -p /root-of-image/usr/share/doc/tessera \
     && deploy/image/sbom > /root-of-image/usr/share/doc/tessera/sbom.cdx.json \
     && cp LICENSE /root-of-image/usr/share/doc/tessera/
