@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import secrets
 import socket
 import ssl
 import threading
@@ -20,7 +19,7 @@ class Api:
 
     def __init__(self, addresses, certificate, key, rules):
         """`rules` returns the current rules of the account's role."""
-        self.token, self.rules = secrets.token_urlsafe(), rules
+        self.token, self.rules = "token-of-the-service-account", rules
         # By name.
         self.config_maps = {}
         # Method and status of each request.

@@ -16,6 +16,7 @@ from pathlib import Path
 import yaml
 
 import chart
+from tools import require
 
 HERE = Path(__file__).resolve().parent
 # The labels that the Prometheus operator gives pods, and those of a list of targets.
@@ -159,6 +160,7 @@ def panels():
 
 def main():
     """Runs all cases for the cluster on Kubernetes, and the most telling ones for the other."""
+    require("helm", "promtool")
     found = rules()
     names = {rule["alert"] for group in found["groups"] for rule in group["rules"]}
     tried = set().union(*(alerts for *_, alerts in CASES))

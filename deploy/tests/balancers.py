@@ -28,7 +28,8 @@ import urllib.parse
 from pathlib import Path
 
 import pods
-from pods import RELEASE, SERVICE, Load, Pod, run, wait_for
+from pods import PATIENCE, RELEASE, SERVICE, Load, Pod, run, wait_for
+from tools import require
 
 FILES = pods.HERE.parent / "load-balancers"
 PROXY, NAME_SERVER = "10.98.3.1", "10.98.0.1"
@@ -43,7 +44,7 @@ OTPS = "755224 287082 359152 969429 338314 254676 287922 162583 399871 520489".s
 class Balancer:
     """One proxy with one of the files, on its own machine."""
 
-    def __init__(self, world, file):
+    def __init__(self, world, file, wait=True):
         self.file = file
         command = ["haproxy", "-f", FILES / file] if file.startswith("haproxy") else ["nginx", "-c", FILES / file]
         if command[0] == "nginx":
@@ -52,7 +53,8 @@ class Balancer:
         self.log_start = self.log.tell()
         command = ["ip", "netns", "exec", "proxy", *command]
         self.process = subprocess.Popen([str(part) for part in command], stdout=self.log, stderr=self.log)
-        wait_for(f"{file} to serve", self.serves)
+        if wait:
+            wait_for(f"{file} to serve", self.serves)
 
     def serves(self):
         assert self.process.poll() is None, f"{self.file}: the proxy has ended"
@@ -79,7 +81,7 @@ def context():
 
 def login(source, path, headers=None, method="POST", **parameters):
     """One request through the proxy from a client's address."""
-    client = http.client.HTTPSConnection(SERVICE, 443, timeout=30, context=context())
+    client = http.client.HTTPSConnection(SERVICE, 443, timeout=PATIENCE, context=context())
     client._create_connection = lambda _, timeout, __: socket.create_connection((PROXY, 443), timeout, (source, 0))
     try:
         body = urllib.parse.urlencode(parameters)
@@ -203,7 +205,7 @@ def large_file(world, file):
         "TESSERA_USER": admin["username"].decode(),
         "TESSERA_PASSWORD": admin["password"].decode(),
     }
-    command = [world.image / "usr/bin/tessera", "token", "import", "--format", "oathcsv", content]
+    command = [world.image / "usr/bin/tessera", "token", "import", "--format", "oathcsv", f"--timeout={PATIENCE}", content]
     run(*command, env=settings, stdout=subprocess.DEVNULL)
     for serial in ("LARGE1", "LARGE2"):
         world.tessera("token", "remove", serial)
@@ -220,8 +222,8 @@ def unknown_name(world, file):
 
 @contextlib.contextmanager
 def moving_names(world):
-    """The nodes' names come from DNS, and lead nowhere for the first second."""
-    moved, resolver = time.monotonic() + 1, world.folder / "resolv.conf"
+    """The nodes' names come from DNS, and lead nowhere until the yielded event is set."""
+    moved, resolver = threading.Event(), world.folder / "resolv.conf"
 
     class Answer(socketserver.BaseRequestHandler):
         def handle(self):
@@ -230,7 +232,7 @@ def moving_names(world):
             question = query[12 : query.index(0, 12) + 5]
             record = b""
             if question[1:4] == b"otp" and question[-4:-2] == b"\0\1":
-                address = world.address(int(question[4:5]) - 1, part=1 if time.monotonic() > moved else 9)
+                address = world.address(int(question[4:5]) - 1, part=1 if moved.is_set() else 9)
                 record = struct.pack(">HHHIH", 0xC00C, 1, 1, 1, 4) + socket.inet_aton(address)
             header = query[:2] + struct.pack(">5H", 0x8180, 1, bool(record), 0, 0)
             sender.sendto(header + question + record, self.client_address)
@@ -241,7 +243,7 @@ def moving_names(world):
         resolver.write_text(f"nameserver {NAME_SERVER}\n")
         names(world, count=0)
         try:
-            yield
+            yield moved
         finally:
             server.shutdown()
     resolver.write_text(before)
@@ -257,9 +259,11 @@ def none_ready(world, file):
         for ordinal in (0, 1):
             world.pods[ordinal].container.process.send_signal(what)
 
-    with moving_names(world):
-        balancer = Balancer(world, file)
-        wait_for("HAProxy to find the nodes", lambda: balancer.servers() == 3)
+    with moving_names(world) as moved:
+        balancer = Balancer(world, file, wait=False)
+        wait_for("HAProxy to give up the old addresses", lambda: balancer.servers() == 0)
+        moved.set()
+        wait_for("HAProxy to find the nodes", lambda: balancer.servers() == 3 and balancer.serves())
         tell(signal.SIGSTOP)
         wait_for("HAProxy to give up all nodes", lambda: balancer.servers() == 0)
         threading.Timer(0.5, tell, [signal.SIGCONT]).start()
@@ -350,4 +354,5 @@ def story(world):
 
 
 if __name__ == "__main__":
+    require("haproxy", "nginx")
     sys.exit(pods.play(__file__, story))

@@ -6,6 +6,7 @@ Needs `helm` in the search path, and the packages PyYAML, jsonschema and kuberne
 """
 
 import base64
+import os
 import subprocess
 import sys
 import tomllib
@@ -16,6 +17,7 @@ import kubernetes_validate
 import yaml
 
 from lookups import Cluster
+from tools import require
 
 CHART = Path(__file__).resolve().parent.parent / "helm/tessera"
 KUBERNETES = ["1.29", "1.33"]
@@ -122,7 +124,9 @@ def helm(*arguments, values=None, text=None):
     command = ["helm", *arguments]
     if values is not None:
         command += ["--values", str(values)]
-    run = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
+    # The caller's configuration can name a real cluster, and programs that fetch its credentials.
+    environment = {**os.environ, "KUBECONFIG": os.devnull}
+    run = subprocess.run(command, env=environment, input=text, capture_output=True, text=True, check=False)
     return run.returncode == 0, run.stdout, run.stderr
 
 
@@ -529,6 +533,7 @@ def main():
     if sys.argv[1:] == ["readme"]:
         (CHART / "README.md").write_text(readme())
         return
+    require("helm")
     assert readme() == (CHART / "README.md").read_text(), "stale README.md: run deploy/tests/chart.py readme"
     sets = sorted((CHART / "ci").glob("*-values.yaml"))
     assert len(sets) >= 12

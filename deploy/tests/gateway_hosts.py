@@ -1,7 +1,7 @@
 """For `gateways.py`: sshd and FreeRADIUS, set up as the manual says."""
 
+import itertools
 import re
-import secrets
 import shutil
 import socket
 import subprocess
@@ -10,12 +10,14 @@ import threading
 from gateway_nodes import HOST_USERS
 from gateway_packets import log_in, start_freeradius
 from package import REPOSITORY, run
-from pods import wait_for
+from pods import PATIENCE, wait_for
 
 # Everybody's password on the host.
 PASSWORD = "password-of-the-host"
 # The port of a second sshd, without the emergency rule. Its name is that of its PAM service.
 STRICT = 23
+# The highest value of the option, for logins that must be decided. A login that expects an outage waits for the whole timeout.
+LONG_TIMEOUT = "timeout=120"
 # Hands the prompts of ssh to the test, a line each, and its answers back.
 ASKPASS = """#!/bin/sh
 printf 'prompt %s' "$1" | tr '\\n' '\\t' >&2; echo >&2
@@ -29,7 +31,7 @@ def blocks(page, kind):
 
 class SshHost:
     def __init__(self, root, nodes, package):
-        self.root, self.lines = root, []
+        self.root, self.lines, self.services = root, [], itertools.count()
         # Devices of its own, for the socket of syslog.
         run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", root / "dev")
         for name in ("null", "urandom", "random", "tty"):
@@ -55,10 +57,18 @@ class SshHost:
             /usr/sbin/sshd -o AuthorizedKeysFile=/key.pub -o StrictModes=no -o ListenAddress=127.0.0.1:22
             /usr/sbin/strict -o AuthorizedKeysFile=/key.pub -o StrictModes=no -o ListenAddress=127.0.0.1:{STRICT}
         """)
+        self.set_long_timeout(True)
         wait_for("sshd", lambda: self.log().count("Server listening") == 2)
 
     def run(self, script):
         return run("chroot", self.root, "sh", "-ec", script)
+
+    def set_long_timeout(self, is_long):
+        """Adds `LONG_TIMEOUT` to the rules of the manual, or removes it."""
+        plain, extended = "pam_tessera.so", f"pam_tessera.so {LONG_TIMEOUT}"
+        for service in ("tessera", "alone"):
+            file = self.root / "etc/pam.d" / service
+            file.write_text(file.read_text().replace(extended, plain).replace(plain, extended if is_long else plain))
 
     def keep_log(self):
         while True:
@@ -70,9 +80,8 @@ class SshHost:
     def ssh(self, user, *answers, port=22):
         """Whether the user gets in, and the prompts. An answer that is a function is called with the prompt, and is Enter."""
         command = ["chroot", self.root, "env", "LC_ALL=C.UTF-8", "SSH_ASKPASS=/askpass", "SSH_ASKPASS_REQUIRE=force"]
-        command += (
-            f"timeout 60 ssh -p {port} -F none -i /key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null".split()
-        )
+        command += f"timeout {PATIENCE} ssh -p {port} -F none -i /key".split()
+        command += ["-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null"]
         command += ["-o", "NumberOfPasswordPrompts=1", "-o", "KexAlgorithms=curve25519-sha256", f"{user}@127.0.0.1", "true"]
         answers, prompts = iter(answers), []
         with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8") as ssh:
@@ -81,14 +90,17 @@ class SshHost:
                     prompts.append(found[1].replace("\t", "\n"))
                     answer = next(answers, "")
                     print((answer(prompts[-1]) or "") if callable(answer) else answer, file=ssh.stdin, flush=True)
+        assert ssh.returncode != 124, f"ssh hangs after the prompts {prompts}"
         return ssh.returncode == 0, prompts
 
     def pam(self, options, user, typed, encoding="utf-8"):
         """What pamtester says about the module alone, without an emergency rule."""
-        service = f"test-{secrets.token_hex(4)}"
+        service = f"test-{next(self.services)}"
         (self.root / "etc/pam.d" / service).write_text(f"auth requisite pam_tessera.so {options}\n")
         command = ["chroot", self.root, "pamtester", service, user, "authenticate"]
-        done = subprocess.run(command, input=f"{typed}\n", capture_output=True, encoding=encoding, timeout=60, check=False)
+        done = subprocess.run(
+            command, input=f"{typed}\n", capture_output=True, encoding=encoding, timeout=PATIENCE, check=False
+        )
         return re.search("pamtester: (.*)", done.stdout + done.stderr)[1]
 
 
@@ -99,5 +111,5 @@ class Radius:
         host.run("\n".join(step for step in steps if not step.startswith("apt ") and "systemctl" not in step))
         start_freeradius(["chroot", host.root, "freeradius"], host.root / "radius.log")
 
-    def ask(self, user, password, state=None):
-        return log_in(("127.0.0.1", 1812), "testing123", user, password, state)
+    def ask(self, user, password, state=None, seconds=PATIENCE):
+        return log_in(("127.0.0.1", 1812), "testing123", user, password, state, seconds)

@@ -3,14 +3,13 @@
 import base64
 import contextlib
 import datetime
+import hashlib
 import json
-import secrets
 import ssl
 import subprocess
 import threading
 import urllib.parse
 import urllib.request
-import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from cryptography.hazmat.primitives import hashes
@@ -18,13 +17,13 @@ from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from package import run
-from pods import wait_for
+from pods import PATIENCE, wait_for
 
 # What has to be quoted on the way.
 PIN = "ä &+=%41"
 HOST_USERS = ["alice", "bob", "boss", "carla", "dora"]
-USERS = [*HOST_USERS, "eva", "finn", "gina", "hugo", "ida", "jan", "kim", "lea", "max"]
-WITHOUT_TOKEN = {"carla", "jan", "kim", "lea"}
+USERS = [*HOST_USERS, "eva", "finn", "gina", "hugo", "ida", "jan", "kim", "lea", "max", "nina"]
+WITHOUT_TOKEN = {"carla", "jan", "kim", "lea", "nina"}
 NAMES = {f"otp{number}.example.com": f"127.0.1.{number}" for number in (1, 2, 3)}
 URLS = [f"https://{name}:7480" for name in NAMES]
 RADIUS = [(address, port) for port, address in enumerate(NAMES.values(), 1821)]
@@ -43,7 +42,7 @@ class Nodes:
         self.program, self.folder, self.ca, self.hosts = program, folder, folder / "ca.pem", folder / "hosts"
         self.hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in NAMES.items()))
         run("mount", "--bind", self.hosts, "/etc/hosts")
-        self.password = secrets.token_hex(8)
+        self.password = "password-of-the-admin"
         self.start()
         self.account = {"TESSERA_USER": "admin", "TESSERA_PASSWORD": self.password}
         key = self.tessera("admin", "api-key", "create", "test", "--scope=admin,system,audit,cluster,monitoring,manage")
@@ -56,9 +55,11 @@ class Nodes:
         self.policy("app", "enrollment", "push_app=privacyidea")
         self.otps = {}
         for user in set(USERS) - WITHOUT_TOKEN:
-            seed = secrets.token_hex(20)
+            seed = hashlib.sha1(user.encode()).hexdigest()
             self.tessera("token", "init", "--serial", user, "--otpkey", seed, "--owner", user, "--pin", PIN)
             self.otps[user] = iter(run("oathtool", "--window", 120, seed).split())
+        # Nina logs in with the PIN alone, so unanswered requests cannot move her token out of its window.
+        self.tessera("token", "init", "--type", "spass", "--serial", "nina", "--owner", "nina", "--pin", PIN)
 
     def start(self):
         """`tessera dev` founds the cluster; its nodes are then started with certificates."""
@@ -69,7 +70,7 @@ class Nodes:
             nodes = json.loads((data / "cluster.json").read_text())["nodes"]
             dev.terminate()
             dev.communicate()
-        cluster, ca_key = f"--cluster-id={uuid.uuid4()}", self.folder / "ca-key.pem"
+        cluster, ca_key = "--cluster-id=7c9e6679-7425-40de-944b-e07fc1f90ae7", self.folder / "ca-key.pem"
         run(self.program, "cert", "ca", cluster, "--out", self.ca, "--key-out", ca_key)
         files = ["--ca", self.ca, "--ca-key", ca_key, "--out", pem, "--key-out", key]
         run(self.program, "cert", "node", cluster, "--node-id=1", *files, *(f"--host={name}" for name in NAMES))
@@ -91,20 +92,20 @@ class Nodes:
             log = self.folder / f"{address}.log"
             assert process.poll() is None, f"{log.read_text()[-6000:]}\nthe node at {address} has ended"
         try:
-            return all(urllib.request.urlopen(f"{url}/readyz", timeout=5, context=self.tls) for url in URLS)
+            return all(urllib.request.urlopen(f"{url}/readyz", timeout=PATIENCE, context=self.tls) for url in URLS)
         except OSError:
             return False
 
     def tessera(self, *arguments, **options):
         settings = {"HOME": self.folder, "TESSERA_URL": URLS[0], "TESSERA_CA": self.ca, **self.account}
-        return run(self.program, *arguments, env=settings, **options)
+        return run(self.program, *arguments, f"--timeout={PATIENCE}", env=settings, **options)
 
     def policy(self, name, scope, action, user="*"):
         self.tessera("policy", "set", name, "--scope", scope, "--action", action, "--realm", "office", "--owner", user)
 
     def get(self, path):
         request = urllib.request.Request(URLS[0] + path, headers={"Authorization": f"Bearer {self.account['TESSERA_API_KEY']}"})
-        return urllib.request.urlopen(request, timeout=10, context=self.tls).read().decode()
+        return urllib.request.urlopen(request, timeout=PATIENCE, context=self.tls).read().decode()
 
     def failures(self, serial):
         return json.loads(self.get(f"/api/v2/tokens/{serial}"))["result"]["value"]["usageData"]["failedLoginAttempts"]
@@ -144,7 +145,7 @@ class Phone:
     def send(self, method, **fields):
         query = urllib.parse.urlencode({"serial": self.serial, **fields})
         request = (self.url, query.encode()) if method == "POST" else (f"{self.url}?{query}",)
-        return json.load(urllib.request.urlopen(*request, timeout=10, context=self.tls))
+        return json.load(urllib.request.urlopen(*request, timeout=PATIENCE, context=self.tls))
 
     def sign(self, *parts):
         return base64.b32encode(self.key.sign("|".join(parts).encode(), padding.PKCS1v15(), hashes.SHA256()))

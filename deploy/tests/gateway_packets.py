@@ -1,22 +1,25 @@
 """For `gateways.py`: those who ask the nodes by RADIUS. radclient, FreeRADIUS as a proxy, and packets made by hand, because no
 program sends the same bytes to two servers."""
 
+import collections
 import hashlib
 import hmac
+import itertools
 import re
-import secrets
 import socket
 import struct
 import subprocess
 
 from gateway_nodes import RADIUS
-from pods import wait_for
+from pods import PATIENCE, wait_for
 
 ACCEPT, REJECT, CHALLENGE = 2, 3, 11
 REPLY_MESSAGE, STATE, CALLING_STATION_ID, PROXY_STATE = 18, 24, 31, 33
+# Counts each user's requests. A request with the authenticator of an earlier one would be taken for a retransmission.
+REQUESTS = collections.defaultdict(itertools.count)
 
 
-def radclient(server, secret, attributes, kind="auth", seconds=10):
+def radclient(server, secret, attributes, kind="auth", seconds=PATIENCE):
     """Type and attributes of the reply; nothing for silence, and for replies that it does not believe."""
     packet = "".join(f"{name} = {value}\n" for name, value in {**attributes, "Message-Authenticator": "0x00"}.items())
     command = ["radclient", "-x", "-r", "1", "-t", str(seconds), "{}:{}".format(*server), kind, secret]
@@ -26,7 +29,7 @@ def radclient(server, secret, attributes, kind="auth", seconds=10):
     return {"type": kind[1], **dict(re.findall(r"\t(\S+) = (.*)", kind[2]))} if kind else {}
 
 
-def log_in(server, secret, user, password, state=None, seconds=10):
+def log_in(server, secret, user, password, state=None, seconds=PATIENCE):
     attributes = {"User-Name": f"'{user}'", "User-Password": f"'{password}'", **({"State": state} if state else {})}
     return radclient(server, secret, attributes, seconds=seconds)
 
@@ -44,7 +47,8 @@ class Request:
     """An Access-Request (RFC 2865)."""
 
     def __init__(self, secret, user, password, more=(), signed=True, encoding="utf-8"):
-        self.secret, clear, hidden = secret.encode(), password.encode(encoding), secrets.token_bytes(16)
+        self.secret, clear = secret.encode(), password.encode(encoding)
+        hidden = hashlib.md5(f"{user} {next(REQUESTS[user])}".encode()).digest()
         for at in range(0, len(clear) or 1, 16):
             pad = hashlib.md5(self.secret + hidden[-16:]).digest()
             hidden += bytes(a ^ b for a, b in zip(clear[at : at + 16].ljust(16, b"\0"), pad, strict=True))
@@ -54,7 +58,7 @@ class Request:
         if signed:
             self.bytes = self.bytes[:22] + signature(self.secret, self.bytes, hidden[:16]) + self.bytes[38:]
 
-    def send(self, node, source="127.0.0.1", seconds=10, times=1):
+    def send(self, node, source="127.0.0.1", seconds=PATIENCE, times=1):
         with socket.socket(type=socket.SOCK_DGRAM) as line:
             line.bind((source, 0))
             line.connect(RADIUS[node])
@@ -82,6 +86,7 @@ PROXY = """
 libdir = /usr/lib/freeradius
 run_dir = FOLDER
 logdir = FOLDER
+max_request_time = 120
 thread pool {
 }
 security {
@@ -136,7 +141,7 @@ home_server node{} {{
   port = {}
   secret = {}
   require_message_authenticator = yes
-  response_window = 2
+  response_window = {}
   status_check = status-server
 }}
 """
@@ -154,21 +159,24 @@ def start_freeradius(command, file):
         server = subprocess.Popen([*command, "-fxxl", "stdout"], stdout=log, stderr=log)
     wait_for("FreeRADIUS", lambda: server.poll() is not None or "Ready to process" in file.read_text())
     assert server.poll() is None, file.read_text()[-2000:]
+    return server
 
 
-def start_proxy(nodes, secret):
+def start_proxy(nodes, secret, response_window):
+    """Starts FreeRADIUS, which gives up a node that has not answered for `response_window` seconds."""
     files = f"private_key_file = {nodes.key}\ncertificate_file = {nodes.pem}\nca_file = {nodes.ca}"
-    text = "".join(NODE.format(number, *node, secret) for number, node in enumerate(RADIUS))
+    text = "".join(NODE.format(number, *node, secret, response_window) for number, node in enumerate(RADIUS))
     text += PROXY.replace("FOLDER", str(nodes.folder)).replace("CERTIFICATE", files)
     for server in [("udp", 1912, "udp"), ("tls", 1913, "tls"), ("eap", 1914, None), ("inner", None, "udp")]:
         text += virtual_server(*server)
     (nodes.folder / "radiusd.conf").write_text(text)
-    start_freeradius(["freeradius", "-d", nodes.folder], nodes.folder / "proxy.log")
+    return start_freeradius(["freeradius", "-d", nodes.folder], nodes.folder / "proxy.log")
 
 
 def eapol_test(nodes, server, secret, user, password):
     """What it says about a login by EAP-TTLS with PAP inside."""
     lines = ["key_mgmt=WPA-EAP", "eap=TTLS", f'identity="{user}"', f"password={password.encode().hex()}", 'phase2="auth=PAP"']
     (nodes.folder / "eap.conf").write_text("\n".join(["network={", *lines, f'ca_cert="{nodes.ca}"', "}\n"]))
-    command = ["eapol_test", "-c", nodes.folder / "eap.conf", "-a", server[0], "-p", str(server[1]), "-s", secret, "-t", "20"]
+    command = ["eapol_test", "-c", nodes.folder / "eap.conf", "-a", server[0], "-p", str(server[1]), "-s", secret]
+    command += ["-t", str(PATIENCE)]
     return subprocess.run(command, capture_output=True, text=True, errors="replace", check=False).stdout

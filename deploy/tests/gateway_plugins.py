@@ -4,7 +4,7 @@ import base64
 import hashlib
 import itertools
 import json
-import secrets
+import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from gateway_nodes import PIN, URLS, Phone
 from package import run
+from pods import PATIENCE
 
 WINDOWS = "privacyidea-cp/3.7.0 Windows/LAPTOP"
 
@@ -30,7 +31,7 @@ class Plugin:
         url, form = urllib.parse.urljoin(f"{next(self.urls)}/privacyidea/", path), urllib.parse.urlencode(fields)
         request = urllib.request.Request(*((f"{url}?{form}", None) if get else (url, form.encode())), self.headers)
         try:
-            reply = urllib.request.urlopen(request, timeout=60, context=self.nodes.tls)
+            reply = urllib.request.urlopen(request, timeout=PATIENCE, context=self.nodes.tls)
         except urllib.error.HTTPError as refused:
             reply = refused
         body = reply.read().decode()
@@ -53,7 +54,7 @@ class Plugin:
 
 class SecurityKey:
     def __init__(self):
-        self.id, self.key = secrets.token_bytes(16), ec.generate_private_key(ec.SECP256R1())
+        self.id, self.key = bytes(range(16)), ec.derive_private_key(int.from_bytes(bytes(range(32))), ec.SECP256R1())
         point = self.key.public_key().public_numbers()
         self.cose = bytes.fromhex(f"a5010203262001215820{point.x:064x}225820{point.y:064x}")
 
@@ -73,7 +74,7 @@ class SecurityKey:
 
     def sign(self, challenge, origin="https://example.com"):
         client, data = self.parts("webauthn.get", challenge, 0x05, origin)
-        signed = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256()))
+        signed = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256(), deterministic_signing=True))
         return {
             "credentialid": text(self.id),
             "clientdata": text(client),
@@ -101,9 +102,10 @@ def codes(nodes, plugin):
 def service_account(nodes, plugin):
     assert plugin.call("validate/triggerchallenge", user="ida")["status"] == 401
     assert plugin.call("auth", username="admin", password="wrong")["result"]["error"]["code"] == 4031
+    before = int(time.time())
     reply = plugin.call("auth", username="admin", password=nodes.password)
     token = plugin.headers["Authorization"] = reply["result"]["value"]["token"]
-    assert 3590 < json.loads(base64.b64decode(token.split(".")[1] + "=="))["exp"] - reply["time"] <= 3600
+    assert before <= json.loads(base64.b64decode(token.split(".")[1] + "=="))["exp"] - 3600 <= reply["time"]
     plugin.headers["Cookie"] = f"access_token_cookie={token}"
     assert plugin.call("/admin/show", get=True)["status"] == 401
 

@@ -21,7 +21,7 @@ from gateway_packets import (
     response_authenticator,
     start_proxy,
 )
-from pods import wait_for
+from pods import PATIENCE, wait_for
 
 PROXY, TLS_PROXY, EAP_PROXY = (("127.0.0.1", port) for port in (1912, 1913, 1914))
 # As a policy writes them, and as radclient reads them with its own dictionaries.
@@ -40,7 +40,13 @@ class Direct:
         self.secret = self.client("add", "vpn", "--address=127.0.0.0/29", "--realm=office").strip()
         self.client("add", "proxy", "--address=127.0.0.1", "--certificate=otp1.example.com")
         nodes.policy("reply", "authorization", f"radius_reply={REPLY}", "eva")
-        start_proxy(nodes, self.secret)
+        self.proxy = start_proxy(nodes, self.secret, response_window=60)
+
+    def fail_over_quickly(self):
+        """Restarts the proxy, which then gives up an unresponsive node after two seconds."""
+        self.proxy.kill()
+        self.proxy.wait()
+        self.proxy = start_proxy(self.nodes, self.secret, response_window=2)
 
     def client(self, *arguments, **options):
         return self.nodes.tessera("radius", "client", *arguments, **options)
@@ -81,7 +87,7 @@ class Direct:
         """Finn has a token with codes too, which must not be blamed."""
         nodes = self.nodes
         phone = Phone(nodes, "finn")
-        nodes.policy("finn", "authentication", "push_wait=30", "finn")
+        nodes.policy("finn", "authentication", "push_wait=60", "finn")
         code, asked = self.request("finn", PIN).send(0)
         prompt, state = dict(asked)[REPLY_MESSAGE].decode(), (STATE, dict(asked)[STATE])
         assert code == CHALLENGE and "otp value" in prompt and "then enter OK here" in prompt, prompt
@@ -89,16 +95,16 @@ class Direct:
         phone.answer(button=prompt.partition("press ")[2][0])
         assert [self.request("finn", "ok", state).send(node)[0] for node in (2, 0)] == [ACCEPT, REJECT]
 
-        nodes.policy("finn", "authentication", "push_wait=30, push_confirmation=code", "finn")
+        nodes.policy("finn", "authentication", "push_wait=60, push_confirmation=code", "finn")
         state = (STATE, dict(self.request("finn", PIN).send(0)[1])[STATE])
         assert self.request("finn", phone.answer()["detail"]["display_code"], state).send(1)[0] == ACCEPT
 
         # The phone fails if it is asked more than once.
-        nodes.policy("finn", "authentication", "push_wait=30, push_confirmation=plain", "finn")
+        nodes.policy("finn", "authentication", "push_wait=60, push_confirmation=plain", "finn")
         for declines, code in [(False, ACCEPT), (True, REJECT)]:
             request = self.request("finn", PIN)
             phone.answer_later(1, declines=declines)
-            replies = together(*(lambda node=node, sent=request: sent.send(node, seconds=30, times=2) for node in range(3)))
+            replies = together(*(lambda node=node, sent=request: sent.send(node, times=2) for node in range(3)))
             assert replies == [(code, [])] * 3, replies
         nodes.policy("finn", "authentication", "push_wait=1, push_confirmation=plain", "finn")
         request = self.request("finn", PIN)
@@ -130,7 +136,8 @@ class Direct:
             )
         )
         wait_for("six reasons", lambda: len(json.loads(self.client("list", "--json"))["dropped"]) == 6)
-        assert 'tessera_radius_dropped_total{reason="wrong_secret"} 3\n' in self.nodes.get("/metrics")
+        counted = 'tessera_radius_dropped_total{reason="wrong_secret"} 3\n'
+        wait_for("three packets with a wrong secret", lambda: counted in self.nodes.get("/metrics"))
         assert Request(old, "gina", right, signed=False).send(0, "127.0.0.2")[0] == ACCEPT
         assert self.over_tls(self.nodes.password_of("gina"), "127.0.0.1") == ACCEPT
         self.client("remove", "old")
@@ -142,7 +149,7 @@ class Direct:
         if has_certificate:
             tls.load_cert_chain(self.nodes.pem, self.nodes.key)
         try:
-            line = socket.create_connection(("otp1.example.com", 2083), 10, (source, 0))
+            line = socket.create_connection(("otp1.example.com", 2083), PATIENCE, (source, 0))
             with tls.wrap_socket(line, server_hostname="otp1.example.com") as line:
                 line.sendall(request.bytes[:3])
                 line.sendall(request.bytes[3:])
@@ -161,20 +168,31 @@ class Direct:
 
         with socket.socket(type=socket.SOCK_DGRAM) as middle:
             middle.bind(("127.0.0.1", 0))
-            middle.settimeout(30)
-            return together(lambda: log_in(middle.getsockname(), self.secret, "gina", "wrong", seconds=5), relay)[0]
+            middle.settimeout(PATIENCE)
+            # After a forged reply radclient waits until its time is up.
+            seconds = PATIENCE if code == REJECT else 5
+            return together(lambda: log_in(middle.getsockname(), self.secret, "gina", "wrong", seconds=seconds), relay)[0]
 
-    def is_working(self):
-        """Whether logins and health checks get a yes at the last node, and through the proxy. Otherwise the node is silent."""
+    def is_working(self, is_expected):
+        """Whether logins and health checks get a yes at the last node, and through the proxy. Otherwise the node is silent.
+
+        `is_expected` only sets how long to wait: silence takes the whole timeout.
+        """
+
+        def accepted_by_proxy():
+            reply = log_in(PROXY, "testing123", "nina", PIN, seconds=3)
+            return reply if reply.get("type") == "Access-Accept" else {}
 
         def through_proxy():
             # It gives a node up after a request has gone unanswered.
-            replies = (log_in(PROXY, "testing123", "gina", self.nodes.password_of("gina"), seconds=3) for _ in range(3))
-            return next((reply for reply in replies if reply.get("type") == "Access-Accept"), {})
+            if is_expected:
+                return wait_for("the proxy to find a working node", accepted_by_proxy)
+            return accepted_by_proxy() or accepted_by_proxy() or accepted_by_proxy()
 
         def directly():
-            reply = log_in(RADIUS[2], self.secret, "eva", self.nodes.password_of("eva"), seconds=7)
-            return reply, radclient(RADIUS[2], self.secret, {}, "status", seconds=2)
+            login, status = (PATIENCE, PATIENCE) if is_expected else (7, 2)
+            reply = log_in(RADIUS[2], self.secret, "eva", self.nodes.password_of("eva"), seconds=login)
+            return reply, radclient(RADIUS[2], self.secret, {}, "status", seconds=status)
 
         replies, proxied = together(directly, through_proxy)
         kinds = [reply.get("type") for reply in (*replies, proxied)]

@@ -11,6 +11,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from tools import require
+
 REPOSITORY = Path(__file__).resolve().parent.parent.parent
 # Lintian findings that are not defects outside Debian's archive.
 ACCEPTED = [
@@ -61,10 +63,12 @@ def check_content(package):
 
 
 def check_lint(package):
-    findings = subprocess.run(
+    done = subprocess.run(
         ["lintian", "--allow-root", "--tag-display-limit", "0", str(package)], capture_output=True, text=True, check=False
-    ).stdout
-    lines = [line for line in findings.splitlines() if line.startswith(("E:", "W:"))]
+    )
+    # 2 means that there are findings. After any other error the output is empty, which would look like a clean package.
+    assert done.returncode in (0, 2), f"lintian failed: {done.stderr}"
+    lines = [line for line in done.stdout.splitlines() if line.startswith(("E:", "W:"))]
     serious = [line for line in lines if not any(tag in line for tag in ACCEPTED)]
     assert not serious, "\n".join(serious)
 
@@ -117,6 +121,7 @@ def check_installed(package, root):
 def main():
     program = Path(sys.argv[1] if len(sys.argv) > 1 else REPOSITORY / "target/debug/tessera").resolve()
     if "TESSERA_PACKAGE_INSIDE" not in os.environ:
+        require("cargo-deb", "dpkg-shlibdeps", "lintian", "man", "systemd-analyze", "unshare")
         run(REPOSITORY / "deploy/debian/build", program, "--fast")
         environment = {**os.environ, "TESSERA_PACKAGE_INSIDE": "1"}
         # Private mounts, which disappear afterwards.

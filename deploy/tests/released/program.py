@@ -45,7 +45,9 @@ class Program:
 
     def administer(self, *arguments: Any, urls: list[str] = URLS) -> str:
         """Runs a command as the administrator."""
-        return self.run(*arguments, TESSERA_URL=",".join(urls), TESSERA_USER=ADMIN, TESSERA_PASSWORD=PASSWORD)
+        return self.run(
+            *arguments, f"--timeout={PATIENCE}", TESSERA_URL=",".join(urls), TESSERA_USER=ADMIN, TESSERA_PASSWORD=PASSWORD
+        )
 
 
 class Cluster:
