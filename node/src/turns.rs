@@ -148,7 +148,7 @@ impl Pinned {
 mod tests {
     use super::*;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_long_list_waits_for_the_one_before_but_not_for_ever() {
         let mut lists = LongLists { patience: Duration::from_millis(50), ..LongLists::default() };
         let (mut first, mut second) = (Turns::default(), Turns::default());
@@ -161,7 +161,7 @@ mod tests {
         taken.unwrap();
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_list_of_users_that_takes_too_long_makes_room() {
         let lists = LongLists::default();
         let (mut turns, mut second) = (Turns::default(), Turns::default());

@@ -28,12 +28,14 @@ mod tests {
 
     use super::*;
 
+    const HANG_GUARD: Duration = Duration::from_secs(60);
+
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn other_tasks_of_the_only_thread_go_on_beside_long_work() {
         let long = tokio::spawn(async {
             let (beat, heard) = sync_channel(1);
             tokio::spawn(async move { beat.send(()) });
-            by_size(QUICK_BYTES + 1, || heard.recv_timeout(Duration::from_secs(30)))
+            by_size(QUICK_BYTES + 1, || heard.recv_timeout(HANG_GUARD))
         });
         assert_eq!(long.await.unwrap(), Ok(()));
     }

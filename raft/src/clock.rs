@@ -452,9 +452,13 @@ mod tests {
         assert!(!clock.is_agreed(), "the former leader did not know it");
         let told = u64::try_from(counted() + TRUE).unwrap();
         clock.inherit(told);
-        assert!(clock.is_agreed() && clock.now().0.abs_diff(told) < 10_000);
+        let counts_on = || {
+            let now = clock.now().0;
+            (told..=u64::try_from(counted() + TRUE).unwrap()).contains(&now)
+        };
+        assert!(clock.is_agreed() && counts_on());
         clock.inherit(told + 60_000);
-        assert!(clock.now().0.abs_diff(told) < 10_000, "it knows the time already");
+        assert!(counts_on(), "it knows the time already");
     }
 
     #[test]

@@ -29,7 +29,7 @@ mod tests {
 
     use super::*;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_job_starts_anew_after_ever_longer_pauses_until_it_ends_by_itself() {
         let mut starts = Vec::new();
         keep_at("test", || {

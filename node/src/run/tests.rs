@@ -3,6 +3,7 @@ use std::ops::ControlFlow;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
+use futures::FutureExt as _;
 use tessera_core::context::Context;
 use tessera_core::decision::Stop;
 use tessera_core::facts::ForwardedLogin;
@@ -184,7 +185,7 @@ fn committed() -> Result<Outcome, RunError> {
     Ok(Outcome::Committed(Revision(99)))
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_overtaken_decision_is_made_again_on_newer_state_with_fresh_entropy() {
     let runner = runner(Script::new([conflict(7), conflict(8), committed()]));
     let (revision, entropy) = runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
@@ -197,21 +198,21 @@ async fn an_overtaken_decision_is_made_again_on_newer_state_with_fresh_entropy()
     assert_ne!(entropy, [0; 32]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn every_attempt_gets_its_own_entropy() {
     let draw =
         async || runner(Script::new([committed()])).run(&Probe, Caller::default()).await.unwrap().unwrap().1;
     assert_ne!(draw().await, draw().await);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_conflict_with_something_removed_brings_the_state_up_to_date() {
     let runner = runner(Script::new([conflict(0), committed()]));
     runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 1);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_repeated_commit_counts_as_its_first_outcome() {
     let first = Box::new(Outcome::Committed(Revision(3)));
     let repeated = runner(Script::new([Ok(Outcome::Duplicate(first))]));
@@ -221,7 +222,7 @@ async fn a_repeated_commit_counts_as_its_first_outcome() {
     assert_eq!(repeated.run(&Probe, Caller::default()).await.unwrap().unwrap().0, 5);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn errors_of_the_store_are_never_a_reply() {
     for expected in [RunError::Unavailable, RunError::OutcomeUnknown, RunError::Busy] {
         let label = expected.label();
@@ -234,7 +235,7 @@ async fn errors_of_the_store_are_never_a_reply() {
     assert!(matches!(runner.run(&Probe, Caller::default()).await, Err(RunError::Busy)));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_commit_has_the_time_of_its_request_and_a_little_more() {
     let mut runner = runner(Script::new([]));
     runner.patience = Duration::from_millis(30);
@@ -252,15 +253,13 @@ impl Request for Search {
     const LISTS: bool = true;
 
     fn decide(&self, _: &mut Context<'_>) -> Result<(), Stop> {
-        let began = Instant::now();
-        while let Some(rest) = self.0.checked_sub(began.elapsed()) {
-            std::thread::park_timeout(rest);
-        }
+        // The first poll moves the paused clock.
+        let _ = tokio::time::advance(self.0).now_or_never();
         Ok(())
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_time_it_takes_to_find_a_list_is_not_taken_from_its_commit() {
     let mut runner = runner(Script::new([]));
     runner.patience = Duration::from_millis(30);
@@ -271,7 +270,7 @@ async fn the_time_it_takes_to_find_a_list_is_not_taken_from_its_commit() {
 }
 
 /// A cluster without a majority answers no commit and no barrier.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn what_only_reads_is_answered_without_the_cluster() {
     let runner = runner(Script::new([]));
     let (revision, _) = runner.reply(&Probe, &Caller::default()).await.unwrap().unwrap();
@@ -281,7 +280,7 @@ async fn what_only_reads_is_answered_without_the_cluster() {
 }
 
 /// Also where the question has less time than it may take: who is refused, and why, is always in the audit trail.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_user_store_that_does_not_answer_is_unavailable_and_not_wrong() {
     let (short, long) = (Duration::from_millis(30), Duration::from_secs(4));
     for (answer_patience, patience) in [(short, long), (long, short)] {
@@ -319,7 +318,7 @@ impl Request for Either {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_server_that_decides_does_not_wait_for_another_one() {
     let runner = runner(Script::new([committed()]));
     assert_eq!(runner.run(&Either, Caller::default()).await.unwrap(), Ok(1));
@@ -338,14 +337,14 @@ impl Request for Several {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn questions_that_belong_together_do_not_wait_for_each_other() {
     let mut runner = runner(Script::new([committed()]));
     runner.outside.together = Some(Barrier::new(2));
     assert_eq!(runner.run(&Several, Caller::default()).await.unwrap(), Ok(2));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_request_that_asks_without_end_is_stopped() {
     let runner = runner(Script::new([]));
     let result = runner.run(&Endless, Caller::default()).await;
@@ -353,7 +352,7 @@ async fn a_request_that_asks_without_end_is_stopped() {
     assert_eq!(runner.outside.asked.load(Ordering::SeqCst), Endless::QUESTIONS_MAX);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_listing_rests_on_a_barrier_and_commits_nothing() {
     let runner = runner(Script::new([]));
     runner.run(&Listing, Caller::default()).await.unwrap().unwrap();
@@ -361,14 +360,14 @@ async fn a_listing_rests_on_a_barrier_and_commits_nothing() {
     assert!(runner.store.committed.lock().unwrap().is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn time_of_a_decision_is_never_before_that_of_the_state() {
     let runner = runner(Script::new([committed()]));
     runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
     assert_eq!(runner.store.committed.lock().unwrap()[0].now, UnixMillis(1000));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_configuration_is_compiled_once_per_revision() {
     let runner = runner(Script::new([]));
     let first = runner.configuration_of(&OneRecord(4));

@@ -17,7 +17,7 @@ use tessera_node::keys::ClusterKeys;
 use tessera_node::testing::single;
 use tessera_node::{Node, NodeConfig};
 
-use crate::start::ready;
+use crate::start::{ready, start};
 
 /// A backup that was written once by the version of its format level and never again.
 ///
@@ -139,7 +139,7 @@ async fn opens_whole(backup: &Frozen) -> (Node, tempfile::TempDir) {
 
     let config = without_key(folder.path());
     assert!(restored_from(backup, &config, folder.path()).unwrap().wrote_key_file);
-    let node = Node::start(config).await.unwrap();
+    let node = start(config).await.unwrap();
     ready(&node).await;
     assert!(!accepted(&node, backup.token, "1234755224").await, "used before the backup");
     assert!(!accepted(&node, backup.token, "1235287082").await, "wrong PIN");
@@ -214,7 +214,7 @@ fn the_old_cluster_id_and_a_used_directory_are_refused() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_that_the_node_encrypts_is_complete() {
     let folder = tempfile::tempdir().unwrap();
-    let node = Node::start(single(folder.path()).unwrap()).await.unwrap();
+    let node = start(single(folder.path()).unwrap()).await.unwrap();
     ready(&node).await;
     let path = folder.path().join("downloaded.backup");
     let secret = || BackupSecret::Passphrase("correct horse battery".into());

@@ -7,9 +7,16 @@ use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::facts::Caller;
 use tessera_node::keys::ClusterKeys;
 use tessera_node::testing::{ADMIN, PASSWORD, configuration, single};
-use tessera_node::{Fatal, Node, NotReady, StartError};
+use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+/// The deadline of every wait and every request. It only guards against hanging.
+pub(crate) const HANG_GUARD: Duration = Duration::from_secs(60);
+
+/// Starts a node whose requests do not time out on a busy machine.
+pub(crate) async fn start(mut config: NodeConfig) -> Result<Node, StartError> {
+    config.cluster.commit_timeout = HANG_GUARD;
+    Node::start(config).await
+}
 
 pub(crate) async fn ready(node: &Node) {
     let waiting = async {
@@ -17,7 +24,7 @@ pub(crate) async fn ready(node: &Node) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, waiting).await.unwrap_or_else(|_| panic!("{:?}", node.readiness()));
+    tokio::time::timeout(HANG_GUARD, waiting).await.unwrap_or_else(|_| panic!("{:?}", node.readiness()));
 }
 
 async fn may_log_in(node: &Node, password: &str) -> bool {
@@ -35,7 +42,7 @@ fn replace_keys(folder: &Path) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_cluster_has_its_administrator_and_keeps_him() {
     let folder = tempfile::tempdir().unwrap();
-    let node = Node::start(single(folder.path()).unwrap()).await.unwrap();
+    let node = start(single(folder.path()).unwrap()).await.unwrap();
     ready(&node).await;
     assert!(may_log_in(&node, PASSWORD).await);
     assert!(!may_log_in(&node, "wrong").await);
@@ -44,7 +51,7 @@ async fn a_new_cluster_has_its_administrator_and_keeps_him() {
     node.shutdown().await;
     drop(node);
 
-    let node = Node::start(configuration(folder.path()).unwrap()).await.unwrap();
+    let node = start(configuration(folder.path()).unwrap()).await.unwrap();
     ready(&node).await;
     assert!(may_log_in(&node, PASSWORD).await);
     node.shutdown().await;
@@ -53,17 +60,17 @@ async fn a_new_cluster_has_its_administrator_and_keeps_him() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_with_other_keys_does_not_serve() {
     let folder = tempfile::tempdir().unwrap();
-    let node = Node::start(single(folder.path()).unwrap()).await.unwrap();
+    let node = start(single(folder.path()).unwrap()).await.unwrap();
     ready(&node).await;
     node.shutdown().await;
     drop(node);
     replace_keys(folder.path());
-    match Node::start(configuration(folder.path()).unwrap()).await {
+    match start(configuration(folder.path()).unwrap()).await {
         Err(StartError::WrongKeys(fatal)) => assert_eq!(fatal, Fatal::WrongKeys),
         Err(error) => panic!("{error}"),
         // If the state must be rebuilt from the log first, the node stops as soon as it sees the key check.
         Ok(node) => {
-            let fatal = tokio::time::timeout(PATIENCE, node.failure()).await.unwrap();
+            let fatal = tokio::time::timeout(HANG_GUARD, node.failure()).await.unwrap();
             assert_eq!(fatal, Fatal::WrongKeys);
             assert_eq!(node.readiness(), Err(NotReady::Failed(Fatal::WrongKeys)));
             node.shutdown().await;
@@ -76,8 +83,8 @@ async fn unusable_files_are_refused_before_anything_is_written() {
     let folder = tempfile::tempdir().unwrap();
     let config = single(folder.path()).unwrap();
     std::fs::remove_file(folder.path().join("node-key.pem")).unwrap();
-    assert!(matches!(Node::start(config.clone()).await, Err(StartError::Tls(_))));
+    assert!(matches!(start(config.clone()).await, Err(StartError::Tls(_))));
     std::fs::remove_file(folder.path().join("cluster.key")).unwrap();
-    assert!(matches!(Node::start(config).await, Err(StartError::Keys(_))));
+    assert!(matches!(start(config).await, Err(StartError::Keys(_))));
     assert!(!folder.path().join("data").exists());
 }

@@ -13,7 +13,7 @@ use tessera_core::state::StateRead;
 use tessera_node::Node;
 use tessera_node::testing::{configuration, single};
 
-use crate::start::ready;
+use crate::start::{HANG_GUARD, ready, start};
 
 /// The data folder and the key of one node, written by version 0.1.0 and never again. The realms `office`, the default, and
 /// `branch` have the same users; each token is named after what was done with it:
@@ -30,16 +30,16 @@ use crate::start::ready;
 /// The policy `elsewhere` has the same password in its `forward_server`.
 const LEVEL_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1.tar.gz");
 
-/// The level must be raised and the repair made within this time.
-const PATIENCE: Duration = Duration::from_secs(60);
-
 /// The password in the URLs.
 const URL_PASSWORD: &str = "rot13";
 
 fn unpack(folder: &Path) {
     single(folder).unwrap();
-    let status = Command::new("tar").arg("-xzf").arg(LEVEL_1).arg("-C").arg(folder).status().unwrap();
-    assert!(status.success());
+    let status = Command::new("tar").arg("-xzf").arg(LEVEL_1).arg("-C").arg(folder).status();
+    assert!(
+        status.is_ok_and(|status| status.success()),
+        "this test needs tar and gzip: run `./test servers`"
+    );
 }
 
 fn tokens(node: &Node) -> BTreeMap<String, Arc<TokenV1>> {
@@ -66,10 +66,11 @@ fn urls(node: &Node) -> [String; 2] {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "servers: needs tar and gzip"]
 async fn data_of_version_0_1_are_repaired_and_nothing_else_changes() {
     let folder = tempfile::tempdir().unwrap();
     unpack(folder.path());
-    let node = Node::start(configuration(folder.path()).unwrap()).await.unwrap();
+    let node = start(configuration(folder.path()).unwrap()).await.unwrap();
     let before = tokens(&node);
     assert!(urls(&node).iter().all(|url| url.contains(URL_PASSWORD)), "{:?}", urls(&node));
     ready(&node).await;
@@ -78,7 +79,7 @@ async fn data_of_version_0_1_are_repaired_and_nothing_else_changes() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, repaired).await.unwrap();
+    tokio::time::timeout(HANG_GUARD, repaired).await.unwrap();
     assert!(node.store().view().format_level() >= UPGRADES_LEVEL);
 
     let after = tokens(&node);

@@ -2,6 +2,9 @@ use std::fs;
 
 use super::*;
 
+/// The deadline of every wait.
+const HANG_GUARD: Duration = Duration::from_secs(60);
+
 /// Rows numbered from 1 with correct hashes.
 fn rows(count: u64) -> Vec<ChainedRow> {
     let mut previous = [0; 32];
@@ -227,7 +230,7 @@ fn place(number: u64) -> HistoryHead {
 }
 
 fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(30);
+    let deadline = Instant::now() + HANG_GUARD;
     while !condition() {
         assert!(Instant::now() < deadline, "{what}");
         std::thread::park_timeout(Duration::from_millis(5));

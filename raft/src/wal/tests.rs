@@ -8,6 +8,9 @@ use super::{
     *,
 };
 
+/// The deadline of every wait.
+const HANG_GUARD: Duration = Duration::from_secs(60);
+
 const POSITION: LogPosition = LogPosition { term: 3, node: 2, index: 5 };
 const CLUSTER: ClusterId = ClusterId(0x0102_0304_0506_0708_090a_0b0c_0d0e_0f10);
 
@@ -129,7 +132,7 @@ fn normal(term: u64, index: u64, length: usize) -> EntryRecord {
 fn durable(request: impl FnOnce(Done)) -> Result<(), WalFailure> {
     let (sender, receiver) = channel();
     request(Box::new(move |outcome| sender.send(outcome).unwrap()));
-    receiver.recv_timeout(Duration::from_secs(30)).unwrap()
+    receiver.recv_timeout(HANG_GUARD).unwrap()
 }
 
 fn append(wal: &Wal, entries: Vec<EntryRecord>) {
@@ -219,13 +222,13 @@ fn one_sync_serves_everything_that_is_queued() {
         Box::new(move |outcome| sender.send((index, outcome)).unwrap())
     };
     wal.append(vec![normal(1, 0, 10)], answer(0));
-    blocked.1.recv_timeout(Duration::from_secs(30)).unwrap();
+    blocked.1.recv_timeout(HANG_GUARD).unwrap();
     for index in 1..50 {
         wal.append(vec![normal(1, index, 10)], answer(index));
     }
     release.send(()).unwrap();
     for index in 0..50 {
-        assert_eq!(order.recv_timeout(Duration::from_secs(30)).unwrap(), (index, Ok(())));
+        assert_eq!(order.recv_timeout(HANG_GUARD).unwrap(), (index, Ok(())));
     }
     assert_eq!(wal.metrics().syncs(), 2);
 }

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use tessera_raft::cluster::{ClusterError, CommitError, JoinAnswer, JoinDecision, OpenError, Store};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
-use crate::support::{LONG, Nodes, committed, counter, holds, set, until};
+use crate::support::{LONG, Nodes, committed, counter, holds, open, set, until};
 
 /// Opens a node's store without admitting it.
 async fn fresh(nodes: &Nodes, node: u64) -> Store {
-    Store::open(nodes.config(node)).await.unwrap()
+    open(nodes.config(node)).await.unwrap()
 }
 
 /// Answers the next node that asks to join at `store`.
@@ -79,7 +79,7 @@ async fn admitted_node_catches_up_and_stays_admitted() {
 
 #[tokio::test]
 async fn cluster_is_made_once_by_a_node_that_belongs_to_none() {
-    let nodes = Nodes::new(|config| config.commit_timeout = Duration::from_secs(10));
+    let nodes = Nodes::new(|_| {});
     let (founder, other) = (fresh(&nodes, 1).await, fresh(&nodes, 2).await);
     let address = founder.listen_addr().to_string();
     assert_eq!(other.ask_to_join(&address, None).await, JoinAnswer::NoCluster);
@@ -95,7 +95,7 @@ async fn cluster_is_made_once_by_a_node_that_belongs_to_none() {
 
 #[tokio::test]
 async fn two_clusters_made_under_one_id_do_not_mix() {
-    let mut nodes = Nodes::new(|config| config.commit_timeout = Duration::from_secs(2));
+    let mut nodes = Nodes::new(|_| {});
     let (one, two) = (fresh(&nodes, 1).await, fresh(&nodes, 2).await);
     one.found().await.unwrap();
     two.found().await.unwrap();
@@ -109,8 +109,8 @@ async fn two_clusters_made_under_one_id_do_not_mix() {
     committed(one.commit(set("t", 3)).await);
     assert_eq!(counter(&*two.view(), "t"), 2);
     assert_eq!((two.status().leader, one.status().leader), (Some(2), Some(1)));
-    nodes.start(3).await;
-    assert_eq!(nodes.get(3).commit(set("t", 4)).await, Err(CommitError::Unavailable));
+    let deadline = Instant::now() + Duration::from_millis(500);
+    assert_eq!(nodes.start(3).await.commit_by(set("t", 4), deadline).await, Err(CommitError::Unavailable));
 }
 
 #[tokio::test]
@@ -120,12 +120,12 @@ async fn directory_of_which_a_part_is_gone_is_refused() {
     nodes.kill(1).await;
     let folder = nodes.data_dir(1);
     std::fs::rename(folder.join("identity"), folder.join("identity.away")).unwrap();
-    let refused = Store::open(nodes.config(1)).await.unwrap_err();
+    let refused = open(nodes.config(1)).await.unwrap_err();
     assert!(matches!(refused, OpenError::Identity(_)), "{refused}");
     assert!(refused.to_string().contains("tessera cluster replace 1"), "{refused}");
     std::fs::rename(folder.join("identity.away"), folder.join("identity")).unwrap();
     std::fs::remove_dir_all(folder.join("wal")).unwrap();
     std::fs::remove_file(folder.join("wal.mark")).unwrap();
-    let refused = Store::open(nodes.config(1)).await.unwrap_err();
+    let refused = open(nodes.config(1)).await.unwrap_err();
     assert!(matches!(refused, OpenError::Identity(_)), "{refused}");
 }

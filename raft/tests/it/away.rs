@@ -7,17 +7,25 @@ use tokio::task::JoinSet;
 
 use crate::support::{Nodes, committed, counter, set, until};
 
-/// Transactions of the others in the meantime.
-const TRANSACTIONS: u64 = 100_000;
-/// How many are written at once.
-const WRITERS: u64 = 500;
-
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_missed_a_hundred_thousand_transactions_catches_up_by_itself() {
-    let mut nodes = Nodes::cluster(3, |config| {
+async fn a_node_that_missed_thousands_of_transactions_catches_up_by_itself() {
+    catches_up(2_000, 50).await;
+}
+
+mod soak {
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "soak: 100,000 transactions"]
+    async fn a_node_that_missed_a_hundred_thousand_transactions_catches_up_by_itself() {
+        super::catches_up(100_000, 500).await;
+    }
+}
+
+/// The others commit `transactions` while a node is away, `at_once` of them concurrently.
+async fn catches_up(transactions: u64, at_once: u64) {
+    let mut nodes = Nodes::cluster(3, move |config| {
         config.snapshot = SnapshotPolicy {
-            transactions: TRANSACTIONS / 4,
-            keep_entries: 50,
+            transactions: transactions / 4,
+            keep_entries: 10,
             pause: Duration::ZERO,
             ..SnapshotPolicy::default()
         };
@@ -28,11 +36,12 @@ async fn a_node_that_missed_a_hundred_thousand_transactions_catches_up_by_itself
     let had = nodes.get(away).barrier().await.unwrap().revision();
     nodes.kill(away).await;
     let leader = nodes.get(nodes.leader().await);
+    let last_before = leader.status().last_log_index;
     let mut writers = JoinSet::new();
-    for writer in 0..WRITERS {
+    for writer in 0..at_once {
         let leader = leader.clone();
         writers.spawn(async move {
-            for value in 1..=TRANSACTIONS / WRITERS {
+            for value in 1..=transactions / at_once {
                 committed(leader.commit(set(&writer.to_string(), value)).await);
             }
         });
@@ -40,16 +49,20 @@ async fn a_node_that_missed_a_hundred_thousand_transactions_catches_up_by_itself
     while let Some(ended) = writers.join_next().await {
         ended.unwrap();
     }
-    let snapshot = leader.status().snapshot_index;
-    assert!(snapshot > 0, "the log alone brings the node back: the test shows less than it says");
+    until("the log alone cannot bring the node back", || {
+        let status = leader.status();
+        status.snapshot_index > 0
+            && status.last_log_index.saturating_sub(leader.metrics().log_entries) > last_before
+    })
+    .await;
 
     let back = nodes.start(away).await;
     let state = nodes.agreed().await;
-    assert!(state.revision().0 >= had.0 + TRANSACTIONS);
-    for writer in 0..WRITERS {
-        assert_eq!(counter(&*back.view(), &writer.to_string()), TRANSACTIONS / WRITERS);
+    assert!(state.revision().0 >= had.0 + transactions);
+    for writer in 0..at_once {
+        assert_eq!(counter(&*back.view(), &writer.to_string()), transactions / at_once);
     }
-    assert!(back.status().snapshot_index >= snapshot, "it got a snapshot");
+    until("it got a snapshot", || back.metrics().snapshots_received > 0).await;
     let rows = state.history().number;
     let history = back.history();
     until("the missing part of the audit trail has come", || {

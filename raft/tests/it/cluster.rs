@@ -7,7 +7,10 @@ use tessera_core::txn::{Dependency, Outcome, Revision};
 use tessera_raft::cluster::{ClusterError, CommitError, Role, Store};
 use tokio::time::Instant;
 
-use crate::support::{CLUSTER, LONG, Nodes, committed, counter, increment, set, short_log, until, usage_key};
+use crate::support::{
+    CLUSTER, LONG, Nodes, committed, counter, increment, quick_elections, set, short_log, status_of_all,
+    until, usage_key,
+};
 
 #[tokio::test]
 async fn commit_from_any_node_reaches_every_node() {
@@ -73,7 +76,7 @@ async fn of_transactions_that_read_the_same_only_one_is_committed() {
 
 #[tokio::test]
 async fn everything_is_there_after_a_restart_of_all_nodes() {
-    let mut nodes = Nodes::cluster(3, |_| {}).await;
+    let mut nodes = Nodes::cluster(3, quick_elections).await;
     for value in 1..=20 {
         committed(nodes.get(1 + value % 3).commit(set("t", value)).await);
     }
@@ -173,7 +176,7 @@ async fn node_that_was_away_gets_a_snapshot_and_the_missing_history() {
     let back = nodes.start(away).await;
     let state = nodes.agreed().await;
     assert_eq!(counter(&*state, "t"), 50);
-    assert!(back.status().snapshot_index >= 50, "it came by a snapshot");
+    until("it came by a snapshot", || back.status().snapshot_index >= 50).await;
     until("the history is complete", || back.history().status().complete == 51).await;
     let verified = back.history().verify_tail(1).unwrap().unwrap();
     assert_eq!(verified, (51, state.history().hash));
@@ -199,19 +202,10 @@ async fn node_is_added_promoted_and_removed() {
     let refused = joined.remove(1).await;
     assert!(matches!(refused, Err(ClusterError::NotLeader { leader: Some(id) }) if id == leader_id));
     leader.remove(4).await.unwrap();
-    assert_eq!(leader.status().members.keys().copied().collect::<Vec<_>>(), [1, 2, 3]);
+    until("the node is no member", || leader.status().members.into_keys().eq([1, 2, 3])).await;
     nodes.kill(4).await;
     committed(nodes.get(2).commit(set("t", 3)).await);
-    // A busy machine may keep a node from answering in time.
-    let deadline = Instant::now() + LONG;
-    let status = loop {
-        let status = leader.cluster_status().await;
-        if status.iter().all(|node| node.reachable) || Instant::now() > deadline {
-            break status;
-        }
-    };
-    assert!(
-        status.iter().all(|node| node.reachable && node.voter && node.version == env!("CARGO_PKG_VERSION"))
-    );
+    let status = status_of_all(&leader).await;
+    assert!(status.iter().all(|node| node.voter && node.version == env!("CARGO_PKG_VERSION")));
     assert_eq!(status.iter().filter(|node| node.role == Some(Role::Leader)).count(), 1);
 }

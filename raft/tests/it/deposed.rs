@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use crate::support::{Nodes, committed, counter, holds, set, short_log, until};
+use crate::support::{Nodes, committed, counter, holds, quick_elections, set, short_log, until};
 
 /// After this long without an answer, the first pause of a whole second has just begun.
 const UNTIL_LONG_PAUSE: Duration = Duration::from_millis(1600);
@@ -50,7 +50,7 @@ async fn a_former_leader_lives_on_when_the_entries_that_it_owed_are_gone() {
 /// By then its log may hold entries of its successor, which would land behind other entries than they belong behind.
 #[tokio::test]
 async fn a_former_leader_sends_nothing_to_a_member_that_still_believes_in_it() {
-    let mut nodes = Nodes::cluster(3, |_| {}).await;
+    let mut nodes = Nodes::cluster(3, quick_elections).await;
     let leader = nodes.get(nodes.leader().await);
     let term = leader.status().term;
     let roles = hand_over_with_entries_owed(&mut nodes).await;

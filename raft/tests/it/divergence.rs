@@ -18,8 +18,11 @@ use tessera_raft::{
     snapshot::{SnapshotDir, SnapshotReader},
     type_config::ClusterId,
 };
+use tokio::time::Instant;
 
-use crate::support::{CLUSTER, LONG, Nodes, committed, counter, set, short_log, until, usage_key};
+use crate::support::{
+    CLUSTER, LONG, Nodes, committed, counter, set, short_log, status_of_all, until, usage_key,
+};
 
 /// Section of the records in a snapshot file.
 const RECORDS: u8 = 2;
@@ -89,8 +92,16 @@ fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
     fs::copy(&forged.path, &original.path).unwrap();
 }
 
-async fn states(store: &Store) -> Vec<ComparedState> {
-    store.compare_states(LONG).await.unwrap()
+/// Compares the states until `running` nodes have answered. A comparison waits only two seconds for a silent member.
+async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
+    let deadline = Instant::now() + LONG;
+    loop {
+        let states = store.compare_states(LONG).await.unwrap();
+        if states.iter().filter(|state| state.checkpoint.is_some()).count() >= running {
+            return states;
+        }
+        assert!(Instant::now() < deadline, "not all running nodes answer: {states:?}");
+    }
 }
 
 #[tokio::test]
@@ -104,16 +115,15 @@ async fn nodes_that_hold_the_same_are_equal_at_every_checkpoint() {
     let follower = nodes.get(nodes.a_follower().await);
     for value in 2..5 {
         committed(nodes.get(1).commit(set("t", value)).await);
-        let states = states(&follower).await;
+        let states = states(&follower, 3).await;
         assert_eq!(states.iter().map(|state| state.node).collect::<Vec<_>>(), [1, 2, 3]);
         assert!(states.iter().all(|state| state.equal && state.checkpoint.is_some()), "{states:?}");
     }
     // With nothing after it, the digest computed in passing is that of the node's current state.
-    let at = follower.status().applied_index;
-    let digest = follower.view().digest();
-    let known = follower.checkpoints();
-    let same = known.iter().find(|checkpoint| checkpoint.index == at);
-    assert!(same.is_none_or(|checkpoint| checkpoint.digest == digest));
+    until("the newest checkpoint has the digest of the state", || {
+        follower.checkpoints().last().is_some_and(|newest| newest.digest == follower.view().digest())
+    })
+    .await;
     assert!(nodes.all().iter().all(|store| store.metrics().divergences == 0));
 }
 
@@ -123,8 +133,7 @@ async fn a_node_that_does_not_answer_is_not_counted_as_equal() {
     let away = nodes.a_follower().await;
     nodes.kill(away).await;
     let leader = nodes.get(nodes.leader().await);
-    let states = leader.compare_states(Duration::from_secs(3)).await.unwrap();
-    for state in states {
+    for state in states(&leader, 2).await {
         assert_eq!((state.equal, state.checkpoint.is_some()), (state.node != away, state.node != away));
     }
     assert!(leader.status().diverged_from.is_empty(), "silence is no difference");
@@ -155,7 +164,7 @@ async fn a_node_with_an_altered_record_is_found_and_named() {
     assert_eq!(counter(&*store.barrier().await.unwrap(), "other"), 8);
     assert_eq!(counter(&*nodes.get(leader).barrier().await.unwrap(), "other"), 7);
 
-    let compared = states(&nodes.get(leader)).await;
+    let compared = states(&nodes.get(leader), 3).await;
     for state in compared {
         assert_eq!(state.equal, state.node != victim, "{state:?}");
         assert!(state.checkpoint.is_some());
@@ -167,7 +176,7 @@ async fn a_node_with_an_altered_record_is_found_and_named() {
         nodes.get(victim).status().diverged_from.len() == 2
     })
     .await;
-    let seen = nodes.get(leader).cluster_status().await;
+    let seen = status_of_all(&nodes.get(leader)).await;
     let of_victim = seen.iter().find(|node| node.id == victim).unwrap();
     assert_eq!(of_victim.diverged_from.len(), 2);
     let index = of_victim.checkpoint.unwrap().index;

@@ -8,7 +8,6 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, Stdio},
     sync::mpsc::{Receiver, channel},
-    time::Duration,
 };
 
 use bytes::Bytes;
@@ -391,7 +390,7 @@ fn a_missing_segment_is_refused() {
 }
 
 fn settle(receiver: &Receiver<Result<(), tessera_raft::wal::WalFailure>>) {
-    receiver.recv_timeout(Duration::from_secs(30)).unwrap().unwrap();
+    receiver.recv_timeout(crate::support::LONG).unwrap().unwrap();
 }
 
 /// A backup of the log restored next to a newer high-water mark: later entries or votes are missing.

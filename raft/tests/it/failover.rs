@@ -6,12 +6,13 @@ use tessera_raft::cluster::{CommitError, Role};
 use tokio::time::Instant;
 
 use crate::support::{
-    Frozen, Nodes, SILENCE, TIMING, barrier_at_last, committed, committed_at_last, counter, holds, set, until,
+    Frozen, LONG, Nodes, SILENCE, barrier_at_last, committed, committed_at_last, counter, holds,
+    quick_elections, set, until,
 };
 
 #[tokio::test]
 async fn another_node_leads_when_the_leader_stops() {
-    let mut nodes = Nodes::cluster(3, |_| {}).await;
+    let mut nodes = Nodes::cluster(3, quick_elections).await;
     let first = nodes.leader().await;
     let survivor = nodes.a_follower().await;
     committed(nodes.get(survivor).commit(set("t", 1)).await);
@@ -26,7 +27,7 @@ async fn another_node_leads_when_the_leader_stops() {
 
 #[tokio::test]
 async fn leadership_is_handed_over_without_a_lost_commit() {
-    let nodes = Nodes::cluster(3, |_| {}).await;
+    let nodes = Nodes::cluster(3, quick_elections).await;
     let first = nodes.leader().await;
     let target = nodes.a_follower().await;
     let writer = nodes.get(first);
@@ -45,7 +46,7 @@ async fn leadership_is_handed_over_without_a_lost_commit() {
 
 #[tokio::test]
 async fn leadership_is_handed_over_among_five_nodes() {
-    let nodes = Nodes::cluster(5, |_| {}).await;
+    let nodes = Nodes::cluster(5, quick_elections).await;
     for round in 1..=5 {
         let leader = nodes.leader().await;
         let target = 1 + (leader + 1) % 5;
@@ -60,23 +61,19 @@ async fn stopping_the_leader_hands_over_first() {
     let first = nodes.leader().await;
     let term = nodes.get(first).status().term;
     let other = nodes.get(nodes.a_follower().await);
+    nodes.agreed().await;
     nodes.get(first).shutdown().await;
-    let stopped = Instant::now();
-    until("there is a new leader", || {
-        let status = other.status();
-        status.term > term && status.leader.is_some_and(|leader| leader != first)
-    })
-    .await;
-    let without = stopped.elapsed();
-    let election = Duration::from_millis(TIMING.election_max_ms);
-    assert!(without < election, "it took {without:?}, as long as an election without a hand-over");
+    // A stopped node learns nothing, so the successor was elected before the stop.
+    let last = nodes.get(first).status();
+    assert!(last.term > term && last.leader.is_some_and(|leader| leader != first), "no hand-over: {last:?}");
+    until("the others know the new leader", || other.status().leader == last.leader).await;
     assert!(!nodes.get(first).is_running());
     assert_eq!(nodes.get(first).commit(set("t", 1)).await, Err(CommitError::Stopping));
 }
 
 #[tokio::test]
 async fn follower_that_was_frozen_does_not_depose_the_leader() {
-    let nodes = Nodes::cluster(3, |_| {}).await;
+    let nodes = Nodes::cluster(3, quick_elections).await;
     let leader = nodes.get(nodes.leader().await);
     let frozen = nodes.get(nodes.a_follower().await);
     let term = leader.status().term;
@@ -100,7 +97,11 @@ async fn follower_that_was_frozen_does_not_depose_the_leader() {
 
 #[tokio::test]
 async fn node_alone_neither_leads_nor_raises_the_term() {
-    let mut nodes = Nodes::cluster(3, |config| config.commit_timeout = Duration::from_secs(2)).await;
+    let mut nodes = Nodes::cluster(3, |config| {
+        quick_elections(config);
+        config.commit_timeout = Duration::from_secs(2);
+    })
+    .await;
     committed_at_last(&nodes.get(1), &set("t", 1)).await;
     let alone = nodes.a_follower().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != alone).collect();
@@ -124,19 +125,27 @@ async fn node_alone_neither_leads_nor_raises_the_term() {
 
 #[tokio::test]
 async fn a_commit_is_given_up_at_the_deadline_of_its_request() {
-    let mut nodes = Nodes::cluster(3, |config| config.commit_timeout = Duration::from_secs(60)).await;
+    let mut nodes = Nodes::cluster(3, |config| {
+        config.commit_timeout = LONG * 60;
+        config.session_idle = LONG * 600;
+    })
+    .await;
     let follower = nodes.a_follower().await;
     for other in (1..=3).filter(|id| *id != follower) {
         nodes.kill(other).await;
     }
     let (store, deadline) = (nodes.get(follower), Instant::now() + Duration::from_millis(200));
-    let ended = tokio::time::timeout(Duration::from_secs(30), store.commit_by(set("t", 1), deadline)).await;
+    let ended = tokio::time::timeout(LONG, store.commit_by(set("t", 1), deadline)).await;
     assert!(matches!(ended, Ok(Err(CommitError::Unavailable | CommitError::OutcomeUnknown))), "{ended:?}");
 }
 
 #[tokio::test]
 async fn leader_without_majority_says_so_and_commits_nothing() {
-    let mut nodes = Nodes::cluster(3, |config| config.commit_timeout = Duration::from_secs(3)).await;
+    let mut nodes = Nodes::cluster(3, |config| {
+        quick_elections(config);
+        config.commit_timeout = Duration::from_secs(3);
+    })
+    .await;
     let leader_id = nodes.leader().await;
     let leader = nodes.get(leader_id);
     committed_at_last(&leader, &set("t", 1)).await;

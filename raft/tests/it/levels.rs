@@ -10,8 +10,11 @@ use tessera_raft::{
     config::StoreConfig,
     level::FIRST_LEVEL,
 };
+use tokio::time::Instant;
 
-use crate::support::{Nodes, committed, counter, holds, set, short_log, until};
+use crate::support::{
+    LONG, Nodes, committed, counter, holds, open, quick_elections, set, short_log, status_of_all, until,
+};
 
 /// A version that is one format level ahead.
 const NEWER: u32 = FIRST_LEVEL + 1;
@@ -36,24 +39,30 @@ async fn raised() -> Nodes {
     let nodes = Nodes::cluster(3, |config| {
         config.format_level = NEWER;
         config.snapshot = short_log();
-        config.commit_timeout = Duration::from_secs(10);
     })
     .await;
     let store = nodes.get(1);
     until("all members have answered", || store.status().leader.is_some()).await;
-    assert_eq!(level_when_known(&store).await, Some(NEWER));
+    assert_eq!(wait_raisable(&store).await, NEWER);
     committed(store.commit(raise(&store.view(), NEWER)).await);
     nodes.agreed().await;
     nodes
 }
 
 async fn level_when_known(store: &Store) -> Option<u32> {
-    for _ in 0..50 {
-        if store.cluster_status().await.iter().all(|node| node.reachable) {
-            break;
-        }
-    }
+    status_of_all(store).await;
     store.raisable_level().await
+}
+
+/// Waits until the level can be raised. It cannot while a member is slow to answer.
+async fn wait_raisable(store: &Store) -> u32 {
+    let deadline = Instant::now() + LONG;
+    loop {
+        if let Some(level) = level_when_known(store).await {
+            return level;
+        }
+        assert!(Instant::now() < deadline, "the level cannot be raised");
+    }
 }
 
 /// What an error and its sources say.
@@ -69,7 +78,11 @@ fn chain(error: &dyn std::error::Error) -> String {
 
 #[tokio::test]
 async fn cluster_works_at_the_level_of_its_oldest_version_until_the_last_node_is_upgraded() {
-    let mut nodes = Nodes::cluster(3, |config| config.format_level = FIRST_LEVEL).await;
+    let mut nodes = Nodes::cluster(3, |config| {
+        quick_elections(config);
+        config.format_level = FIRST_LEVEL;
+    })
+    .await;
     for node in 1..=3 {
         committed(nodes.get(node).commit(set("t", node)).await);
         let status = nodes.get(node).status();
@@ -84,7 +97,7 @@ async fn cluster_works_at_the_level_of_its_oldest_version_until_the_last_node_is
         committed(nodes.get(node).commit(set("t", 10 + node)).await);
     }
     let store = nodes.get(2);
-    assert_eq!(level_when_known(&store).await, Some(NEWER));
+    assert_eq!(wait_raisable(&store).await, NEWER);
     committed(store.commit(raise(&store.view(), NEWER)).await);
     let state = nodes.agreed().await;
     assert_eq!((state.format_level(), counter(&*state, "t")), (NEWER, 13));
@@ -108,7 +121,7 @@ async fn node_that_was_downgraded_stops_and_says_why() {
     let mut old = nodes.config(victim);
     old.format_level = FIRST_LEVEL;
     // With only the log, it stops at the entry that raised the level, or at another node's first message.
-    match Store::open(old.clone()).await {
+    match open(old.clone()).await {
         Err(error) => {
             let text = chain(&error);
             assert!(text.contains("level 2") && text.contains("upgrade this node"), "{text}");
@@ -122,17 +135,11 @@ async fn node_that_was_downgraded_stops_and_says_why() {
     // With a snapshot of the newer level.
     nodes.start(victim).await;
     nodes.leader().await;
+    nodes.agreed().await;
     nodes.get(victim).snapshot().await.unwrap();
     until("there is a snapshot", || nodes.get(victim).status().snapshot_index > 0).await;
     nodes.kill(victim).await;
-    let error = loop {
-        match Store::open(old.clone()).await {
-            Err(error) if chain(&error).contains("format level") => break error,
-            // Its previous instance still holds the disk or the address.
-            Err(_) => tokio::task::yield_now().await,
-            Ok(_) => panic!("a snapshot of a higher level was read"),
-        }
-    };
+    let error = open(old).await.expect_err("a snapshot of a higher level was read");
     let text = chain(&error);
     assert!(text.contains("format level 2") && text.contains("upgrade this node"), "{text}");
     // Once upgraded again, it takes part again.

@@ -16,7 +16,7 @@ use tessera_raft::{
     codec,
 };
 
-use crate::support::{Nodes, committed_at_last, set, until};
+use crate::support::{Nodes, committed_at_last, quick_elections, set, until};
 
 /// What the clients know: the names of acknowledged transactions, and of those whose fate is unknown.
 #[derive(Default)]
@@ -52,7 +52,7 @@ async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<Atomi
 
 #[tokio::test]
 async fn transactions_are_applied_once_while_leaders_are_killed() {
-    let mut nodes = Nodes::cluster(3, |_| {}).await;
+    let mut nodes = Nodes::cluster(3, quick_elections).await;
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
     // Node 3 is never killed here, so its clients see every change of leader.
     let clients: Vec<_> =
@@ -111,9 +111,14 @@ async fn session_that_was_not_used_is_forgotten_and_replaced() {
             .map(|(id, _)| *id)
             .collect::<Vec<_>>()
     };
-    until("the session is known here", || sessions().len() == 1).await;
-    let first = sessions();
+    // An attempt to open a session that timed out may have left another one.
+    let mut first = Vec::new();
+    until("the session is known here", || {
+        first = sessions();
+        !first.is_empty()
+    })
+    .await;
     until("the session is forgotten", || sessions().is_empty()).await;
     committed_at_last(&store, &set("t", 2)).await;
-    until("there is another one", || sessions().len() == 1 && sessions() != first).await;
+    until("there is another one", || sessions().iter().any(|id| !first.contains(id))).await;
 }

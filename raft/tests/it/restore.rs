@@ -7,7 +7,7 @@ use tessera_raft::{
     restore::{RestoreError, RestoreTarget},
 };
 
-use crate::support::{CLUSTER, Nodes, committed, counter, increment, set};
+use crate::support::{CLUSTER, Nodes, committed, counter, increment, open, quick_elections, set, until};
 
 const OLD_CLUSTER: &str = "9a0d7f3c-1111-4222-8333-444455556666";
 
@@ -42,7 +42,7 @@ fn admit_everybody(store: &Store) {
 #[tokio::test(flavor = "multi_thread")]
 async fn three_nodes_go_on_from_an_archive() {
     let bytes = archived().await;
-    let mut nodes = Nodes::new(|_| {});
+    let mut nodes = Nodes::new(quick_elections);
     let target = nodes.restore_target().await;
     restore(&target, &bytes).unwrap();
     assert!(matches!(restore(&target, &bytes), Err(RestoreError::NotEmpty(_))));
@@ -51,7 +51,7 @@ async fn three_nodes_go_on_from_an_archive() {
     nodes.leader().await;
     admit_everybody(&first);
     for node in 2..=3 {
-        let joining = Store::open(nodes.config(node)).await.unwrap();
+        let joining = open(nodes.config(node)).await.unwrap();
         let answer = joining.ask_to_join(&first.listen_addr().to_string(), None).await;
         let JoinAnswer::Admitted(genesis) = answer else { panic!("{answer:?}") };
         joining.admit(genesis).await.unwrap();
@@ -59,6 +59,7 @@ async fn three_nodes_go_on_from_an_archive() {
         drop(joining);
         nodes.start(node).await;
         first.add_learner(node, nodes.member(node)).await.unwrap();
+        until("the learner has caught up", || first.lag(node) == Some(0)).await;
         first.promote(node).await.unwrap();
     }
     nodes.leader().await;

@@ -15,23 +15,58 @@ use tessera_core::record::{Key, Record, UsageV1};
 use tessera_core::state::StateRead;
 use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn};
 use tessera_raft::{
-    cluster::{CommitError, Member, Role, State, Store},
+    cluster::{CommitError, Member, NodeStatus, OpenError, Role, State, Store},
     config::{NodeTls, SnapshotPolicy, StoreConfig, Timing},
+    log_store::LogOpenError,
     restore::RestoreTarget,
+    wal,
 };
-use tokio::time::Instant;
+use tokio::{net::TcpSocket, time::Instant};
 
 pub(crate) const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 /// All nodes of a test belong to one cluster from the start.
 const GENESIS: [u8; 16] = [7; 16];
-/// Far more than anything here needs, even on a busy machine.
+/// The deadline of every wait and every commit. It only guards against hanging.
 pub(crate) const LONG: Duration = Duration::from_secs(60);
 
-/// Slow enough that a leader on a busy machine does not look dead: a change of leader that the test did not cause would
-/// spoil it.
-pub(crate) const TIMING: Timing = Timing { heartbeat_ms: 500, election_min_ms: 2000, election_max_ms: 3000 };
-/// A node that has heard nothing for this long would have started an election, if it were going to.
-pub(crate) const SILENCE: Duration = Duration::from_millis(TIMING.election_max_ms + 500);
+/// The default: a leader on a busy machine does not look dead, so it changes only by a hand-over. A first election that
+/// fails is still repeated within [`LONG`].
+const STABLE: Timing = Timing { heartbeat_ms: 500, election_min_ms: 2000, election_max_ms: 20_000 };
+/// For tests that wait for an election timeout, see [`quick_elections`].
+const QUICK: Timing = Timing { election_max_ms: 3000, ..STABLE };
+/// With [`quick_elections`], a node that has heard nothing for this long would have started an election, if it were going to.
+pub(crate) const SILENCE: Duration = Duration::from_millis(QUICK.election_max_ms + 500);
+
+/// Lets the nodes replace a leader that is gone within seconds.
+pub(crate) fn quick_elections(config: &mut StoreConfig) {
+    config.timing = QUICK;
+}
+
+/// Opens a store; waits while its previous instance still holds the address or the log.
+pub(crate) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
+    let deadline = Instant::now() + LONG;
+    loop {
+        match Store::open(config.clone()).await {
+            Err(
+                OpenError::Listen { .. }
+                | OpenError::Log(LogOpenError::Wal(wal::OpenError::InUse { .. }))
+                | OpenError::History(_),
+            ) if Instant::now() < deadline => {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            opened => return opened,
+        }
+    }
+}
+
+/// Binds a free port without listening. Connections are refused and no other test gets the port, but a node can listen on it,
+/// because both sockets have `SO_REUSEADDR`.
+fn reserve_port() -> TcpSocket {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_reuseaddr(true).unwrap();
+    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    socket
+}
 
 /// A certificate authority and what it signs.
 pub(crate) struct Pki {
@@ -66,6 +101,7 @@ pub(crate) struct Nodes {
     pub(crate) pki: Pki,
     dir: TempDir,
     addresses: BTreeMap<u64, SocketAddr>,
+    ports: Mutex<BTreeMap<u64, TcpSocket>>,
     running: BTreeMap<u64, Store>,
     change: Arc<dyn Fn(&mut StoreConfig) + Send + Sync>,
 }
@@ -76,17 +112,19 @@ impl Nodes {
             pki: Pki::new(),
             dir: TempDir::new().unwrap(),
             addresses: BTreeMap::new(),
+            ports: Mutex::default(),
             running: BTreeMap::new(),
             change: Arc::new(change),
         }
     }
 
     pub(crate) fn config(&self, node: u64) -> StoreConfig {
-        let listen = self.addresses.get(&node).copied().unwrap_or_else(|| "127.0.0.1:0".parse().unwrap());
+        let listen =
+            self.ports.lock().unwrap().entry(node).or_insert_with(reserve_port).local_addr().unwrap();
         let tls = self.pki.node(node, CLUSTER);
         let mut config = StoreConfig::new(self.data_dir(node), CLUSTER.into(), node, listen, tls);
-        config.commit_timeout = Duration::from_secs(20);
-        config.timing = TIMING;
+        config.commit_timeout = LONG;
+        config.timing = STABLE;
         (self.change)(&mut config);
         config
     }
@@ -95,20 +133,13 @@ impl Nodes {
         self.dir.path().join(node.to_string())
     }
 
-    /// Starts a node; retries while its previous instance still holds the address or the disk.
+    /// Starts a node and admits it.
     pub(crate) async fn start(&mut self, node: u64) -> Store {
         self.start_with(node, self.config(node)).await
     }
 
     pub(crate) async fn start_with(&mut self, node: u64, config: StoreConfig) -> Store {
-        let deadline = Instant::now() + LONG;
-        let store = loop {
-            match Store::open(config.clone()).await {
-                Ok(store) => break store,
-                Err(error) if Instant::now() > deadline => panic!("cannot start node {node}: {error:?}"),
-                Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
-            }
-        };
+        let store = open(config).await.unwrap_or_else(|error| panic!("cannot start node {node}: {error:?}"));
         store.admit(GENESIS).await.unwrap();
         self.addresses.insert(node, store.listen_addr());
         self.running.insert(node, store.clone());
@@ -310,6 +341,19 @@ pub(crate) async fn barrier_at_last(store: &Store) -> Arc<State> {
             Err(CommitError::Unavailable) if Instant::now() < deadline => {}
             state => return state.unwrap(),
         }
+    }
+}
+
+/// The status of all members, once they all answer. A member has one second for each answer.
+pub(crate) async fn status_of_all(store: &Store) -> Vec<NodeStatus> {
+    let deadline = Instant::now() + LONG;
+    loop {
+        let status = store.cluster_status().await;
+        if status.iter().all(|node| node.reachable) {
+            return status;
+        }
+        assert!(Instant::now() < deadline, "not all members answer: {status:?}");
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 

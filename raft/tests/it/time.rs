@@ -48,6 +48,7 @@ async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
     drop(store);
     nodes.kill(1).await;
 
+    let upgraded = now();
     let mut config = nodes.config(1);
     config.format_level = FORMAT_LEVEL;
     let store = nodes.start_with(1, config).await;
@@ -55,8 +56,8 @@ async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
     committed(store.commit(raise(&store.view(), FORMAT_LEVEL)).await);
     until("the state has the cluster's time", || store.time_ahead_ms() == 0).await;
     let time = StateRead::time(&*store.view()).0;
-    assert!(time.abs_diff(now()) < 60_000, "{time}");
-    tokio::time::sleep(Duration::from_millis(20)).await;
+    assert!((upgraded - 60_000..now() + 60_000).contains(&time), "{time}");
+    until("time has passed", || store.now().0 > time).await;
     committed(store.commit(set("a", 3)).await);
     assert!(StateRead::time(&*store.view()).0 > time, "it goes on from there");
 }
