@@ -25,9 +25,6 @@ use crate::network::Network;
 use crate::site::Site;
 use crate::wait;
 
-/// A cluster or a node that is not ready after this time is broken.
-pub const START_LIMIT: Duration = Duration::from_secs(40);
-
 /// How long a node may take to say who leads.
 const STATUS_LIMIT: Duration = Duration::from_secs(3);
 
@@ -41,6 +38,11 @@ pub struct Options {
     pub faults: Vec<String>,
     /// Gives the last node a small disk, if the harness may.
     pub small_disk: bool,
+    /// Keeps the product's commit timeout of 5 s. Otherwise it is the longest possible, so that a slow machine causes no 503.
+    pub default_commit_timeout: bool,
+    /// Uses the timing `wan`, for scenarios that an unplanned election would spoil and for those of `./test`. With
+    /// `lan`, nodes that need more than 100 ms for a heartbeat make no progress.
+    pub wan_timing: bool,
 }
 
 #[derive(Debug)]
@@ -65,6 +67,7 @@ pub struct Cluster {
     /// A logged-in client of every node, to ask who leads.
     observers: Vec<Site>,
     layout: Layout,
+    options: Options,
     /// The format level that nodes started from now on claim to support.
     level: Option<i64>,
     // Last, so that its processes and disks end first.
@@ -101,9 +104,9 @@ impl Cluster {
             members.insert(place.id, Node { place, url, process, frozen, faults, disk });
         }
         let history = Arc::new(History::default());
-        let (observers, level) = (Vec::new(), None);
+        let (observers, level, options) = (Vec::new(), None, options.clone());
         let mut cluster =
-            Self { program, nodes: members, network, history, observers, layout, level, folder };
+            Self { program, nodes: members, network, history, observers, layout, options, level, folder };
         let ids = cluster.ids();
         for id in &ids {
             cluster.node(*id)?.write_faults()?;
@@ -239,9 +242,7 @@ impl Cluster {
         let site = Site::new(node, urls, self.history.clone())?;
         // A busy machine may keep the nodes from agreeing on a leader for a while.
         let login = || async { site.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
-        wait::until("a login of the administrator", START_LIMIT, login)
-            .await
-            .with_context(|| format!("at {urls:?}"))?;
+        wait::until("a login of the administrator", login).await.with_context(|| format!("at {urls:?}"))?;
         Ok(site)
     }
 
@@ -255,7 +256,7 @@ impl Cluster {
             [("DefaultMaxFailCount", "1000000"), ("DefaultCountWindow", &COUNT_WINDOW.to_string())]
         {
             let set = || async { site.client().set_config(key, value, None).await.ok() };
-            wait::until("a setting to be taken", START_LIMIT, set).await.context(key)?;
+            wait::until("a setting to be taken", set).await.context(key)?;
         }
         Ok(())
     }
@@ -265,7 +266,7 @@ impl Cluster {
     /// # Errors
     /// If none is known in time.
     pub async fn leader(&self, site: &Site) -> Result<u64> {
-        wait::until("one leader in /cluster/status", START_LIMIT, || async {
+        wait::until("one leader in /cluster/status", || async {
             let status = site.client().cluster_status().await.ok()?;
             let mut leaders = status.nodes.iter().filter(|node| node.reachable && node.role == "leader");
             let leader = leaders.next()?.id.parse().ok()?;
@@ -285,6 +286,24 @@ impl Cluster {
         let nodes = answers.into_iter().flatten().flat_map(|status| status.nodes);
         let leaders = nodes.filter(|node| node.reachable && node.role == "leader");
         leaders.max_by_key(|node| node.term)?.id.parse().ok()
+    }
+
+    /// Waits until [`Cluster::current_leader`] knows one.
+    ///
+    /// # Errors
+    /// If none is known in time.
+    pub async fn wait_leader(&self) -> Result<u64> {
+        wait::until("a leader", || self.current_leader()).await
+    }
+
+    /// Waits until `count` more logins have been accepted.
+    ///
+    /// # Errors
+    /// If they are not accepted in time.
+    pub async fn wait_accepted(&self, count: usize) -> Result<()> {
+        let goal = self.history.accepted().saturating_add(count);
+        wait::until("logins to be accepted", || async { (self.history.accepted() >= goal).then_some(()) })
+            .await
     }
 
     fn node(&self, id: u64) -> Result<&Node> {

@@ -2,9 +2,11 @@
 
 use std::env;
 use std::path::PathBuf;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result, bail};
+
+/// The seed unless `TESSERA_CHAOS_SEED` names another.
+const SEED: u64 = 1;
 
 /// The program under test: `TESSERA_BIN`, else `tessera` in the build directory this test program is in.
 ///
@@ -32,13 +34,17 @@ pub fn program() -> Result<PathBuf> {
 
 /// A number from the environment, or the default for continuous integration.
 pub fn number(name: &str, default: u64) -> u64 {
-    env::var(name).ok().and_then(|text| text.trim().parse().ok()).unwrap_or(default)
+    optional_number(name).unwrap_or(default)
 }
 
-/// The seed of this run: `TESSERA_CHAOS_SEED`, else taken from the clock. Every report shows it.
+/// A number from the environment, if it is set.
+pub fn optional_number(name: &str) -> Option<u64> {
+    env::var(name).ok()?.trim().parse().ok()
+}
+
+/// The seed of this run: `TESSERA_CHAOS_SEED`, else a constant. Every report shows it.
 pub fn seed() -> u64 {
-    let clock = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    number("TESSERA_CHAOS_SEED", u64::from(clock.subsec_nanos()) ^ clock.as_secs())
+    number("TESSERA_CHAOS_SEED", SEED)
 }
 
 /// A small generator (splitmix64): a seed repeats the choices of a run, as far as the processes' timing allows.

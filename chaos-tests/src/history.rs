@@ -250,6 +250,11 @@ impl History {
         *count = count.saturating_add(1);
     }
 
+    /// Number of logins accepted so far.
+    pub fn accepted(&self) -> usize {
+        self.lock().count(&Outcome::Accepted)
+    }
+
     /// Whether a login sent after a moment has been accepted.
     pub fn accepted_since(&self, since: Duration) -> bool {
         self.any_accepted(since, |_| true)

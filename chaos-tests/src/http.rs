@@ -7,6 +7,8 @@ use anyhow::{Context as _, Result, bail};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
+use crate::wait::LIMIT;
+
 /// What came back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
@@ -21,11 +23,11 @@ pub struct Answer {
 /// Sends a GET, or a POST with a form, and reads the answer to its end.
 ///
 /// # Errors
-/// No connection, no answer within `limit`, or something that is not HTTP.
-pub async fn request(url: &str, path: &str, form: Option<&str>, limit: Duration) -> Result<Answer> {
-    tokio::time::timeout(limit, exchange(url, path, form))
+/// No connection, no answer within [`LIMIT`], or something that is not HTTP.
+pub async fn request(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
+    tokio::time::timeout(LIMIT, exchange(url, path, form))
         .await
-        .with_context(|| format!("no answer from {url}{path} within {} ms", limit.as_millis()))?
+        .with_context(|| format!("no answer from {url}{path} within {} ms", LIMIT.as_millis()))?
 }
 
 async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {

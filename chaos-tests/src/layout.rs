@@ -10,7 +10,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, bail};
 
 use crate::environment::Choices;
-use crate::process;
+use crate::process::{self, ReservedPort};
 
 /// The first administrator.
 pub const ADMIN: &str = "admin";
@@ -47,7 +47,7 @@ pub struct Place {
 pub struct Layout {
     folder: PathBuf,
     cluster_id: String,
-    ports: (u16, u16),
+    ports: (ReservedPort, ReservedPort),
     /// The initial nodes.
     pub places: Vec<Place>,
 }
@@ -61,7 +61,7 @@ impl Layout {
         let nodes = u8::try_from(nodes).ok().filter(|nodes| *nodes <= NODES_MAX).context("too many nodes")?;
         let addresses: Vec<Ipv4Addr> =
             (1..=NODES_MAX).take(usize::from(nodes) + 8).map(listening_at).collect();
-        let ports = (process::free_port(&addresses, choices)?, process::free_port(&addresses, choices)?);
+        let ports = (process::reserve_port(&addresses)?, process::reserve_port(&addresses)?);
         let random = format!("{:016x}{:016x}", choices.bits(), choices.bits());
         let part = |from: usize, to: usize| random.get(from..to).unwrap_or_default().to_owned();
         // A random UUID (RFC 9562 section 5.4).
@@ -94,7 +94,7 @@ impl Layout {
 
     fn place(&self, id: u8) -> Place {
         let folder = self.folder.join(format!("node-{id}"));
-        let (cluster, http) = self.ports;
+        let (cluster, http) = (self.ports.0.number, self.ports.1.number);
         Place {
             id: id.into(),
             config: folder.join("node.toml"),

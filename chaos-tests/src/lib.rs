@@ -7,8 +7,8 @@
 //! must hold of every history. [`oracle`] computes OTPs on its own, from the RFCs, so that a mistake in the product
 //! cannot hide itself.
 //!
-//! Environment: `TESSERA_BIN` names the program, `TESSERA_CHAOS_SEED` repeats the choices of an earlier run,
-//! `TESSERA_CHAOS_SECONDS` and `TESSERA_CHAOS_NODES` set the length of the mixed faults and the size of their cluster,
+//! Environment: `TESSERA_BIN` names the program, `TESSERA_CHAOS_SEED` replaces the fixed seed, `TESSERA_CHAOS_SECONDS`
+//! replaces the fixed sequence of mixed faults with a random one of that length, `TESSERA_CHAOS_NODES` sets their cluster's size,
 //! `TESSERA_KILL_ROUNDS` how often a node is killed while it writes, `TESSERA_MESSAGE_ROUNDS` how often while it sends
 //! a message, and `TESSERA_CHAOS_KEEP` a folder for the logs.
 

@@ -93,14 +93,20 @@ impl Network {
         }
     }
 
-    /// Listens at the address a node advertises, for all others.
+    /// Listens at the address a node advertises, for all others. Returns that address, with its port if that was 0.
     ///
     /// # Errors
     /// If the address is not free.
-    pub async fn add(&mut self, node: u64, advertised: SocketAddr, listening: SocketAddr) -> Result<()> {
+    pub async fn add(
+        &mut self,
+        node: u64,
+        advertised: SocketAddr,
+        listening: SocketAddr,
+    ) -> Result<SocketAddr> {
         let listener = TcpListener::bind(advertised)
             .await
             .with_context(|| format!("cannot listen at {advertised}, the proxy of node {node}"))?;
+        let address = listener.local_addr()?;
         let proxy = Proxy {
             target: node,
             listening,
@@ -110,7 +116,7 @@ impl Network {
         };
         self.nodes.insert(node);
         self.proxies.spawn(proxy.run(listener));
-        Ok(())
+        Ok(address)
     }
 
     /// Sets the process of a node.
@@ -326,12 +332,8 @@ fn has_open(pid: u32, name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::net::TcpListener as Listener;
-
     use super::*;
     use crate::scenario::block_on;
-
-    const PATIENCE: Duration = Duration::from_secs(10);
 
     /// Sends and expects the echo.
     async fn echoes(stream: &mut TcpStream, text: &[u8]) -> bool {
@@ -351,9 +353,8 @@ mod tests {
                 });
             }
         });
-        let advertised = Listener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
         let mut network = Network::new(&mut Choices::new(3));
-        network.add(2, advertised, listening).await.unwrap();
+        let advertised = network.add(2, "127.0.0.1:0".parse().unwrap(), listening).await.unwrap();
         network.set_pid(1, std::process::id());
         (network, advertised)
     }
@@ -372,7 +373,7 @@ mod tests {
             let held = tokio::time::timeout(Duration::from_millis(300), stream.read_exact(&mut answer)).await;
             assert!(held.is_err(), "got {answer:?}");
             network.heal();
-            tokio::time::timeout(PATIENCE, stream.read_exact(&mut answer)).await??;
+            tokio::time::timeout(wait::LIMIT, stream.read_exact(&mut answer)).await??;
             assert_eq!(&answer, b"two");
             Ok(())
         })
@@ -403,7 +404,7 @@ mod tests {
             assert!(echoes(&mut stream, b"one").await);
             network.reset(1, 2);
             let mut byte = [0; 1];
-            let ended = tokio::time::timeout(PATIENCE, stream.read(&mut byte)).await?;
+            let ended = tokio::time::timeout(wait::LIMIT, stream.read(&mut byte)).await?;
             assert!(matches!(ended, Ok(0) | Err(_)));
             let mut stream = TcpStream::connect(address).await?;
             assert!(echoes(&mut stream, b"again").await);

@@ -10,6 +10,7 @@ use tokio::process::Command;
 
 use crate::cluster::Cluster;
 use crate::layout::{ADMIN, ADMIN_PASSWORD, Place};
+use crate::wait;
 
 /// The output of `tessera cluster token --json` and `replace --json`.
 #[derive(Debug, Deserialize)]
@@ -95,7 +96,8 @@ pub async fn replace(cluster: &mut Cluster, at: &[u64], old: u64) -> Result<u64>
     cluster.forget(old);
     let config = lay_out(cluster, token.node, &Way::Command).await?.display().to_string();
     cluster.launch(token.node)?;
-    let arguments = ["cluster", "join", "--config", &config, "--token", &token.token, "--wait", "40"];
+    let limit = wait::LIMIT.as_secs().to_string();
+    let arguments = ["cluster", "join", "--config", &config, "--token", &token.token, "--wait", &limit];
     succeed(cluster, at, &arguments).await?;
     cluster.wait_ready(&[token.node]).await?;
     Ok(token.node)

@@ -1,4 +1,4 @@
-//! Operating system processes: signals, and free ports.
+//! Operating system processes: signals, and reserved ports.
 
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
@@ -6,13 +6,16 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::environment::Choices;
+/// Below the range that the operating system uses for outgoing connections: a killed node must find its port free when
+/// it is restarted.
+const PORTS: std::ops::Range<u16> = 12_000..31_000;
+
+/// Where a port is held to reserve it. No node has this address.
+const RESERVATIONS: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 10);
 
 /// What is sent to a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Signal {
-    /// Ends it at once; it writes nothing more.
-    Kill,
     /// Asks it to end.
     Terminate,
     /// Freezes it.
@@ -24,7 +27,6 @@ pub enum Signal {
 impl Signal {
     fn name(self) -> &'static str {
         match self {
-            Self::Kill => "-KILL",
             Self::Terminate => "-TERM",
             Self::Stop => "-STOP",
             Self::Continue => "-CONT",
@@ -37,13 +39,15 @@ impl Signal {
 /// # Errors
 /// If one of them does not exist.
 pub fn signal(signal: Signal, pids: &[u32]) -> Result<()> {
-    let output = Command::new("/bin/kill")
+    // The shell has `kill` built in; the program of that name is not installed everywhere.
+    let output = Command::new("bash")
+        .args(["-c", r#"kill "$@""#, "bash"])
         .arg(signal.name())
         .args(pids.iter().map(ToString::to_string))
         .output()
-        .context("cannot run /bin/kill")?;
+        .context("cannot run bash")?;
     if !output.status.success() {
-        bail!("/bin/kill {} {pids:?}: {}", signal.name(), String::from_utf8_lossy(&output.stderr).trim());
+        bail!("kill {} {pids:?}: {}", signal.name(), String::from_utf8_lossy(&output.stderr).trim());
     }
     Ok(())
 }
@@ -56,18 +60,24 @@ pub fn is_alive(pid: u32) -> bool {
     !matches!(state, None | Some('Z' | 'X'))
 }
 
-/// A port without a listener at any of these addresses.
-///
-/// It lies below the range the operating system uses for outgoing connections: a killed node must find its port free
-/// when it is restarted.
+/// A port that no other cluster on this machine gets until this is dropped, even while its nodes are down.
+#[derive(Debug)]
+pub struct ReservedPort {
+    /// The port.
+    pub number: u16,
+    _listener: TcpListener,
+}
+
+/// Reserves a port without a listener at any of these addresses.
 ///
 /// # Errors
 /// If none is found.
-pub fn free_port(addresses: &[Ipv4Addr], choices: &mut Choices) -> Result<u16> {
-    for _ in 0..200 {
-        let port = u16::try_from(choices.between(12_000, 31_000)).unwrap_or(12_000);
-        if addresses.iter().all(|address| TcpListener::bind((*address, port)).is_ok()) {
-            return Ok(port);
+pub fn reserve_port(addresses: &[Ipv4Addr]) -> Result<ReservedPort> {
+    for number in PORTS {
+        if let Ok(listener) = TcpListener::bind((RESERVATIONS, number))
+            && addresses.iter().all(|address| TcpListener::bind((*address, number)).is_ok())
+        {
+            return Ok(ReservedPort { number, _listener: listener });
         }
     }
     bail!("found no port that is free at {addresses:?}")
@@ -79,23 +89,26 @@ mod tests {
 
     #[test]
     fn a_killed_process_is_not_alive_before_it_is_waited_for() {
-        let mut child = Command::new("/bin/cat").stdin(std::process::Stdio::piped()).spawn().unwrap();
+        let mut child = Command::new("cat").stdin(std::process::Stdio::piped()).spawn().unwrap();
         assert!(is_alive(child.id()));
-        signal(Signal::Kill, &[child.id()]).unwrap();
-        let deadline = std::time::Instant::now() + std::time::Duration::from_secs(10);
+        signal(Signal::Terminate, &[child.id()]).unwrap();
+        let deadline = std::time::Instant::now() + crate::wait::LIMIT;
         while is_alive(child.id()) {
             assert!(std::time::Instant::now() < deadline);
             std::thread::yield_now();
         }
         child.wait().unwrap();
-        assert!(signal(Signal::Kill, &[child.id()]).is_err());
+        assert!(signal(Signal::Terminate, &[child.id()]).is_err());
     }
 
     #[test]
-    fn ports_in_use_are_not_called_free() {
-        let both = [Ipv4Addr::LOCALHOST, Ipv4Addr::new(127, 0, 0, 11)];
-        let port = free_port(&both, &mut Choices::new(5)).unwrap();
-        let _taken = TcpListener::bind((both[1], port)).unwrap();
-        assert_ne!(free_port(&both, &mut Choices::new(5)).unwrap(), port);
+    fn ports_that_are_reserved_or_in_use_are_skipped() {
+        let addresses = [Ipv4Addr::new(127, 0, 0, 11), Ipv4Addr::new(127, 0, 0, 12)];
+        let first = reserve_port(&addresses).unwrap();
+        assert_ne!(reserve_port(&addresses).unwrap().number, first.number);
+        let number = first.number;
+        let _taken = TcpListener::bind((addresses[1], number)).unwrap();
+        drop(first);
+        assert_ne!(reserve_port(&addresses).unwrap().number, number);
     }
 }

@@ -13,9 +13,6 @@ use crate::history::{Attempt, Enrolment, History, Outcome, Reading, Sent};
 use crate::oracle::{Kind, Token};
 use crate::wait;
 
-/// Longer than the server's commit timeout of 5 s, so that late answers are seen.
-pub const PATIENCE: Duration = Duration::from_secs(12);
-
 /// Pause between attempts of a client that insists on an answer.
 const PAUSE_BEFORE_REPEATING: Duration = Duration::from_millis(50);
 
@@ -52,7 +49,11 @@ impl Site {
     /// # Errors
     /// If a URL is unusable.
     pub fn new(node: Option<u64>, urls: &[String], history: Arc<History>) -> Result<Self> {
-        let client = Client::builder().urls(urls.iter().cloned()).timeout(PATIENCE).build()?;
+        let client = Client::builder()
+            .urls(urls.iter().cloned())
+            .timeout(wait::LIMIT)
+            .connect_timeout(wait::LIMIT)
+            .build()?;
         Ok(Self { node, client, history })
     }
 
@@ -93,7 +94,7 @@ impl Site {
         let outcome = loop {
             let outcome = outcome(self.client.check_s(&request).await);
             let answered = matches!(outcome, Outcome::Accepted | Outcome::Refused | Outcome::Strange(_));
-            if answered || self.history.now().saturating_sub(started) > PATIENCE {
+            if answered || self.history.now().saturating_sub(started) > wait::LIMIT {
                 break outcome;
             }
             wait::pause(PAUSE_BEFORE_REPEATING).await;

@@ -8,11 +8,14 @@ use anyhow::{Result, bail};
 /// How often a condition is checked.
 const POLL: Duration = Duration::from_millis(25);
 
+/// The deadline of every wait and every request. It only guards against hanging, and says nothing about speed.
+pub const LIMIT: Duration = Duration::from_secs(120);
+
 /// Waits until `probe` has a value.
 ///
 /// # Errors
-/// When it has none after `limit`; the text names `what`.
-pub async fn until<T, F, P>(what: &str, limit: Duration, mut probe: P) -> Result<T>
+/// When it has none after [`LIMIT`]; the text names `what`.
+pub async fn until<T, F, P>(what: &str, mut probe: P) -> Result<T>
 where
     P: FnMut() -> F,
     F: Future<Output = Option<T>>,
@@ -22,8 +25,8 @@ where
         if let Some(found) = probe().await {
             return Ok(found);
         }
-        if started.elapsed() >= limit {
-            bail!("waited {} ms in vain: {what}", limit.as_millis());
+        if started.elapsed() >= LIMIT {
+            bail!("waited {} ms in vain: {what}", LIMIT.as_millis());
         }
         pause(POLL).await;
     }

@@ -1,18 +1,18 @@
 //! Starting, stopping, killing, freezing and misleading the nodes of a cluster.
 
 use std::fs::{self, File, OpenOptions};
-use std::process::{Command, ExitStatus, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 
-use super::{Cluster, START_LIMIT, first_word};
+use super::{Cluster, first_word};
 use crate::http;
 use crate::process::{self, Signal};
 use crate::wait;
 
-/// A node that still runs this long after it was asked to stop is broken.
-const STOP_LIMIT: Duration = Duration::from_secs(30);
+/// The longest that the configuration allows.
+const COMMIT_TIMEOUT_MS: &str = "60000";
 
 /// The nodes compare their states at least this far apart (`checkpoint_seconds`).
 const CHECKPOINT_SECONDS: &str = "3";
@@ -25,10 +25,12 @@ impl Cluster {
     pub async fn kill(&mut self, ids: &[u64]) -> Result<()> {
         let pids = self.pids(ids)?;
         ids.iter().for_each(|id| self.history.down(*id));
-        process::signal(Signal::Kill, &pids)?;
+        for id in ids {
+            self.node_mut(*id)?.process.iter_mut().try_for_each(Child::kill)?;
+        }
         self.note_majority();
         let gone = || async { pids.iter().all(|pid| !process::is_alive(*pid)).then_some(()) };
-        wait::until("killed processes to be gone", START_LIMIT, gone).await?;
+        wait::until("killed processes to be gone", gone).await?;
         for id in ids {
             self.reap(*id)?;
         }
@@ -45,7 +47,7 @@ impl Cluster {
         self.history.down(id);
         process::signal(Signal::Terminate, &pids)?;
         let gone = || async { pids.iter().all(|pid| !process::is_alive(*pid)).then_some(()) };
-        wait::until("a process to stop", STOP_LIMIT, gone).await.with_context(|| self.logs())?;
+        wait::until("a process to stop", gone).await.with_context(|| self.logs())?;
         let status = self.reap(id)?;
         self.note_majority();
         if status.is_some_and(|status| !status.success()) {
@@ -61,7 +63,7 @@ impl Cluster {
     pub async fn ended(&mut self, id: u64) -> Result<ExitStatus> {
         let pids = self.pids(&[id])?;
         let gone = || async { pids.iter().all(|pid| !process::is_alive(*pid)).then_some(()) };
-        wait::until("a node to end by itself", START_LIMIT, gone).await.with_context(|| self.logs())?;
+        wait::until("a node to end by itself", gone).await.with_context(|| self.logs())?;
         let status = self.reap(id)?;
         self.note_majority();
         status.context("the node was not running")
@@ -202,7 +204,7 @@ impl Cluster {
         let file = File::create(&log)?;
         let mut child = self.server(id)?.stdout(file.try_clone()?).stderr(file).spawn()?;
         let started = Instant::now();
-        while started.elapsed() < START_LIMIT {
+        while started.elapsed() < wait::LIMIT {
             if let Some(status) = child.try_wait()? {
                 return Ok((status, fs::read_to_string(&log)?));
             }
@@ -228,6 +230,12 @@ impl Cluster {
         }
         command.env("TESSERA_TEST_FAULTS", &place.faults);
         command.env("TESSERA_CLUSTER_CHECKPOINT_SECONDS", CHECKPOINT_SECONDS);
+        if !self.options.default_commit_timeout {
+            command.env("TESSERA_CLUSTER_COMMIT_TIMEOUT_MS", COMMIT_TIMEOUT_MS);
+        }
+        if self.options.wan_timing {
+            command.env("TESSERA_CLUSTER_TIMING", "wan");
+        }
         if let Some(level) = self.level {
             command.env("TESSERA_TEST_FORMAT_LEVEL", level.to_string());
         }
@@ -243,12 +251,12 @@ impl Cluster {
             let started = Instant::now();
             let url = self.node(*id)?.url.clone();
             loop {
-                let answer = http::request(&url, "/readyz", None, Duration::from_secs(2)).await;
+                let answer = http::request(&url, "/readyz", None).await;
                 if answer.as_ref().is_ok_and(|answer| answer.status == 200) {
                     break;
                 }
                 self.check_runs(*id)?;
-                if started.elapsed() > START_LIMIT {
+                if started.elapsed() > wait::LIMIT {
                     bail!("node {id} is not ready: {answer:?}\n{}", self.logs());
                 }
                 wait::pause(Duration::from_millis(25)).await;

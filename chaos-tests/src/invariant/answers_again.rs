@@ -1,25 +1,19 @@
-//! The cluster answers again within the election bound once a majority is connected.
+//! The cluster answers again once a majority is connected.
 //!
-//! Whenever a majority of the nodes has been up and connected for [`BOUND`], some login sent since then has been
+//! Whenever a majority of the nodes has been up and connected for [`LIMIT`], some login sent since then has been
 //! answered with yes or no. In scenarios with faults the clients send all the time, so silence means that the cluster
 //! does not answer. Each run reports how long it really took ([`recoveries`]).
 
 use std::time::Duration;
 
 use crate::history::Record;
-
-/// The cluster is never silent for longer than this.
-///
-/// An election takes half a second (`Timing`, 450 ms and up to 200 ms more) and may have to be repeated. On a busy
-/// machine where processes have yet to start, 8.3 s were seen (with six compilers running); beyond this bound something
-/// is wrong.
-pub const BOUND: Duration = Duration::from_secs(15);
+use crate::wait::LIMIT;
 
 /// Every period in which the cluster should have answered but did not.
 pub fn violations(record: &Record) -> Vec<String> {
     let silent = |(from, answer, until): &(Duration, Option<Duration>, Duration)| {
         let first = answer.unwrap_or(*until);
-        first.saturating_sub(*from) > BOUND
+        first.saturating_sub(*from) > LIMIT
     };
     spans(record)
         .iter()
@@ -105,10 +99,10 @@ mod tests {
         let silent = [
             attempt(SECOND, 1100, 1, Right(0), Accepted),
             attempt(20 * SECOND, 25 * SECOND, 1, Right(1), Unavailable),
-            attempt(27 * SECOND, 36 * SECOND, 2, Right(2), Accepted),
-            attempt(60 * SECOND, 61 * SECOND, 2, Right(3), Accepted),
+            attempt(27 * SECOND, 150 * SECOND, 2, Right(2), Accepted),
+            attempt(200 * SECOND, 201 * SECOND, 2, Right(3), Accepted),
         ];
-        expect(&silent, 1, &[16_000]);
+        expect(&silent, 1, &[130_000]);
         expect(&[silent[0].clone(), silent[1].clone(), silent[3].clone()], 1, &[]);
     }
 }

@@ -5,7 +5,6 @@
 //! this finds what no list shows: sessions, revisions, the head of the history.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use anyhow::Result;
 use serde_json::Value;
@@ -13,9 +12,6 @@ use tessera_client::Method;
 
 use crate::site::Site;
 use crate::wait;
-
-/// Checkpoints are seconds apart in these clusters, and without load all nodes soon have the same one.
-const LIMIT: Duration = Duration::from_secs(40);
 
 /// What a node says it holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,7 +30,7 @@ pub struct Held {
 /// # Errors
 /// If they never report the same checkpoint, or differ there.
 pub async fn check(sites: &[Site], nodes: usize) -> Result<usize> {
-    let held = wait::until("all nodes to report the same checkpoint", LIMIT, || async {
+    let held = wait::until("all nodes to report the same checkpoint", || async {
         let status = sites.first()?.client().call(Method::Get, "/cluster/status", &[]).await.ok()?;
         let nodes_shown = status.pointer("/result/value").unwrap_or(&status).get("nodes")?.as_array()?;
         if nodes_shown.iter().all(|node| node.get("checkpoint").is_none()) {

@@ -3,8 +3,6 @@
 //! At every node a fresh login succeeds within a deadline, and all nodes list the same tokens with the same counters.
 //! Every list waits for a read barrier, so without load the lists cannot differ.
 
-use std::time::Duration;
-
 use anyhow::{Result, bail};
 
 use crate::environment::Choices;
@@ -12,9 +10,6 @@ use crate::history::Outcome;
 use crate::oracle::{Kind, Token};
 use crate::site::{Listing, Site};
 use crate::wait;
-
-/// The cluster must have healed within this time.
-const LIMIT: Duration = Duration::from_secs(20);
 
 /// Enrols a token at every node and logs in with it there, then compares what the nodes list. Returns that list.
 ///
@@ -24,10 +19,8 @@ pub async fn check(sites: &[Site], name: &str, choices: &mut Choices) -> Result<
     let mut listings = Vec::new();
     for (position, site) in sites.iter().enumerate() {
         let token = Token::new(format!("ALIVE-{name}-{position}"), Kind::Hotp, choices);
-        wait::until("an enrolment after the faults", LIMIT, || async {
-            site.enrol(&token).await.then_some(())
-        })
-        .await?;
+        wait::until("an enrolment after the faults", || async { site.enrol(&token).await.then_some(()) })
+            .await?;
         log_in(site, &token).await?;
     }
     for site in sites {
@@ -40,7 +33,7 @@ pub async fn check(sites: &[Site], name: &str, choices: &mut Choices) -> Result<
 
 async fn log_in(site: &Site, token: &Token) -> Result<()> {
     let counter = std::cell::Cell::new(0);
-    wait::until("a fresh login after the faults", LIMIT, || async {
+    wait::until("a fresh login after the faults", || async {
         let outcome = site.login(token, counter.get()).await;
         counter.set(counter.get().saturating_add(1));
         (outcome == Outcome::Accepted).then_some(())

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use futures::stream::{self, StreamExt as _};
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::{Outcome, Record};
 use crate::invariant;
@@ -21,12 +21,16 @@ const ROUNDS: usize = 3;
 /// Requests that must have been answered before the kill.
 const REQUESTS_BEFORE_KILL: usize = 300;
 
+/// Logins that must have been accepted before the kill.
+const LOGINS_BEFORE_KILL: usize = 60;
+
 /// Three rounds.
 ///
 /// # Errors
 /// If something acknowledged is gone or another invariant is violated.
 pub async fn run() -> Result<Figures> {
-    scenario::run("all_killed", 3, scenario).await
+    let options = Options { wan_timing: true, ..Options::default() };
+    scenario::run_with("all_killed", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
@@ -46,7 +50,8 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         for admin in 0..6 {
             clients.enrolments(&format!("NEW{round}-{admin}-"), choices.bits(), &sites);
         }
-        wait::until("requests to be answered", START_LIMIT, || async {
+        cluster.wait_accepted(LOGINS_BEFORE_KILL).await?;
+        wait::until("requests to be answered", || async {
             (clients.done() >= REQUESTS_BEFORE_KILL).then_some(())
         })
         .await?;
@@ -76,7 +81,6 @@ async fn check_after(
     round: usize,
     choices: &mut Choices,
 ) -> Result<()> {
-    ensure!(before.count(&Outcome::Accepted) > 50, "hardly anything was accepted: the test shows nothing");
     let listing = invariant::liveness::check(sites, &format!("round-{round}"), choices).await?;
     let record = cluster.history().record();
     invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;

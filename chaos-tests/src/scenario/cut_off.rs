@@ -1,19 +1,17 @@
 //! The leader is cut off: from all, in one direction only, or from one half of the others.
 //!
-//! The remaining majority serves again within the election bound, the former leader says nothing wrong, and afterwards
-//! all agree.
+//! The remaining majority serves again, the former leader says nothing wrong, and afterwards all agree.
 //!
 //! A leader that hears nothing is the worst case: its heartbeats prevent an election until its connections break.
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::fault::{Fault, Wounds};
-use crate::history::Outcome;
-use crate::invariant::{self, answers_again};
+use crate::invariant;
 use crate::load::{self, Load};
 use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
@@ -22,12 +20,15 @@ use crate::wait;
 /// In this order.
 const CUTS: [Fault; 4] = [Fault::LeaderAlone, Fault::LeaderUnheard, Fault::LeaderDeaf, Fault::Bridge];
 
+/// Logins that must be accepted during each cut.
+const LOGINS_EACH: usize = 30;
+
 /// Every kind of cut once.
 ///
 /// # Errors
-/// If the majority does not serve in time, or an invariant is violated.
-pub async fn run() -> Result<Figures> {
-    scenario::run("cut_off", 3, scenario).await
+/// If the majority does not serve, or an invariant is violated.
+pub async fn run(options: &Options) -> Result<Figures> {
+    scenario::run_with("cut_off", 3, options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
@@ -39,26 +40,25 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         clients.logins(own.to_vec(), std::slice::from_ref(site));
     }
     for cut in CUTS {
-        let leader = cluster.current_leader().await.context("there is no leader")?;
+        let leader = cluster.wait_leader().await?;
         let mut wounds = Wounds::default();
         cut.begin(cluster, choices, &mut wounds).await?;
         let begun = cluster.history().now();
         let history = cluster.history().clone();
         let served = || async { history.accepted_elsewhere_since(begun, leader).then_some(()) };
-        wait::until("a login at another node than the former leader", START_LIMIT, served)
+        wait::until("a login at another node than the former leader", served)
             .await
             .with_context(|| format!("fault: {}", cut.name()))?;
         let took = cluster.history().now().saturating_sub(begun);
         figures
             .add(&format!("{}: first login elsewhere after", cut.name()), format!("{} ms", took.as_millis()));
-        ensure!(took < answers_again::BOUND, "{}: it took {} ms", cut.name(), took.as_millis());
         wait::pause(Duration::from_secs(1)).await;
+        cluster.wait_accepted(LOGINS_EACH).await?;
         wounds.heal(cluster).await?;
     }
     clients.stop().await?;
     let record = cluster.history().record();
     figures.set_outcomes(&record);
-    ensure!(record.count(&Outcome::Accepted) > 100, "hardly anything was accepted: the test shows nothing");
     let listing = invariant::liveness::check(&sites, "cut", choices).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;

@@ -53,7 +53,11 @@ async fn scenario(
     let observer = cluster.site_of_all().await?;
     let leader = cluster.leader(&observer).await?;
     let follower = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
-    cluster.kill(&[follower]).await?;
+    match part {
+        Part::Middle => cluster.kill(&[follower]).await?,
+        // A kill may leave a last record that was never acknowledged, which the node rightly discards.
+        Part::Tail => cluster.terminate(follower).await?,
+    }
 
     let segment = largest_segment(cluster.data_dir(follower)?)?;
     let offset = damage(&segment, part)?;

@@ -1,4 +1,4 @@
-//! A follower is frozen for three seconds, many election timeouts, and resumes.
+//! A follower is frozen for three seconds, more than two election timeouts, and resumes.
 //!
 //! Clients of the other nodes notice nothing, and the election it would like to hold does not unseat the leader
 //! (pre-vote, Ongaro's thesis 9.6).
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::Outcome;
 use crate::invariant;
@@ -19,12 +19,16 @@ use crate::wait;
 
 const FROZEN: Duration = Duration::from_secs(3);
 
+/// Logins that must be accepted during each freeze.
+const LOGINS_EACH: usize = 50;
+
 /// One follower, frozen twice.
 ///
 /// # Errors
 /// If the leader changes, a login is refused, or an invariant is violated.
 pub async fn run() -> Result<Figures> {
-    scenario::run("frozen_follower", 3, scenario).await
+    let options = Options { wan_timing: true, ..Options::default() };
+    scenario::run_with("frozen_follower", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
@@ -45,14 +49,14 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     }
     for _ in 0..2 {
         cluster.freeze(follower)?;
-        wait::pause(FROZEN).await;
+        let (accepted, ()) = tokio::join!(cluster.wait_accepted(LOGINS_EACH), wait::pause(FROZEN));
+        accepted?;
         cluster.thaw(follower)?;
         cluster.wait_ready(&[follower]).await?;
         // It has caught up once it answers a request that needs a read barrier.
         let thawed =
             sites.iter().find(|site| site.node == Some(follower)).context("no client of the follower")?;
-        wait::until("the thawed node to list tokens", START_LIMIT, || async { thawed.tokens().await.ok() })
-            .await?;
+        wait::until("the thawed node to list tokens", || async { thawed.tokens().await.ok() }).await?;
         wait::pause(Duration::from_secs(1)).await;
     }
     clients.stop().await?;
@@ -60,7 +64,6 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let record = cluster.history().record();
     figures.set_outcomes(&record);
     let accepted = record.count(&Outcome::Accepted);
-    ensure!(accepted > 100, "hardly anything was accepted: the test shows nothing");
     ensure!(
         accepted == record.attempts.len(),
         "{} logins were not accepted",

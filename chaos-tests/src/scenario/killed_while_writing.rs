@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::Cluster;
 use crate::environment::{self, Choices};
 use crate::invariant;
 use crate::load::Load;
@@ -36,7 +36,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         for admin in 0..ADMINISTRATORS {
             clients.enrolments(&format!("W{round}-{admin}-"), choices.bits(), &sites);
         }
-        wait::until("an enrolment", START_LIMIT, || async { (clients.done() > 0).then_some(()) }).await?;
+        wait::until("an enrolment", || async { (clients.done() > 0).then_some(()) }).await?;
         wait::pause(Duration::from_millis(choices.between(0, 700))).await;
         cluster.kill(&node).await?;
         clients.stop().await?;

@@ -5,22 +5,24 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 
 use crate::cluster::Cluster;
 use crate::environment::Choices;
-use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
 use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
 use crate::wait;
 
-/// Length of the phase in which leaders are killed, in seconds.
-const SECONDS: u64 = 15;
+/// How many leaders are killed.
+const KILLS: usize = 6;
 
-/// Length of the phase in which leaders are frozen, in seconds.
-const SECONDS_OF_FREEZING: u64 = 10;
+/// How many leaders are frozen.
+const FREEZES: usize = 4;
+
+/// Logins that must be accepted before each fault.
+const LOGINS_BETWEEN: usize = 30;
 
 /// Clients, each with its own tokens.
 const CLIENTS: usize = 12;
@@ -35,12 +37,12 @@ pub(super) enum Fault {
     Frozen,
 }
 
-/// Leaders are killed, at least one even in a short run.
+/// Leaders are killed.
 ///
 /// # Errors
 /// If an invariant is violated.
 pub async fn run() -> Result<Figures> {
-    run_with("leader_killed", Fault::Killed, SECONDS).await
+    run_with("leader_killed", Fault::Killed, KILLS).await
 }
 
 /// Leaders are frozen.
@@ -48,13 +50,12 @@ pub async fn run() -> Result<Figures> {
 /// # Errors
 /// If an invariant is violated.
 pub async fn run_freezing() -> Result<Figures> {
-    run_with("leader_frozen", Fault::Frozen, SECONDS_OF_FREEZING).await
+    run_with("leader_frozen", Fault::Frozen, FREEZES).await
 }
 
-async fn run_with(name: &str, fault: Fault, seconds: u64) -> Result<Figures> {
-    let duration = Duration::from_secs(seconds);
+async fn run_with(name: &str, fault: Fault, rounds: usize) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        scenario(cluster, choices, figures, fault, duration).await
+        scenario(cluster, choices, figures, fault, rounds).await
     };
     scenario::run(name, 3, body).await
 }
@@ -64,7 +65,7 @@ async fn scenario(
     choices: &mut Choices,
     figures: &mut Figures,
     fault: Fault,
-    duration: Duration,
+    rounds: usize,
 ) -> Result<()> {
     let sites = cluster.sites().await?;
     let tokens = Token::several("STORM", CLIENTS * TOKENS_EACH, Kind::Hotp, choices);
@@ -73,14 +74,13 @@ async fn scenario(
     for own in tokens.chunks(TOKENS_EACH) {
         clients.simultaneous_logins(own.to_vec(), &sites);
     }
-    let faults = break_leaders(cluster, choices, fault, duration).await?;
+    break_leaders(cluster, choices, fault, rounds, LOGINS_BETWEEN).await?;
     clients.stop().await?;
 
     let record = cluster.history().record();
-    figures.add(&format!("leaders {fault:?}"), faults);
+    figures.add(&format!("leaders {fault:?}"), rounds);
     figures.set_outcomes(&record);
     invariant::check_history(&record)?;
-    ensure!(record.count(&Outcome::Accepted) > 100, "hardly anything was accepted: the test shows nothing");
     load::send_again(&sites, &tokens, &record, load::ALL, choices).await;
     load::send_again(&sites, &tokens, &record, load::ALL, choices).await;
     let listing = invariant::liveness::check(&sites, "storm", choices).await?;
@@ -89,20 +89,19 @@ async fn scenario(
     invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
-/// Kills or freezes the leader again and again; returns how often.
+/// Kills or freezes the leader `rounds` times, each time after `logins_between` more logins were accepted.
 pub(super) async fn break_leaders(
     cluster: &mut Cluster,
     choices: &mut Choices,
     fault: Fault,
-    duration: Duration,
-) -> Result<u64> {
+    rounds: usize,
+    logins_between: usize,
+) -> Result<()> {
     let observer = cluster.site_of_all().await?;
-    let begun = cluster.history().now();
-    let mut faults: u64 = 0;
-    while faults == 0 || cluster.history().now().saturating_sub(begun) < duration {
+    for _ in 0..rounds {
         wait::pause(Duration::from_millis(choices.between(1_200, 1_800))).await;
+        cluster.wait_accepted(logins_between).await?;
         let leader = cluster.leader(&observer).await?;
-        faults = faults.saturating_add(1);
         match fault {
             Fault::Killed => {
                 cluster.kill(&[leader]).await?;
@@ -117,5 +116,5 @@ pub(super) async fn break_leaders(
             }
         }
     }
-    Ok(faults)
+    Ok(())
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::{Outcome, Record};
 use crate::invariant::{self, no_wrong_no};
@@ -41,7 +41,7 @@ pub async fn failover(times: usize) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         leaders_leave(cluster, choices, figures, Leaving::Killed, times).await
     };
-    scenario::run("failover", 3, body).await
+    scenario::run_with("failover", 3, &options(), body).await
 }
 
 /// The leader is asked to stop this many times.
@@ -52,7 +52,7 @@ pub async fn handover(times: usize) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         leaders_leave(cluster, choices, figures, Leaving::Asked, times).await
     };
-    scenario::run("handover", 3, body).await
+    scenario::run_with("handover", 3, &options(), body).await
 }
 
 /// All nodes are restarted one by one, this many times.
@@ -76,7 +76,12 @@ pub async fn rolling_restart(times: usize) -> Result<Figures> {
         add_gaps(figures, "longest time without a success around each restart", gaps);
         finish(cluster, &sites, choices, figures).await
     };
-    scenario::run("rolling_restart", 3, body).await
+    scenario::run_with("rolling_restart", 3, &options(), body).await
+}
+
+/// The figures are those of the default configuration.
+fn options() -> Options {
+    Options { default_commit_timeout: true, ..Options::default() }
 }
 
 async fn busy(cluster: &Cluster, choices: &mut Choices) -> Result<(Load, Vec<Site>)> {
@@ -111,7 +116,7 @@ async fn leaders_leave(
         }
         let history = cluster.history().clone();
         let accepted = || async { history.accepted_since(gone_at).then_some(()) };
-        wait::until("a success after the leader has gone", START_LIMIT, accepted).await?;
+        wait::until("a success after the leader has gone", accepted).await?;
         let watched = cluster.history().now().saturating_sub(gone_at);
         wait::pause(WATCHED.saturating_sub(watched)).await;
         let gap = history.record().longest_gap(gone_at);

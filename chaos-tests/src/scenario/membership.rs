@@ -10,9 +10,8 @@ use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
-use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
 use crate::operator::{self, Way};
@@ -31,7 +30,8 @@ const LOGINS_BETWEEN: usize = 30;
 /// # Errors
 /// If a step fails or an invariant is violated.
 pub async fn run() -> Result<Figures> {
-    scenario::run("membership", 1, scenario).await
+    let options = Options { wan_timing: true, ..Options::default() };
+    scenario::run_with("membership", 1, &options, scenario).await
 }
 
 /// What the steps share.
@@ -73,7 +73,6 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let record = steps.cluster.history().record();
     figures.set_outcomes(&record);
     invariant::check_history(&record)?;
-    ensure!(record.count(&Outcome::Accepted) > 200, "hardly anything was accepted: the test shows nothing");
     let sites = steps.cluster.sites().await?;
     let listing = invariant::liveness::check(&sites, "grown", choices).await?;
     let record = steps.cluster.history().record();
@@ -95,16 +94,14 @@ impl Steps<'_> {
 
     /// Waits for some more logins.
     async fn under_load(&self) -> Result<()> {
-        let goal = self.load.done().saturating_add(LOGINS_BETWEEN);
-        wait::until("logins to go on", START_LIMIT, || async { (self.load.done() >= goal).then_some(()) })
-            .await
+        self.cluster.wait_accepted(LOGINS_BETWEEN).await
     }
 
     /// Exactly these nodes vote, and there are no other members.
     async fn voters(&mut self, expected: &[u64]) -> Result<()> {
         let wanted: Vec<String> = expected.iter().map(ToString::to_string).collect();
         let observer = self.cluster.site_of(expected).await?;
-        wait::until(&format!("voters {expected:?}"), START_LIMIT, || async {
+        wait::until(&format!("voters {expected:?}"), || async {
             let status = observer.client().cluster_status().await.ok()?;
             let fits = status.nodes.iter().map(|node| &node.id).eq(&wanted);
             (fits && status.nodes.iter().all(|node| node.voter && node.reachable)).then_some(())
@@ -132,7 +129,8 @@ impl Steps<'_> {
     }
 
     async fn join(&self, config: &str, token: &str, at: &[u64]) -> Result<()> {
-        let arguments = ["cluster", "join", "--config", config, "--token", token, "--wait", "40"];
+        let limit = wait::LIMIT.as_secs().to_string();
+        let arguments = ["cluster", "join", "--config", config, "--token", token, "--wait", &limit];
         operator::succeed(self.cluster, at, &arguments).await.map(drop)
     }
 
@@ -151,7 +149,7 @@ impl Steps<'_> {
         let [first, second, third, ..] = others.as_slice() else { anyhow::bail!("there are no five nodes") };
         self.cluster.kill(&[*first, *second]).await?;
         let observer = self.cluster.site_of(&[leader, *third]).await?;
-        wait::until("two nodes to be known as dead", START_LIMIT, || async {
+        wait::until("two nodes to be known as dead", || async {
             let status = observer.client().cluster_status().await.ok()?;
             (status.nodes.iter().filter(|node| !node.reachable).count() == 2).then_some(())
         })
@@ -196,7 +194,7 @@ impl Steps<'_> {
         let started = Instant::now();
         loop {
             let (status, text) = self.cluster.launch_in_vain(id).await?;
-            if !text.contains("Address already in use") || started.elapsed() > START_LIMIT {
+            if !text.contains("Address already in use") || started.elapsed() > wait::LIMIT {
                 return Ok((status, text));
             }
         }

@@ -9,19 +9,16 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use tessera_client::{CheckRequest, InitRequest, Method, Secret, Verdict};
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::Cluster;
 use crate::environment::{self, Choices};
 use crate::gateway::Gateway;
 use crate::http;
 use crate::scenario::{self, Figures};
-use crate::site::{PATIENCE, Site};
+use crate::site::Site;
 use crate::wait;
 
 /// How often a node is killed unless `TESSERA_MESSAGE_ROUNDS` says otherwise.
 const ROUNDS: u64 = 20;
-
-/// A node has 13 s for a message, the leader looks twice a second, and it may be killed while it sends.
-const DELIVERY_LIMIT: Duration = Duration::from_secs(60);
 
 const PIN: &str = "1234";
 
@@ -70,7 +67,7 @@ async fn scenario(
     for round in 0..rounds {
         let phone = round.to_string();
         let what = format!("the message of round {round}");
-        let arrivals = wait::until(&what, DELIVERY_LIMIT, || async {
+        let arrivals = wait::until(&what, || async {
             Some(gateway.messages_to(&phone)).filter(|arrivals| arrivals.len() > 1)
         })
         .await?;
@@ -124,12 +121,10 @@ async fn prepare(site: &Site, gateway: &Gateway, rounds: u64) -> Result<()> {
 async fn die_while_sending(cluster: &mut Cluster, gateway: &Gateway, victim: u64, round: u64) -> Result<()> {
     let url = cluster.url(victim)?.to_owned();
     let form = format!("serial={}&pass={PIN}", serial(round));
-    let trigger =
-        tokio::spawn(async move { http::request(&url, "/validate/check_s", Some(&form), PATIENCE).await });
+    let trigger = tokio::spawn(async move { http::request(&url, "/validate/check_s", Some(&form)).await });
     let phone = round.to_string();
     let what = format!("node {victim} to send the message of round {round}");
-    wait::until(&what, START_LIMIT, || async { (!gateway.messages_to(&phone).is_empty()).then_some(()) })
-        .await?;
+    wait::until(&what, || async { (!gateway.messages_to(&phone).is_empty()).then_some(()) }).await?;
     cluster.kill(&[victim]).await?;
     let answer = trigger.await?;
     ensure!(answer.is_err(), "node {victim} answered before the gateway did: {answer:?}");

@@ -1,7 +1,8 @@
 //! Everything that can break breaks, alone and in pairs, while clients keep running; then all invariants are checked.
 //!
-//! The seed determines the order of faults. Each comes once before any repeats, mostly together with a soft one or
-//! another hard one. Between faults the cluster heals: every node must become ready again.
+//! The faults come in a fixed sequence that has every kind. With `TESSERA_CHAOS_SECONDS` they last that long instead, and
+//! the seed determines their order: each comes once before any repeats, mostly together with a soft one or another hard
+//! one. Between faults the cluster heals: every node must become ready again, and logins must be accepted.
 
 use std::time::Duration;
 
@@ -18,8 +19,26 @@ use crate::scenario::{self, Figures};
 use crate::site::Site;
 use crate::wait;
 
-/// Length of the faulty phase in seconds, unless `TESSERA_CHAOS_SECONDS` says otherwise.
-const SECONDS: u64 = 110;
+/// The rounds of a run without `TESSERA_CHAOS_SECONDS`. The faults of a round begin in this order and are healed together.
+const SEQUENCE: [&[Fault]; 14] = [
+    &[Fault::LeaderKilled],
+    &[Fault::FollowerKilled, Fault::Snapshot],
+    &[Fault::ClockStep, Fault::LeaderFrozen],
+    &[Fault::LeaderUnheard],
+    &[Fault::SlowDisk, Fault::AllKilled],
+    &[Fault::NodeJoins, Fault::LeaderAlone],
+    &[Fault::Delay, Fault::FollowerFrozen],
+    &[Fault::AnswersLost],
+    &[Fault::OneWay],
+    &[Fault::DiskFull],
+    &[Fault::LeaderDeaf],
+    &[Fault::MinorityCutOff, Fault::LeaderKilled],
+    &[Fault::Loss, Fault::Bridge],
+    &[Fault::RollingRestart],
+];
+
+/// Logins that must be accepted before each round, and after the last one.
+const LOGINS_BETWEEN: usize = 50;
 
 /// Nodes, unless `TESSERA_CHAOS_NODES` says otherwise.
 const NODES: u64 = 3;
@@ -30,13 +49,18 @@ const SENT_AGAIN: usize = 6;
 /// Log entries kept after a snapshot: so few that a node which was away for a while needs the snapshot.
 const KEEP_ENTRIES: &str = "keep-entries 100";
 
-/// Runs until the time is over.
+/// Runs all rounds.
 ///
 /// # Errors
 /// If an invariant is violated.
 pub async fn run() -> Result<Figures> {
     let nodes = u16::try_from(environment::number("TESSERA_CHAOS_NODES", NODES)).unwrap_or(3);
-    let options = Options { faults: vec![KEEP_ENTRIES.to_owned()], small_disk: true };
+    let options = Options {
+        faults: vec![KEEP_ENTRIES.to_owned()],
+        small_disk: true,
+        default_commit_timeout: true,
+        wan_timing: false,
+    };
     scenario::run_with("mixed", nodes, &options, scenario).await
 }
 
@@ -80,7 +104,6 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     );
     invariant::none("nothing_lost", &lost)?;
     invariant::check_history(&record)?;
-    ensure!(record.count(&Outcome::Accepted) > 300, "hardly anything was accepted: the test shows nothing");
     ensure!(report.undecided * 20 <= report.explained, "too many histories could not be decided");
     Ok(())
 }
@@ -160,7 +183,18 @@ impl Deck {
 }
 
 async fn break_things(cluster: &mut Cluster, choices: &mut Choices) -> Result<()> {
-    let duration = Duration::from_secs(environment::number("TESSERA_CHAOS_SECONDS", SECONDS));
+    cluster.wait_accepted(LOGINS_BETWEEN).await?;
+    if let Some(seconds) = environment::optional_number("TESSERA_CHAOS_SECONDS") {
+        return random_rounds(cluster, choices, Duration::from_secs(seconds)).await;
+    }
+    for faults in SEQUENCE {
+        let lasts = Duration::from_millis(choices.between(1_500, 2_500));
+        round(cluster, choices, faults, lasts).await?;
+    }
+    Ok(())
+}
+
+async fn random_rounds(cluster: &mut Cluster, choices: &mut Choices, duration: Duration) -> Result<()> {
     let begun = cluster.history().now();
     let (mut hard, mut soft) = (Deck::of(&Fault::HARD), Deck::of(&Fault::SOFT));
     while cluster.history().now().saturating_sub(begun) < duration {
@@ -173,16 +207,29 @@ async fn break_things(cluster: &mut Cluster, choices: &mut Choices) -> Result<()
             _ if first == Fault::RollingRestart => None,
             _ => choices.pick(&Fault::HARD).copied().filter(|second| *second != Fault::RollingRestart),
         };
-        let mut wounds = Wounds::default();
-        for fault in second.into_iter().chain([first]) {
-            scenario::progress(cluster, fault.name());
-            fault.begin(cluster, choices, &mut wounds).await?;
-        }
-        wait::pause(Duration::from_millis(choices.between(500, 3_500))).await;
-        wounds.heal(cluster).await?;
-        scenario::progress(cluster, "healed");
+        let faults: Vec<Fault> = second.into_iter().chain([first]).collect();
+        let lasts = Duration::from_millis(choices.between(500, 3_500));
+        round(cluster, choices, &faults, lasts).await?;
     }
     Ok(())
+}
+
+/// Injects faults, heals them after `lasts`, and waits until the cluster accepts logins again.
+async fn round(
+    cluster: &mut Cluster,
+    choices: &mut Choices,
+    faults: &[Fault],
+    lasts: Duration,
+) -> Result<()> {
+    let mut wounds = Wounds::default();
+    for fault in faults {
+        scenario::progress(cluster, fault.name());
+        fault.begin(cluster, choices, &mut wounds).await?;
+    }
+    wait::pause(lasts).await;
+    wounds.heal(cluster).await?;
+    scenario::progress(cluster, "healed");
+    cluster.wait_accepted(LOGINS_BETWEEN).await
 }
 
 fn add_figures(figures: &mut Figures, record: &Record) {
@@ -209,4 +256,16 @@ fn add_figures(figures: &mut Figures, record: &Record) {
             worst.as_millis()
         ),
     );
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fixed_sequence_has_every_kind_of_fault() {
+        for fault in Fault::HARD.iter().chain(&Fault::SOFT) {
+            assert!(SEQUENCE.iter().any(|round| round.contains(fault)), "{fault:?}");
+        }
+    }
 }

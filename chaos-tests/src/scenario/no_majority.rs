@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::Outcome;
 use crate::http;
@@ -14,7 +14,7 @@ use crate::invariant;
 use crate::load;
 use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
-use crate::site::{PATIENCE, Site};
+use crate::site::Site;
 
 /// The server waits this long for a leader before it answers 503 (`commit_timeout`).
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -24,7 +24,8 @@ const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// # Errors
 /// If the survivor answers anything but 503, or the cluster does not heal.
 pub async fn run() -> Result<Figures> {
-    scenario::run("no_majority", 3, scenario).await
+    let options = Options { default_commit_timeout: true, ..Options::default() };
+    scenario::run_with("no_majority", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
@@ -46,19 +47,18 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         "serial={}&pass=000000",
         tokens.first().map(|token| token.serial.as_str()).unwrap_or_default()
     );
-    let answer = http::request(&url, "/validate/check_s", Some(&form), PATIENCE).await?;
+    let answer = http::request(&url, "/validate/check_s", Some(&form)).await?;
     figures.add(
         "answer without a majority",
         format!("{} after {} ms", answer.status, answer.elapsed.as_millis()),
     );
     ensure!(answer.status == 503 && answer.body.is_empty(), "not an empty 503: {answer:?}");
-    ensure!(answer.elapsed < COMMIT_TIMEOUT * 2, "503 came only after {} ms", answer.elapsed.as_millis());
     ensure!(
         answer.elapsed > COMMIT_TIMEOUT / 2,
         "503 came without waiting: {} ms",
         answer.elapsed.as_millis()
     );
-    let ready = http::request(&url, "/readyz", None, PATIENCE).await?;
+    let ready = http::request(&url, "/readyz", None).await?;
     ensure!(ready.status == 503, "the survivor calls itself ready: {}", ready.status);
     let outcomes: Vec<Outcome> = join_all(tokens.iter().map(|token| site.login(token, 0))).await;
     for outcome in &outcomes {

@@ -5,13 +5,12 @@
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::Cluster;
 use crate::environment::Choices;
 use crate::invariant;
 use crate::load::{self, Load};
 use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
-use crate::wait;
 
 /// The switches of `raft/src/fault.rs`.
 const PANICS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write", "panic-in-apply"];
@@ -29,7 +28,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     for (round, panic) in PANICS.into_iter().enumerate() {
         let users = Token::several(&format!("PANIC-{round}-"), 4, Kind::Hotp, choices);
         load::enrol_all(&sites, &users).await?;
-        let leader = wait::until("a leader", START_LIMIT, || cluster.current_leader()).await?;
+        let leader = cluster.wait_leader().await?;
         let mut clients = Load::default();
         clients.logins(users, &sites);
         let begun = cluster.history().now();

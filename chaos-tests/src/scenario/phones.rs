@@ -3,25 +3,23 @@
 //! Each confirmation is sent to all nodes at once, and so is the request that goes on with it. One login each comes through, and
 //! none that nobody has confirmed.
 
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
+use anyhow::Result;
 
 use super::leader_killed::{Fault, break_leaders};
 use crate::cluster::Cluster;
 use crate::environment::Choices;
-use crate::history::{Outcome, Sent};
+use crate::history::Sent;
 use crate::invariant;
 use crate::load::Load;
 use crate::phone;
 use crate::scenario::{self, Figures};
 
-/// How long leaders are killed.
-const DURATION: Duration = Duration::from_secs(10);
+/// How many leaders are killed.
+const KILLS: usize = 4;
 /// People, each with a phone.
 const PEOPLE: usize = 8;
-/// Fewer show nothing.
-const LOGINS_MIN: usize = 20;
+/// Logins that must be accepted before each kill.
+const LOGINS_BETWEEN: usize = 5;
 
 /// Leaders are killed.
 ///
@@ -39,15 +37,12 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     for phone in phones {
         clients.confirmed_logins(phone, &sites);
     }
-    let faults = break_leaders(cluster, choices, Fault::Killed, DURATION).await?;
+    break_leaders(cluster, choices, Fault::Killed, KILLS, LOGINS_BETWEEN).await?;
     clients.stop().await?;
 
     let record = cluster.history().record();
-    figures.add("leaders killed", faults);
+    figures.add("leaders killed", KILLS);
     figures.set_outcomes(&record);
-    let confirmed = record.attempts.iter().filter(|attempt| attempt.sent != Sent::Wrong);
-    let accepted = confirmed.filter(|attempt| attempt.outcome == Outcome::Accepted).count();
-    ensure!(accepted >= LOGINS_MIN, "hardly anybody got in: the test shows nothing");
     // Every transaction once more, after all restarts.
     let mut sent: Vec<(&str, Sent)> =
         record.attempts.iter().map(|attempt| (attempt.serial.as_str(), attempt.sent)).collect();

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::cluster::{Cluster, Options, START_LIMIT};
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::Record;
 use crate::invariant::{liveness, never_back, no_replay, no_wrong_no, nothing_lost, one_order};
@@ -169,7 +169,7 @@ async fn kill_all_under_load(
     sites.truncate(cluster.ids().len() / 2 + 1);
     cluster.restart(&sites.iter().filter_map(|site| site.node).collect::<Vec<_>>()).await?;
     let listed = || async { sites.first()?.tokens().await.ok() };
-    let listing = wait::until("a list of tokens", START_LIMIT, listed).await?;
+    let listing = wait::until("a list of tokens", listed).await?;
     load::send_again(sites, &users, &before, load::ALL, choices).await;
     Ok(nothing_lost::violations(&before, &listing).len())
 }
@@ -182,7 +182,7 @@ async fn kill_all_under_load(
 pub async fn dropped_reply_table(planted: Planted) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         let sites = cluster.sites().await?;
-        let leader = cluster.current_leader().await.context("there is no leader")?;
+        let leader = cluster.wait_leader().await?;
         let follower =
             sites.iter().find(|site| site.node != Some(leader)).context("there is no follower")?.clone();
         let at = std::slice::from_ref(&follower);
@@ -200,6 +200,8 @@ pub async fn dropped_reply_table(planted: Planted) -> Result<Figures> {
         enough(&clients).await?;
         for _ in 0..ROUNDS {
             lose_answers(cluster, leader, follower.node.unwrap_or_default()).await;
+            // The next round needs requests in flight.
+            cluster.wait_accepted(1).await?;
         }
         clients.stop().await?;
         let listing = liveness::check(&sites, "again", choices).await?;
@@ -221,8 +223,6 @@ async fn lose_answers(cluster: &Cluster, leader: u64, follower: u64) {
 }
 
 async fn enough(clients: &Load) -> Result<()> {
-    wait::until("requests to be answered", START_LIMIT, || async {
-        (clients.done() >= REQUESTS_BEFORE).then_some(())
-    })
-    .await
+    wait::until("requests to be answered", || async { (clients.done() >= REQUESTS_BEFORE).then_some(()) })
+        .await
 }

@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Result, bail, ensure};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::Outcome;
 use crate::invariant;
@@ -17,16 +17,17 @@ use crate::scenario::{self, Figures};
 use crate::wait;
 
 /// The entry that meets the slow disk may be one of the leader's own jobs, and not the login.
-const ROUNDS_MAX: usize = 6;
+const ROUNDS_MAX: usize = 12;
 /// For a node to notice its switch, and for a login to reach the others. Twice this is less than an election timeout.
-const MOMENT: Duration = Duration::from_millis(150);
+const MOMENT: Duration = Duration::from_millis(400);
 
 /// Rounds, until the others have carried out a login that the leader never wrote.
 ///
 /// # Errors
 /// If that never happens, the leader answers without its disk, or the nodes differ afterwards.
 pub async fn run() -> Result<Figures> {
-    scenario::run("sent_ahead", 3, scenario).await
+    let options = Options { wan_timing: true, ..Options::default() };
+    scenario::run_with("sent_ahead", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
@@ -34,7 +35,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     for round in 1..=ROUNDS_MAX {
         let token = Token::new(format!("AHEAD-{round}"), Kind::Hotp, choices);
         load::enrol_all(&sites, std::slice::from_ref(&token)).await?;
-        let leader = cluster.current_leader().await.context("there is no leader")?;
+        let leader = cluster.wait_leader().await?;
         let site = cluster.site_of(&[leader]).await?;
         cluster.set_fault(leader, "sync-delay-ms 60000")?;
         wait::pause(MOMENT).await;

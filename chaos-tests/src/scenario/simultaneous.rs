@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use futures::stream::{self, StreamExt as _};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::Outcome;
 use crate::invariant;
@@ -20,7 +20,8 @@ const AT_ONCE: usize = 16;
 /// # Errors
 /// If an OTP is never accepted, or twice, or another invariant is violated.
 pub async fn run() -> Result<Figures> {
-    scenario::run("simultaneous", 3, scenario).await
+    let options = Options { wan_timing: true, ..Options::default() };
+    scenario::run_with("simultaneous", 3, &options, scenario).await
 }
 
 async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {

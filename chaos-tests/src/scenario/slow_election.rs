@@ -8,28 +8,46 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Options};
 use crate::environment::Choices;
 use crate::history::Outcome;
 use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
-use crate::site::PATIENCE;
 use crate::{http, load, wait};
 
 /// Longer than a candidate waits for a vote.
 const SLOW_DISK: &str = "sync-delay-ms 600";
-/// Well within the commit timeout, and three times the time after which a node that is cut off is not ready.
-const WATCHED: Duration = Duration::from_secs(3);
+/// Longer than a node that is cut off stays ready.
+const WATCHED: Duration = Duration::from_millis(1_500);
+
+/// How long the election lasts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Election {
+    /// A login can wait for its end.
+    WithinCommitTimeout,
+    /// A login cannot.
+    BeyondCommitTimeout,
+}
 
 /// The leader is killed.
 ///
 /// # Errors
 /// If no node is ready during the election, one stays ready although it does not end, or the cluster does not heal.
-pub async fn run() -> Result<Figures> {
-    scenario::run("slow_election", 3, scenario).await
+pub async fn run(election: Election) -> Result<Figures> {
+    let default_commit_timeout = election == Election::BeyondCommitTimeout;
+    let options = Options { default_commit_timeout, ..Options::default() };
+    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
+        scenario(election, cluster, choices, figures).await
+    };
+    scenario::run_with("slow_election", 3, &options, body).await
 }
 
-async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
+async fn scenario(
+    election: Election,
+    cluster: &mut Cluster,
+    choices: &mut Choices,
+    figures: &mut Figures,
+) -> Result<()> {
     let sites = cluster.sites().await?;
     let tokens = Token::several("SLOW", 1, Kind::Hotp, choices);
     load::enrol_all(&sites, &tokens).await?;
@@ -44,23 +62,17 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let begun = Instant::now();
     cluster.kill(&[leader]).await?;
 
-    wait::pause(WATCHED / 2).await;
-    let mut looks = 0;
-    loop {
-        let ready = ready_nodes(&urls).await?;
-        if begun.elapsed() > WATCHED {
-            break;
+    wait::pause(WATCHED).await;
+    match election {
+        Election::WithinCommitTimeout => stays_ready(&urls).await?,
+        Election::BeyondCommitTimeout => {
+            wait::until("no node to be ready", || async {
+                (ready_nodes(&urls).await.ok()? == 0).then_some(())
+            })
+            .await?;
+            figures.add("ready without a leader", format!("{} ms", begun.elapsed().as_millis()));
         }
-        ensure!(ready > 0, "no node is ready {} ms after the leader's death", begun.elapsed().as_millis());
-        looks += 1;
-        wait::pause(Duration::from_millis(50)).await;
     }
-    ensure!(looks > 0, "the nodes did not answer during the election");
-    wait::until("no node is ready", PATIENCE, || async {
-        (ready_nodes(&urls).await.ok()? == 0).then_some(())
-    })
-    .await?;
-    figures.add("ready without a leader", format!("{} ms", begun.elapsed().as_millis()));
 
     for id in &others {
         cluster.clear_fault(*id, "sync-delay-ms")?;
@@ -72,7 +84,21 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     cluster.restart(&[leader]).await
 }
 
+/// Checks that some node is ready from the start of the election on.
+async fn stays_ready(urls: &[String]) -> Result<()> {
+    wait::until("a node to be ready during the election", || async {
+        (ready_nodes(urls).await.ok()? > 0).then_some(())
+    })
+    .await?;
+    let begun = Instant::now();
+    while begun.elapsed() < WATCHED {
+        wait::pause(Duration::from_millis(50)).await;
+        ensure!(ready_nodes(urls).await? > 0, "no node is ready although a login can still wait");
+    }
+    Ok(())
+}
+
 async fn ready_nodes(urls: &[String]) -> Result<usize> {
-    let answers = join_all(urls.iter().map(|url| http::request(url, "/readyz", None, PATIENCE))).await;
+    let answers = join_all(urls.iter().map(|url| http::request(url, "/readyz", None))).await;
     answers.into_iter().map(|answer| Ok(usize::from(answer?.status == 200))).sum()
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::cluster::{Cluster, START_LIMIT};
+use crate::cluster::Cluster;
 use crate::environment::Choices;
 use crate::history::Outcome;
 use crate::invariant;
@@ -24,9 +24,6 @@ const DAY: i64 = 24 * HOUR;
 /// Longer than a node's last readings of other clocks stay valid.
 const SETTLED: Duration = Duration::from_millis(1_500);
 
-/// The cluster follows its clocks only when they persist, and sets its state back only a minute after a start.
-const ALL_WRONG_LIMIT: Duration = Duration::from_secs(100);
-
 /// Steps every node's clock, then all of them.
 ///
 /// # Errors
@@ -42,6 +39,25 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     load::enrol_all(&sites, &tokens).await?;
     let mut users = Users { tokens: tokens.into_iter() };
 
+    // The next leader has a wrong clock, or had one a moment ago.
+    let leader = cluster.leader(&everywhere).await?;
+    let heir = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
+    step_clock(cluster, heir, DAY)?;
+    cluster.kill(&[leader]).await?;
+    wait::until("another leader", || async { cluster.current_leader().await.filter(|now| *now != leader) })
+        .await?;
+    cluster.restart(&[leader]).await?;
+    users.log_in(&sites, "after the leader's death").await?;
+
+    // Nobody remembers the time.
+    let all = cluster.ids();
+    cluster.kill(&all).await?;
+    cluster.restart(&all).await?;
+    users.log_in(&sites, "after a start with one wrong clock").await?;
+    cluster.clear_fault(heir, "clock-step-ms")?;
+    wait::pause(SETTLED).await;
+
+    // After the restart, so that these steps use the minute in which a started node does not set the state back.
     for node in cluster.ids() {
         for step in [90 * SECOND, 5 * HOUR, DAY, -DAY] {
             scenario::progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
@@ -53,25 +69,6 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         cluster.clear_fault(node, "clock-step-ms")?;
         users.log_in(&sites, "when it is right again").await?;
     }
-
-    // The next leader has a wrong clock, or had one a moment ago.
-    let leader = cluster.leader(&everywhere).await?;
-    let heir = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
-    step_clock(cluster, heir, DAY)?;
-    cluster.kill(&[leader]).await?;
-    wait::until("another leader", START_LIMIT, || async {
-        cluster.current_leader().await.filter(|now| *now != leader)
-    })
-    .await?;
-    cluster.restart(&[leader]).await?;
-    users.log_in(&sites, "after the leader's death").await?;
-
-    // Nobody remembers the time.
-    let all = cluster.ids();
-    cluster.kill(&all).await?;
-    cluster.restart(&all).await?;
-    users.log_in(&sites, "after a start with one wrong clock").await?;
-    cluster.clear_fault(heir, "clock-step-ms")?;
     wait::pause(SETTLED).await;
     users.log_in(&sites, "before all clocks go wrong").await?;
     let record = cluster.history().record();
@@ -81,18 +78,12 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     for node in cluster.ids() {
         step_clock(cluster, node, DAY)?;
     }
-    wait::until("the cluster to follow its clocks", ALL_WRONG_LIMIT, || {
-        users.outcome(&sites, Outcome::Refused)
-    })
-    .await?;
+    wait::until("the cluster to follow its clocks", || users.outcome(&sites, Outcome::Refused)).await?;
     for node in cluster.ids() {
         cluster.clear_fault(node, "clock-step-ms")?;
     }
     let begun = cluster.history().now();
-    wait::until("right OTPs to be accepted again", ALL_WRONG_LIMIT, || {
-        users.outcome(&sites, Outcome::Accepted)
-    })
-    .await?;
+    wait::until("right OTPs to be accepted again", || users.outcome(&sites, Outcome::Accepted)).await?;
     let took = cluster.history().now().saturating_sub(begun);
     figures.add("right again after all clocks were a day ahead", format!("{:.1} s", took.as_secs_f64()));
     wait::pause(SETTLED).await;

@@ -1,4 +1,6 @@
 //! The scenarios, each against a cluster of its own. They print what they measured.
+//!
+//! Three quick ones run in `./test`: no OTP is accepted twice, nothing is lost when all nodes die, and a partition.
 
 mod damage;
 mod death;

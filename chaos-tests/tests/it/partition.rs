@@ -1,8 +1,16 @@
 //! The network is divided.
 
+use tessera_chaos_tests::cluster::Options;
 use tessera_chaos_tests::scenario::cut_off;
 
 #[test]
 fn a_majority_without_its_leader_serves_again() -> Result<(), crate::Failure> {
-    crate::check(cut_off::run())
+    crate::check(cut_off::run(&Options { wan_timing: true, ..Options::default() }))
+}
+
+/// Prints the figures of `docs/reliability.md`.
+#[test]
+#[ignore = "chaos: partitions with the default timing"]
+fn a_majority_serves_again_with_the_default_timing() -> Result<(), crate::Failure> {
+    crate::check(cut_off::run(&Options { default_commit_timeout: true, ..Options::default() }))
 }

@@ -8,11 +8,13 @@ fn the_same_otp_at_all_nodes_at_once_is_accepted_once() -> Result<(), crate::Fai
 }
 
 #[test]
+#[ignore = "chaos: kills real nodes"]
 fn the_same_otp_is_accepted_once_while_leaders_are_killed() -> Result<(), crate::Failure> {
     crate::check(leader_killed::run())
 }
 
 #[test]
+#[ignore = "chaos: kills real nodes"]
 fn a_confirmation_at_all_nodes_at_once_lets_one_login_in() -> Result<(), crate::Failure> {
     crate::check(phones::run())
 }

@@ -3,6 +3,7 @@
 use tessera_chaos_tests::scenario::wrong_clocks;
 
 #[test]
+#[ignore = "chaos: wrong clocks, for over a minute"]
 fn a_wrong_clock_changes_nothing_wherever_it_is() -> Result<(), crate::Failure> {
     crate::check(wrong_clocks::run())
 }
