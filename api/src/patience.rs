@@ -49,7 +49,7 @@ mod tests {
 
     const LIMIT: Duration = Duration::from_millis(20);
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_request_has_its_limit_and_the_time_that_a_person_needs() {
         let patience = Patience::default();
         assert_eq!(patience.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT));

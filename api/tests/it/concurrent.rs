@@ -9,7 +9,7 @@ use serde_json::json;
 use tessera_core::audit::HistoryRow;
 
 use crate::everywhere::Trio;
-use crate::server::{Admin, SEED, Server};
+use crate::server::{Admin, PATIENCE, SEED, Server};
 
 const CLIENTS: usize = 20;
 const ROUNDS: usize = 3;
@@ -64,7 +64,7 @@ async fn trail(server: &Server, from: u64, to: u64) -> (Vec<[u8; 32]>, BTreeMap<
         if rows.len() == usize::try_from(to + 1 - from).unwrap() {
             break rows;
         }
-        assert!(begin.elapsed() < Duration::from_secs(30), "{} of rows {from} to {to}", rows.len());
+        assert!(begin.elapsed() < PATIENCE, "{} of rows {from} to {to}", rows.len());
         tokio::time::sleep(Duration::from_millis(20)).await;
     };
     let mut actions = BTreeMap::new();

@@ -12,7 +12,6 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
@@ -22,9 +21,8 @@ use tessera_core::state::StateRead as _;
 use tessera_core::txn::Txn;
 use tessera_node::NodeConfig;
 
-use crate::server::{Place, Server};
-
-const START_LIMIT: Duration = Duration::from_secs(60);
+use crate::ports::free_ports;
+use crate::server::{PATIENCE, Place, Server};
 
 /// A cluster of three nodes in this process.
 pub(crate) struct Trio {
@@ -37,7 +35,7 @@ impl Trio {
     /// Starts a cluster and waits until all nodes can serve.
     pub(crate) async fn start() -> Self {
         let place = Place::new();
-        let ports = free_ports();
+        let ports = [(); 3].map(|()| free_ports(1));
         let mut servers = Vec::new();
         for id in 1..=ports.len() {
             let folder = place.folder(u64::try_from(id).unwrap());
@@ -45,7 +43,7 @@ impl Trio {
             servers.push(Server::begin(folder, config, ApiSettings::default()).await);
         }
         for server in &servers {
-            server.ready(START_LIMIT).await;
+            server.ready().await;
         }
         let first = records(&servers[0]).await;
         Self { servers, first }
@@ -68,7 +66,7 @@ impl Trio {
             if let Some(leader) = status.leader {
                 return usize::try_from(leader).unwrap() - 1;
             }
-            assert!(begin.elapsed() < START_LIMIT, "nobody leads");
+            assert!(begin.elapsed() < PATIENCE, "nobody leads");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
@@ -106,15 +104,6 @@ async fn records(server: &Server) -> BTreeMap<Key, Record> {
     records
 }
 
-/// Ports below the range for outgoing connections. Tests run in processes of their own, so the search starts at a port
-/// that depends on the process id.
-fn free_ports() -> [u16; 3] {
-    let start = std::process::id().wrapping_mul(89) % 19_000;
-    let mut ports = (0..19_000).map(|step| 12_000 + u16::try_from((start + step) % 19_000).unwrap());
-    let mut free = ports.by_ref().filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
-    std::array::from_fn(|_| free.next().unwrap())
-}
-
 fn config(folder: &tempfile::TempDir, id: usize, ports: [u16; 3]) -> NodeConfig {
     let port = ports[id - 1];
     let mut text = Place::config(u64::try_from(id).unwrap(), port, port);
@@ -124,7 +113,7 @@ fn config(folder: &tempfile::TempDir, id: usize, ports: [u16; 3]) -> NodeConfig 
         );
     }
     // Keeps a busy machine from holding an election in the middle of a case.
-    let patient = [("TESSERA_CLUSTER_TIMING", "wan"), ("TESSERA_CLUSTER_COMMIT_TIMEOUT_MS", "20000")];
+    let patient = [("TESSERA_CLUSTER_TIMING", "wan")];
     let patient = patient.map(|(name, value)| (name.to_owned(), value.to_owned()));
     NodeConfig::parse(&text, folder.path(), patient).unwrap_or_else(|problems| panic!("{problems:?}"))
 }

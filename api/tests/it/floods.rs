@@ -4,6 +4,7 @@ use std::net::{Ipv4Addr, UdpSocket};
 use std::time::{Duration, Instant};
 
 use axum::body::Body;
+use futures::future::join_all;
 use http::header::{CONTENT_TYPE, COOKIE};
 use http::{Request, StatusCode};
 use tessera_api::{Api, ApiSettings, Limits, Serving, services};
@@ -11,7 +12,7 @@ use tessera_core::algo::radius::dictionary::USER_NAME;
 use tessera_core::algo::radius::{ACCESS_REJECT, ACCESS_REQUEST, Draft};
 use tokio::sync::watch;
 
-use crate::server::{Admin, Answer, OTPS, Server};
+use crate::server::{Admin, Answer, OTPS, PATIENCE, Server};
 
 /// `openssl passwd -5 -salt tessera demo`.
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
@@ -90,11 +91,14 @@ async fn no_route_writes_without_limit_for_a_client_without_credentials() {
         // As the table has it, empty, and with an invented session and a text that is not UTF-8.
         let invented =
             ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
-        for (form, cookie) in [(sent, ""), ("", ""), invented].repeat(12) {
-            let request =
-                Request::builder().method(method).uri(format!("{path}?{form}")).header(COOKIE, cookie);
-            let Ok(request) = request.body(Body::empty()) else { continue };
-            server.send_from(Ipv4Addr::from(number), request).await;
+        // These two delay each rejection by half a second.
+        let at_once = if matches!(path.as_str(), "/userservice/auth" | "/userservice/login") { 6 } else { 1 };
+        for forms in [(sent, ""), ("", ""), invented].repeat(12).chunks(at_once) {
+            let requests = forms.iter().filter_map(|(form, cookie)| {
+                let request = Request::builder().method(method).uri(format!("{path}?{form}"));
+                request.header(COOKIE, *cookie).body(Body::empty()).ok()
+            });
+            join_all(requests.map(|request| server.send_from(Ipv4Addr::from(number), request))).await;
         }
         meter.expect_at_most(4 + 1, line);
     }
@@ -218,7 +222,7 @@ async fn invented_names_at_a_radius_client_write_within_a_limit() {
         request.add_password(b"000000").unwrap();
         gateway.send(&request.finish()).await.unwrap();
         let mut reply = [0; 2];
-        tokio::time::timeout(Duration::from_secs(30), gateway.recv(&mut reply)).await.unwrap().unwrap();
+        tokio::time::timeout(PATIENCE, gateway.recv(&mut reply)).await.unwrap().unwrap();
         assert_eq!(reply, [ACCESS_REJECT, number]);
     }
     meter.expect_at_most(4, "RADIUS");

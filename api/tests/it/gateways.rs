@@ -9,7 +9,7 @@ use tessera_core::algo::radius::dictionary::USER_NAME;
 use tessera_core::algo::radius::{ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, Draft};
 use tokio::sync::watch;
 
-use crate::server::{OTPS, Server};
+use crate::server::{OTPS, PATIENCE, Server};
 
 const SECRET: &str = "sixteen-letters!";
 
@@ -43,7 +43,7 @@ async fn guessing_through_a_gateway_holds_up_the_user_and_not_the_gateway() {
         request.add_password(otp.as_bytes()).unwrap();
         gateway.send(&request.finish()).await.unwrap();
         let mut reply = [0; 2];
-        tokio::time::timeout(Duration::from_secs(30), gateway.recv(&mut reply)).await.unwrap().unwrap();
+        tokio::time::timeout(PATIENCE, gateway.recv(&mut reply)).await.unwrap().unwrap();
         assert_eq!(reply, [code, number]);
     }
     assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 3);

@@ -8,6 +8,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::server::{OTPS, Server};
+use crate::tools::require;
 
 /// Runs a program with nothing on its standard input.
 async fn run(program: &'static str, arguments: Vec<String>) -> Output {
@@ -16,20 +17,11 @@ async fn run(program: &'static str, arguments: Vec<String>) -> Output {
     tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap()
 }
 
-/// Whether the programs are there; `./test` makes sure of it.
-fn installed() -> bool {
-    let found = |program| Command::new(program).arg("version").output().is_ok();
-    let all = ["curl", "openssl"].into_iter().all(found);
-    assert!(all || std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none(), "curl or openssl is not installed");
-    all
-}
-
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "servers: needs curl and openssl"]
 async fn logins_work_over_tls_and_over_nothing_else_on_that_port() {
-    if !installed() {
-        eprintln!("skipped: curl or openssl is not installed");
-        return;
-    }
+    require("curl", &["--version"]);
+    require("openssl", &["version"]);
     let server = Server::start().await;
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -46,7 +38,7 @@ async fn logins_work_over_tls_and_over_nothing_else_on_that_port() {
     let url = format!("https://localhost:{port}/validate/check");
     let login = format!("user=alice&pass=mypin{}", OTPS[0]);
     let curl = |more: &[&str]| {
-        let common = ["--silent", "--show-error", "--max-time", "20", "--noproxy", "*"];
+        let common = ["--silent", "--show-error", "--max-time", "60", "--noproxy", "*"];
         run("curl", common.iter().chain(more).map(|text| (*text).to_owned()).collect())
     };
     let unknown = curl(&["--data", &login, &url]).await;
@@ -86,11 +78,9 @@ fn parts(issued: &Issued) -> Pem<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "servers: needs curl"]
 async fn the_name_a_client_asks_for_chooses_the_certificate_and_a_renewed_one_is_used() {
-    if !installed() {
-        eprintln!("skipped: curl or openssl is not installed");
-        return;
-    }
+    require("curl", &["--version"]);
     let server = Server::start().await;
     let (internal, public, renewed) =
         (issued("otp-0.nodes"), issued("otp.example.com"), issued("otp.example.com"));
@@ -107,7 +97,7 @@ async fn the_name_a_client_asks_for_chooses_the_certificate_and_a_renewed_one_is
         std::fs::write(&file, &ca.certificate_pem).unwrap();
         let resolve = format!("{host}:{port}:127.0.0.1");
         let url = format!("https://{host}:{port}/healthz");
-        let arguments = ["--silent", "--noproxy", "*", "--max-time", "20", "--resolve", &resolve, "--cacert"];
+        let arguments = ["--silent", "--noproxy", "*", "--max-time", "60", "--resolve", &resolve, "--cacert"];
         let arguments = arguments.into_iter().chain([file.to_str().unwrap(), &url]);
         run("curl", arguments.map(str::to_owned).collect()).await.stdout == b"alive\n"
     };

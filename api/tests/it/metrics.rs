@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use axum::body::Body;
 use http::header::AUTHORIZATION;
 use http::{Request, StatusCode};
 use serde_json::Value;
 
-use crate::server::{Admin, Answer, Server};
+use crate::server::{Admin, Answer, PATIENCE, Server};
+use crate::tools::{python, require};
 
 /// An address outside all private networks (RFC 5737).
 const STRANGER: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
@@ -116,15 +118,42 @@ async fn metrics_are_for_known_addresses_and_keys() {
 
 /// The audit trail is written a moment after the answer.
 const LATE: &str = "tessera_raft_history_complete_rows";
+/// Sizes are shown in steps of this many bytes, and take the next step at a random point. The free disk space also
+/// changes with what other processes write.
+const STEP: u64 = 65_536;
 
-/// What a login changes in the metrics, apart from durations.
+/// Waits until Raft has published its position in the log, which it does after the answer.
+async fn published(server: &Server) {
+    let (store, began) = (server.node.store(), Instant::now());
+    loop {
+        let (numbers, status) = (store.metrics(), store.status());
+        // The log is complete, and its first entry has the index 0.
+        if [numbers.applied_index, status.applied_index, status.last_log_index]
+            == [numbers.log_entries - 1; 3]
+        {
+            return;
+        }
+        assert!(began.elapsed() < PATIENCE, "{numbers:?} {status:?}");
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+}
+
+/// What a login changes in the metrics, apart from durations and sizes.
 async fn traces(server: &Server, form: &str) -> BTreeMap<String, String> {
     let read = async || -> BTreeMap<String, String> {
+        published(server).await;
         let text = server.get("/metrics").await.text();
-        let samples = text.lines().filter_map(|line| line.rsplit_once(' '));
-        let timeless =
-            samples.filter(|(name, _)| !name.starts_with('#') && !name.contains("_seconds") && *name != LATE);
-        timeless.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+        let mut samples = BTreeMap::new();
+        for (name, value) in
+            text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.rsplit_once(' '))
+        {
+            if name.ends_with("_bytes") || name.ends_with("_bytes_total") {
+                assert_eq!(value.parse::<u64>().unwrap() % STEP, 0, "{name} shows the size of a login");
+            } else if !name.contains("_seconds") && name != LATE {
+                samples.insert(name.to_owned(), value.to_owned());
+            }
+        }
+        samples
     };
     let before = read().await;
     assert_eq!(server.post("/validate/check", form).await.value(), false, "{form}");
@@ -150,17 +179,10 @@ async fn metrics_do_not_tell_one_refused_login_from_another() {
         "user=bob&pass=1234000000",
         "user=eve&pass=1",
     ];
-    // The node's own work can change the metrics too; if so, compare again.
-    for attempt in 0.. {
-        let mut seen = Vec::new();
-        for login in logins {
-            seen.push(traces(&server, login).await);
-        }
-        assert!(!seen[0].is_empty());
-        if seen.iter().all(|traces| *traces == seen[0]) {
-            return;
-        }
-        assert!(attempt < 5, "{seen:#?}");
+    let first = traces(&server, logins[0]).await;
+    assert!(!first.is_empty());
+    for login in &logins[1..] {
+        assert_eq!(traces(&server, login).await, first, "{login}");
     }
 }
 
@@ -281,13 +303,16 @@ fn alert_rules_are_complete() {
             assert_eq!(rule.matches(needed).count(), 1, "{name}: {needed}");
         }
     }
+}
+
+#[test]
+#[ignore = "servers: needs Python with PyYAML"]
+fn the_files_for_prometheus_are_yaml() {
+    require(python(), &["-c", "import yaml"]);
     for file in ["alerts.yml", "prometheus.example.yml"] {
         let path = root().join("deploy/monitoring").join(file);
-        let program = "import sys\ntry:\n import yaml\nexcept ImportError:\n sys.exit(77)\nyaml.safe_load(open(sys.argv[1]))";
-        match Command::new("python3").args(["-c", program]).arg(&path).status() {
-            Ok(status) if status.code() == Some(77) => eprintln!("skipped: no YAML reader for Python"),
-            Ok(status) => assert!(status.success(), "{file} is not YAML"),
-            Err(_) => eprintln!("skipped: Python is not installed"),
-        }
+        let program = "import sys, yaml; yaml.safe_load(open(sys.argv[1]))";
+        let status = Command::new(python()).args(["-c", program]).arg(&path).status().unwrap();
+        assert!(status.success(), "{file} is not YAML");
     }
 }

@@ -19,7 +19,8 @@ pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
 pub(crate) const OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
 const CLUSTER: &str = "6a4f5b0e-2c53-4d2f-9a0d-6f6c1f0d1a01";
-const START_LIMIT: Duration = Duration::from_secs(30);
+/// How long a test waits for a condition. It only guards against hanging.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A node that runs until this is dropped.
 pub(crate) struct Server {
@@ -111,6 +112,7 @@ impl Place {
             listen = "127.0.0.1:{listen}"
             advertise = "127.0.0.1:{advertise}"
             bootstrap = {founds}
+            commit_timeout_ms = 60000
             key_file = "cluster.key"
             ca_file = "ca.crt"
             certificate_file = "node.crt"
@@ -154,7 +156,7 @@ impl Server {
         let config = NodeConfig::parse(&Place::config(1, 0, 1), folder.path(), []);
         let config = config.unwrap_or_else(|problems| panic!("{problems:?}"));
         let server = Self::begin(folder, config, settings).await;
-        server.ready(START_LIMIT).await;
+        server.ready().await;
         server
     }
 
@@ -166,10 +168,10 @@ impl Server {
     }
 
     /// Waits until the node can serve.
-    pub(crate) async fn ready(&self, limit: Duration) {
+    pub(crate) async fn ready(&self) {
         let begin = Instant::now();
         while let Err(problem) = self.node.readiness() {
-            assert!(begin.elapsed() < limit, "the node is not ready: {problem}");
+            assert!(begin.elapsed() < PATIENCE, "the node is not ready: {problem}");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }

@@ -17,6 +17,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 
+use crate::clock::StoppedClock;
+use crate::ports::free_ports;
 use crate::server::{Server, request};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -59,7 +61,8 @@ async fn bodies_are_checked() {
 
 /// Serves on a port of its own, until the phase is changed or dropped.
 async fn listen(server: &Server) -> (SocketAddr, watch::Sender<Serving>, JoinHandle<()>) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    // No other test may get the port after the server has closed it.
+    let listener = TcpListener::bind(("127.0.0.1", free_ports(1))).await.unwrap();
     let (address, (phase, phases)) = (listener.local_addr().unwrap(), watch::channel(Serving::Normal));
     (address, phase, tokio::spawn(serve(listener, None, server.router.clone(), phases)))
 }
@@ -129,7 +132,7 @@ async fn a_head_that_cannot_be_read_is_answered_with_the_reason() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
     const REQUEST: &str = "GET /validate/ok HTTP/1.1\r\nHost: localhost\r\n\r\n";
     let server = Server::start().await;
@@ -148,8 +151,11 @@ async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
         assert_eq!(stream.read(&mut [0; 1]).await.unwrap(), 0, "closed after the reply");
     }
 
+    // A stopped server waits only briefly for such a request.
+    let clock = StoppedClock::new();
     phase.send_replace(Serving::Stopped);
     let reply = exchange(&mut silent, REQUEST).await;
+    drop(clock);
     assert!(reply.starts_with("HTTP/1.1 200 OK\r\n"), "a request that is on its way is answered: {reply}");
     serving.await.unwrap();
     assert!(TcpStream::connect(address).await.is_err());
@@ -177,17 +183,15 @@ async fn a_body_of_ten_megabytes_gets_its_answer() {
 
 /// Policies, limits and the audit trail get the address from here.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "servers: needs IPv6 on the loopback interface"]
 async fn clients_of_a_socket_for_both_families_keep_their_addresses() {
-    let Ok(listener) = TcpListener::bind("[::]:0").await else {
-        return eprintln!("skipped: this machine has no IPv6");
-    };
+    let listener = TcpListener::bind("[::]:0").await.expect("this test of `./test servers` needs IPv6");
     let port = listener.local_addr().unwrap().port();
     let told = get(|ConnectInfo(peer): ConnectInfo<SocketAddr>| async move { format!("{{{}}}", peer.ip()) });
     let (phase, phases) = watch::channel(Serving::Normal);
     let serving = tokio::spawn(serve(listener, None, Router::new().route("/", told).into(), phases));
     for (address, expected) in [("127.0.0.1", "{127.0.0.1}"), ("::1", "{::1}")] {
-        // There may be no IPv6 address although the kernel supports IPv6.
-        let Ok(mut stream) = TcpStream::connect((address, port)).await else { continue };
+        let mut stream = TcpStream::connect((address, port)).await.expect(address);
         let reply = exchange(&mut stream, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await;
         assert!(reply.ends_with(expected), "{reply}");
     }

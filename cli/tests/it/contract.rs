@@ -1,12 +1,18 @@
 //! The API matches `/openapi.json`: `schemathesis` generates requests from it and checks the replies.
 //!
-//! `TESSERA_CONTRACT_SECONDS` makes it search for longer than a minute and a half (CONTRIBUTING.md).
+//! The seed and the number of requests are fixed. `TESSERA_CONTRACT_SEED` sets another seed, and `TESSERA_CONTRACT_SECONDS`
+//! makes it search for that long instead (CONTRIBUTING.md).
 
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use crate::dev::{Dev, PASSWORD, free_ports, json};
+use crate::dev::{Dev, PASSWORD, json};
+use crate::ports::free_ports;
 use crate::support::stdout;
+use crate::tools::require;
 
+const SEED: &str = "1";
+/// Generated requests for each operation.
+const EXAMPLES: &str = "5";
 /// No reply may be a 5xx, or have an undocumented status, type or shape.
 const CHECKS: &str =
     "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance";
@@ -27,13 +33,9 @@ const SCOPES: [&str; 10] = [
 ];
 
 #[test]
+#[ignore = "servers: needs schemathesis"]
 fn replies_are_as_described() {
-    let mut tool = Command::new("schemathesis");
-    if tool.arg("--version").stdout(Stdio::null()).status().is_err() {
-        assert!(std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none(), "schemathesis is not installed");
-        eprintln!("skipped: schemathesis is not installed");
-        return;
-    }
+    require("schemathesis", &["--version"]);
     let folder = tempfile::tempdir().unwrap();
     let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
     let ports = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
@@ -45,15 +47,20 @@ fn replies_are_as_described() {
     let scopes = SCOPES.iter().flat_map(|scope| ["--scope", scope]);
     let arguments: Vec<&str> = login.into_iter().chain(create).chain(scopes).collect();
     let key = json(&arguments, folder.path())["key"].as_str().unwrap().to_owned();
-    let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").unwrap_or_else(|_| "90".to_owned());
+    let seed = std::env::var("TESSERA_CONTRACT_SEED").unwrap_or_else(|_| SEED.to_owned());
+    let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
+    let extent = seconds.as_deref().map_or(["--max-examples", EXAMPLES], |seconds| ["--max-time", seconds]);
     let output = Command::new("schemathesis")
         .current_dir(folder.path())
-        .args(["run", &format!("{url}/openapi.json"), "--checks", CHECKS, "--max-time", &seconds])
+        // The order of Python's sets depends on this.
+        .env("PYTHONHASHSEED", "0")
+        .args(["run", &format!("{url}/openapi.json"), "--checks", CHECKS, "--seed", &seed])
+        .args(extent)
         .args(["--header", &format!("Authorization: Bearer {key}"), "--no-color", "--continue-on-failure"])
-        .args(["--suppress-health-check", "all", "--request-timeout", "20", "--warnings", "off"])
+        .args(["--suppress-health-check", "all", "--request-timeout", "120", "--warnings", "off"])
         .args(LEFT_OUT.iter().flat_map(|path| ["--exclude-path", path]))
         .output()
         .unwrap();
-    assert!(output.status.success(), "{}", stdout(&output));
+    assert!(output.status.success(), "seed {seed}: {}", stdout(&output));
     dev.stop();
 }

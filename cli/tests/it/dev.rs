@@ -1,18 +1,44 @@
 //! `tessera dev` end to end: real processes, real connections.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use crate::resolvers::add_resolvers;
-use crate::support::{stderr, stdout, tessera};
+use crate::ports::free_ports;
+use crate::support::{PATIENCE, TIMEOUT, stderr, stdout, tessera};
+use crate::tools::require;
 
 pub(crate) const PASSWORD: &str = "geheim geheim";
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+/// For busy machines: these tests are not about elections or slow commits.
+const PATIENT: &str = "[cluster]\ntiming = \"wan\"\ncommit_timeout_ms = 60000\n";
+
+fn command(folder: &Path, more: &[&str]) -> Command {
+    tessera(&[&["dev", "--data-dir", folder.to_str().unwrap()], more].concat())
+}
+
+/// Creates the files of a cluster without starting it, and adds [`PATIENT`] to each node's configuration.
+///
+/// `tessera dev` does not pass these settings to its nodes, but keeps existing files. It writes them all before it opens the
+/// first node's log, and fails there if that is a directory.
+fn prepare(folder: &Path, more: &[&str]) {
+    let log = folder.join("node-1/node.log");
+    std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&log).unwrap();
+    let output = command(folder, more).output().unwrap();
+    assert!(folder.join("dev.json").exists(), "{}", stderr(&output));
+    std::fs::remove_dir(log).unwrap();
+    let configs = (1..=9).map(|id| folder.join(format!("node-{id}/node.toml")));
+    for config in configs.filter(|config| config.exists()) {
+        let text = std::fs::read_to_string(&config).unwrap();
+        assert!(text.contains("[cluster]\n"), "{text}");
+        std::fs::write(config, text.replace("[cluster]\n", PATIENT)).unwrap();
+    }
+}
 
 /// A running `tessera dev`, ended when dropped.
 pub(crate) struct Dev {
@@ -25,10 +51,13 @@ impl Dev {
         Self::start_with(folder, more, &[])
     }
 
-    /// With extra environment variables, which the nodes see as well.
+    /// With extra environment variables. A new cluster gets long timeouts.
     pub(crate) fn start_with(folder: &Path, more: &[&str], environment: &[(&str, &str)]) -> Self {
-        let mut command = tessera(&["dev", "--data-dir", folder.to_str().unwrap()]);
-        command.envs(environment.iter().copied()).args(more);
+        if !folder.join("dev.json").exists() {
+            prepare(folder, more);
+        }
+        let mut command = command(folder, more);
+        command.envs(environment.iter().copied());
         Self::spawn(command)
     }
 
@@ -54,7 +83,7 @@ impl Dev {
     }
 
     pub(crate) fn stop(mut self) {
-        signal("-TERM", self.child.id());
+        signal(Signal::TERM, self.child.id());
         let deadline = Instant::now() + PATIENCE;
         while Instant::now() < deadline {
             if let Some(status) = self.child.try_wait().unwrap() {
@@ -75,33 +104,21 @@ impl Drop for Dev {
     }
 }
 
-pub(crate) fn signal(name: &str, pid: u32) {
-    assert!(Command::new("kill").args([name, &pid.to_string()]).status().unwrap().success());
+pub(crate) fn signal(signal: Signal, pid: u32) {
+    kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
 
+/// A process that has ended is a zombie until it is reaped, which in a container may never happen.
 fn is_alive(pid: u64) -> bool {
-    Path::new(&format!("/proc/{pid}")).exists()
+    std::fs::read_to_string(format!("/proc/{pid}/status")).is_ok_and(|status| !status.contains("State:\tZ"))
 }
 
-/// A port that was free a moment ago.
 fn free_port() -> String {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string()
-}
-
-/// The first of several consecutive ports that were free a moment ago.
-pub(crate) fn free_ports(count: u16) -> u16 {
-    loop {
-        let first: u16 = free_port().parse().unwrap();
-        let all: Option<Vec<TcpListener>> =
-            (0..count).map(|next| TcpListener::bind(("127.0.0.1", first.checked_add(next)?)).ok()).collect();
-        if all.is_some() {
-            return first;
-        }
-    }
+    free_ports(1).to_string()
 }
 
 fn pasted(line: &str) -> Value {
-    let output = Command::new("sh").args(["-c", line]).output().unwrap();
+    let output = Command::new("/bin/sh").args(["-c", line]).output().unwrap();
     let text = stdout(&output);
     serde_json::from_str(&text).unwrap_or_else(|_| panic!("{line}\n{text}{}", stderr(&output)))
 }
@@ -113,11 +130,26 @@ pub(crate) fn json(arguments: &[&str], home: &Path) -> Value {
 }
 
 pub(crate) fn run(arguments: &[&str], home: &Path) -> Output {
-    tessera(arguments).env("XDG_STATE_HOME", home).output().unwrap()
+    tessera(arguments).arg(TIMEOUT).env("XDG_STATE_HOME", home).output().unwrap()
 }
 
-fn curl_is_installed() -> bool {
-    Command::new("curl").arg("--version").output().is_ok_and(|output| output.status.success())
+fn curl_lines(printed: &[String]) -> Vec<&str> {
+    printed.iter().map(|line| line.trim()).filter(|line| line.starts_with("curl ")).collect()
+}
+
+#[test]
+#[ignore = "servers: needs curl"]
+fn the_printed_curl_commands_work() {
+    require("curl", &["--version"]);
+    let place = tempfile::tempdir().unwrap();
+    let mut dev = Dev::start(place.path(), &["--http-port", &free_port(), "--cluster-port", &free_port()]);
+    let printed = dev.ready();
+    let curl = curl_lines(&printed);
+    assert_eq!(pasted(curl[0])["result"]["value"], true, "the first login");
+    assert_eq!(pasted(curl[1])["result"]["value"], false, "the replay");
+    let shown = pasted(curl[2]);
+    assert_eq!(shown["result"]["value"]["data"][0]["LinOtp.TokenSerialnumber"], "DEMO-HOTP");
+    dev.stop();
 }
 
 #[test]
@@ -127,7 +159,8 @@ fn a_cluster_of_one_serves_stops_and_continues() {
     let (http, cluster) = (free_port(), free_port());
     let url = format!("http://127.0.0.1:{http}");
     let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-    let mut dev = Dev::start(&folder, &options);
+    // Exactly as a user starts it: in a new directory, with the default timeouts.
+    let mut dev = Dev::spawn(command(&folder, &options));
     let printed = dev.ready();
     assert!(printed.iter().any(|line| line.contains(&url)), "{printed:#?}");
     assert!(printed.iter().any(|line| line.contains(PASSWORD)), "{printed:#?}");
@@ -138,19 +171,9 @@ fn a_cluster_of_one_serves_stops_and_continues() {
     let pid = file["nodes"][0]["pid"].as_u64().unwrap();
     assert!(is_alive(pid));
 
-    let curl: Vec<&str> =
-        printed.iter().map(|line| line.trim()).filter(|line| line.starts_with("curl ")).collect();
-    assert_eq!(curl.len(), 3);
+    assert_eq!(curl_lines(&printed).len(), 3);
     assert!(printed.iter().any(|line| line.starts_with("  oathtool --hotp -c 1 ")), "{printed:#?}");
-    if curl_is_installed() {
-        assert_eq!(pasted(curl[0])["result"]["value"], true, "the first login");
-        assert_eq!(pasted(curl[1])["result"]["value"], false, "the replay");
-        let shown = pasted(curl[2]);
-        assert_eq!(shown["result"]["value"]["data"][0]["LinOtp.TokenSerialnumber"], "DEMO-HOTP");
-    } else {
-        eprintln!("skipped: curl is not installed");
-    }
-    use_as_administrator(&url, &home, place.path());
+    use_as_administrator(&url, &home);
 
     dev.stop();
     assert!(!is_alive(pid), "the node must end with its parent");
@@ -188,7 +211,7 @@ pub(crate) fn is_ready(port: &str) -> bool {
         && reply.starts_with("HTTP/1.1 200")
 }
 
-fn use_as_administrator(url: &str, home: &Path, folder: &Path) {
+fn use_as_administrator(url: &str, home: &Path) {
     let login = ["login", "--url", url, "--user", "admin", "--password"];
     assert_eq!(run(&[&login[..], &["wrong"]].concat(), home).status.code(), Some(4));
     json(&[&login[..], &[PASSWORD, "--json"]].concat(), home);
@@ -214,7 +237,6 @@ fn use_as_administrator(url: &str, home: &Path, folder: &Path) {
     assert_eq!(run(&["token", "show", serial], home).status.code(), Some(1));
     let check = ["token", "check", "--owner", "bob", "--realm", "demo", "1234000000"];
     assert_eq!(run(&check, home).status.code(), Some(1));
-    add_resolvers(home, folder);
     json(&["logout", "--json"], home);
     assert_eq!(run(&["token", "list", "--url", url], home).status.code(), Some(4));
 }
@@ -228,7 +250,7 @@ fn no_node_outlives_its_parent() {
     dev.ready();
     let file: Value = serde_json::from_slice(&std::fs::read(folder.join("cluster.json")).unwrap()).unwrap();
     let pid = file["nodes"][0]["pid"].as_u64().unwrap();
-    signal("-KILL", dev.child.id());
+    signal(Signal::KILL, dev.child.id());
     let deadline = Instant::now() + PATIENCE;
     while is_alive(pid) {
         assert!(Instant::now() < deadline, "the node outlived its parent");

@@ -5,7 +5,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::site::{PASSWORD, Site, until};
-use crate::support::{stderr, stdout, tessera};
+use crate::support::{TIMEOUT, stderr, stdout, tessera};
 
 /// An operator's shell with a kept session, which outlasts the policy that requires a second factor.
 struct Shell<'a>(&'a Site);
@@ -13,8 +13,8 @@ struct Shell<'a>(&'a Site);
 impl Shell<'_> {
     fn command(&self, line: &str) -> std::process::Output {
         let program = tessera(&[]).get_program().to_owned();
-        let mut shell = Command::new("sh");
-        shell.args(["-c", &format!("tessera() {{ \"$0\" \"$@\"; }}; {line}")]).arg(program);
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", &format!("tessera() {{ \"$0\" \"$@\" {TIMEOUT}; }}; {line}")]).arg(program);
         shell.env_clear().env("HOME", self.0.path("operator")).env("TESSERA_URL", self.0.urls.join(","));
         shell.current_dir(&self.0.folder).output().unwrap()
     }

@@ -4,9 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::person::{Person, python_is_installed};
+use crate::person::Person;
 use crate::site::Site;
-use crate::terminal::logs_in;
 
 /// The seed from RFC 4226 appendix D, in hexadecimal and in base32.
 const HEX: &str = "3132333435363738393031323334353637383930";
@@ -34,17 +33,32 @@ impl Files<'_> {
 
 #[test]
 fn people_see_what_a_file_does_before_it_does_it() {
-    if !python_is_installed() {
-        return;
-    }
     let place = tempfile::tempdir().unwrap();
     let site = Site::start(place.path(), "cluster", 1);
     let home = place.path().join("person");
     let files = Files { person: Person { home: &home, url: &site.urls[0] }, place: place.path() };
-    logs_in(&files.person, place.path());
+    files.person.logs_in();
     users_are_not_removed_unseen(&files);
     hardware_tokens_come_with_their_users(&files);
     policies_say_what_changes(&files);
+}
+
+#[test]
+#[ignore = "servers: needs python3"]
+fn a_person_is_asked_before_an_import_removes_users() {
+    let place = tempfile::tempdir().unwrap();
+    let site = Site::start(place.path(), "cluster", 1);
+    let home = place.path().join("person");
+    let files = Files { person: Person { home: &home, url: &site.urls[0] }, place: place.path() };
+    files.person.logs_in();
+    let staff = ["--resolver", "staff"];
+    let all = files.write("all.csv", "username,userid\nanna,0001\nbob,0002\n");
+    assert!(files.import(&all, "user", &staff).0.starts_with("2 users created"));
+    let fewer = files.write("fewer.csv", "username,userid\nanna,0001\n");
+    let (code, shown) =
+        files.person.types(&[&["user", "import", fewer.to_str().unwrap()], &staff[..]].concat(), "n");
+    assert!(code == Some(1) && shown.contains("This removes bob. Go on? [y/N]"), "{shown}");
+    assert!(files.import(&all, "user", &staff).0.ends_with("2 unchanged"), "nothing was changed");
 }
 
 fn users_are_not_removed_unseen(files: &Files<'_>) {
@@ -59,8 +73,6 @@ fn users_are_not_removed_unseen(files: &Files<'_>) {
     assert!(problem.contains("line 2 is not text in UTF-8") && problem.contains("windows-1252"), "{problem}");
     let named = [&staff[..], &["--encoding", "windows-1252"]].concat();
     let typed = [&["user", "import", ansi.to_str().unwrap()], &named[..]].concat();
-    let (code, shown) = files.person.types(&typed, "n");
-    assert!(code == Some(1) && shown.contains("This removes bob. Go on? [y/N]"), "{shown}");
     let text = files.person.reads(&[&typed[..], &["--dry-run", "--json"]].concat());
     let preview: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(

@@ -8,10 +8,15 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
+use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use serde_json::{Value, json};
+use tessera_core::algo::HashAlgorithm;
+use tessera_core::algo::hotp::Hotp;
 
-use crate::dev::{Dev, PASSWORD, free_ports};
-use crate::support::{stderr, stdout, tessera};
+use crate::dev::{Dev, PASSWORD};
+use crate::ports::free_ports;
+use crate::support::{TIMEOUT, stderr, stdout, tessera};
+use crate::tools::require;
 
 /// A Yubikey's key, and what it types with the prefix `ecebeeejedecebeg`.
 const AES_KEY: &str = "9163508031b20d2fbb1868954e041729";
@@ -39,7 +44,7 @@ impl Office {
     /// Runs a command as the administrator, with this standard input.
     fn run(&self, line: &str, input: &str) -> Output {
         let mut arguments: Vec<&str> = line.split(' ').collect();
-        arguments.extend(["--url", &self.url, "--user", "admin", "--password", PASSWORD]);
+        arguments.extend(["--url", &self.url, "--user", "admin", "--password", PASSWORD, TIMEOUT]);
         let mut child = tessera(&arguments)
             .env("XDG_STATE_HOME", self.place.path())
             .stdin(Stdio::piped())
@@ -90,14 +95,32 @@ impl Office {
 
 #[test]
 fn many_tokens_are_changed_listed_and_programmed() {
-    for tool in ["oathtool", "ykman"].into_iter().filter(|tool| !is_installed(tool)) {
-        eprintln!("skipped in part: {tool} is not installed");
-    }
     let office = Office::open();
     change_over_a_filter(&office);
     print_a_list(&office);
-    program_yubikeys(&office);
-    program_etokens(&office);
+    program_yubikeys(&office, first_otp);
+    program_etokens(&office, first_otp);
+    office.dev.stop();
+}
+
+#[test]
+#[ignore = "servers: needs oathtool"]
+fn programmed_keys_work_with_oathtool() {
+    require("oathtool", &["--version"]);
+    let office = Office::open();
+    program_yubikeys(&office, oathtool);
+    program_etokens(&office, oathtool);
+    office.dev.stop();
+}
+
+#[test]
+#[ignore = "servers: needs ykman"]
+fn ykman_understands_the_command_lines() {
+    require("ykman", &["--version"]);
+    let office = Office::open();
+    for line in program_yubikeys(&office, first_otp) {
+        assert_understood(&line);
+    }
     office.dev.stop();
 }
 
@@ -155,7 +178,8 @@ fn print_a_list(office: &Office) {
     assert!(office.is_accepted("L1", "755224"), "it is still good");
 }
 
-fn program_yubikeys(office: &Office) {
+/// Returns the command lines for `ykman`.
+fn program_yubikeys(office: &Office, first_otp: fn(&[u8]) -> String) -> Vec<String> {
     let body = format!(
         "echo \"$@\" >> calls\nif [ \"$1\" = list ]; then echo 1382015; exit; fi\ncat > typed\n\
          case \"$*\" in *generate-key*) echo \"Using a randomly generated private ID: adb0ee7dd24a\"\n\
@@ -169,9 +193,8 @@ fn program_yubikeys(office: &Office) {
     assert_eq!(program("--slot 2"), "UBOM1382015_2\n");
     let typed = office.noted("typed");
     assert!(typed.ends_with("\ny\n") && typed.len() == 35, "{typed}");
-    if let Some(otp) = oathtool(typed.lines().next().unwrap()) {
-        assert!(office.is_accepted("UBOM1382015_2", &otp));
-    }
+    let key = BASE32_NOPAD.decode(typed.lines().next().unwrap().as_bytes()).unwrap();
+    assert!(office.is_accepted("UBOM1382015_2", &first_otp(&key)));
     assert_eq!(program("--mode aes --prefix ecebeeejedecebeg"), "UBAM1382015_1\n");
     assert!(office.is_accepted("UBAM1382015_1", AES_OTP), "the key that was read back");
     assert_eq!(program("--mode static --slot 2"), "UBSM1382015_2\n");
@@ -182,8 +205,6 @@ fn program_yubikeys(office: &Office) {
     assert!(!calls.contains(typed.trim_end_matches("\ny\n")), "a secret on a command line: {calls}");
     let printed = office.done("token program-yubikeys --mode aes --print 77 78", "");
     assert_eq!(printed.lines().count(), 2);
-    let all = calls.lines().map(|call| format!("ykman {call}")).chain(printed.lines().map(str::to_owned));
-    all.for_each(|line| assert_understood(&line));
 
     // If the key cannot be written, the token stays behind but nobody can use it.
     office.script("ykman", "if [ \"$1\" = list ]; then echo 99; exit; fi\nexit 1\n");
@@ -191,19 +212,19 @@ fn program_yubikeys(office: &Office) {
     let failed = office.run(&line, "\n");
     assert!(stderr(&failed).contains("failed"), "{}", stderr(&failed));
     assert_eq!(office.json("token list --serial UBOM99_1")[0]["active"], false);
+    calls.lines().map(|call| format!("ykman {call}")).chain(printed.lines().map(str::to_owned)).collect()
 }
 
-fn is_installed(tool: &str) -> bool {
-    let found = Command::new(tool).arg("--version").output().is_ok();
-    assert!(found || std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none(), "{tool} is not installed");
-    found
+/// The key's value at counter 0.
+fn first_otp(key: &[u8]) -> String {
+    Hotp::new(key, HashAlgorithm::Sha1, 6).unwrap().code(0).as_str().to_owned()
 }
 
-/// The key's value at counter 0, from another implementation.
-fn oathtool(key: &str) -> Option<String> {
-    let output = Command::new("oathtool").args(["--base32", key]).output().ok()?;
+/// The same from another implementation.
+fn oathtool(key: &[u8]) -> String {
+    let output = Command::new("oathtool").arg(HEXLOWER.encode(key)).output().unwrap();
     assert!(output.status.success(), "{}", stderr(&output));
-    Some(stdout(&output).trim().to_owned())
+    stdout(&output).trim().to_owned()
 }
 
 /// Without a Yubikey `ykman` fails, but differently than for an unknown command line.
@@ -211,11 +232,11 @@ fn assert_understood(line: &str) {
     const WRONG_USAGE: i32 = 2;
     let mut words = line.split(' ');
     let program = words.next().unwrap();
-    let Ok(output) = Command::new(program).args(words).stdin(Stdio::null()).output() else { return };
+    let output = Command::new(program).args(words).stdin(Stdio::null()).output().unwrap();
     assert_ne!(output.status.code(), Some(WRONG_USAGE), "{line}: {}", stderr(&output));
 }
 
-fn program_etokens(office: &Office) {
+fn program_etokens(office: &Office, first_otp: fn(&[u8]) -> String) {
     let (code, text) = office.refused("token program-etokens");
     assert_eq!(code, Some(2));
     assert!(text.contains("--program"), "{text}");
@@ -228,7 +249,5 @@ fn program_etokens(office: &Office) {
     assert_eq!((&card["user_pin"], &card["so_pin"]), (&json!(value("userpin=")), &json!(value("sopin="))));
     let key = value("key=");
     assert_eq!(key.len(), 40);
-    if let Ok(output) = Command::new("oathtool").arg(key).output() {
-        assert!(office.is_accepted("0002ABCD", stdout(&output).trim()));
-    }
+    assert!(office.is_accepted("0002ABCD", &first_otp(&HEXLOWER.decode(key.as_bytes()).unwrap())));
 }

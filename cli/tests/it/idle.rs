@@ -4,15 +4,16 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::time::Instant;
 
-use crate::dev::{Dev, PASSWORD, PATIENCE, free_ports, is_ready, json};
-use crate::support::tessera;
+use crate::dev::{Dev, PASSWORD, is_ready, json};
+use crate::ports::free_ports;
+use crate::support::{PATIENCE, tessera};
 
 /// The limit of open files for the node, which needs a few hundred itself.
 const FILES: &str = "ulimit -n 600; exec \"$0\" \"$@\"";
 
 /// The command with that limit.
 fn with_few_files(command: &Command) -> Command {
-    let mut limited = Command::new("sh");
+    let mut limited = Command::new("/bin/sh");
     limited.args(["-c", FILES]).arg(command.get_program()).args(command.get_args());
     for (name, _) in command.get_envs().filter(|(_, value)| value.is_none()) {
         limited.env_remove(name);

@@ -4,16 +4,15 @@ use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::dev::{Dev, PASSWORD, free_ports, json};
+use crate::dev::{Dev, PASSWORD, json};
+use crate::ports::free_ports;
+use crate::support::PATIENCE;
 
-const TOKENS: usize = 100_000;
-/// How much ten lists of all tokens may add to a node's memory. Together they are a gigabyte of text.
+/// How much ten lists may add to a node's memory. With 100,000 tokens they are a gigabyte of text.
 const GROWTH_KIB: u64 = 150 * 1024;
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A reply: the status line with the headers, and the length of the body; `None` if it was cut off.
 struct Reply {
@@ -60,8 +59,14 @@ fn peak_kib(pid: u64) -> u64 {
     line.trim().trim_end_matches(" kB").parse().unwrap()
 }
 
+/// Too few tokens to exceed the limit on memory; `soak::lists` has enough.
 #[test]
-fn ten_lists_of_all_tokens_take_little_memory_and_hold_up_no_login() {
+fn ten_lists_at_once_are_complete_and_hold_up_no_login() {
+    list_ten_times_during_logins(2000);
+}
+
+#[expect(clippy::print_stdout, reason = "the figures are for people to read")]
+pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     let place = tempfile::tempdir().unwrap();
     let (folder, file) = (place.path().join("dev"), place.path().join("tokens.csv"));
     let (http, cluster) = (free_ports(1), free_ports(1).to_string());
@@ -75,7 +80,7 @@ fn ten_lists_of_all_tokens_take_little_memory_and_hold_up_no_login() {
     let key = as_admin(&["admin", "api-key", "create", "lists", "--scope", "admin"]);
     let key = key["key"].as_str().unwrap();
     let mut tokens = String::new();
-    for number in 0..TOKENS {
+    for number in 0..token_count {
         writeln!(tokens, "T{number:06},{number:040x}").unwrap();
     }
     std::fs::write(&file, tokens).unwrap();
@@ -94,7 +99,7 @@ fn ten_lists_of_all_tokens_take_little_memory_and_hold_up_no_login() {
         let lists: Vec<_> = (0..10).map(|_| scope.spawn(|| ask(http, "GET /admin/show", key))).collect();
         let logins = scope.spawn(|| {
             let mut count = 0;
-            while !listed.load(Ordering::Relaxed) {
+            while count == 0 || !listed.load(Ordering::Relaxed) {
                 let reply = ask(http, "GET /validate/check_s?serial=PW&pass=geheim", "");
                 assert!(reply.head.starts_with("HTTP/1.1 200"), "{}", reply.head);
                 assert!(reply.end.contains("\"value\": true"), "{}", reply.end);
@@ -115,12 +120,12 @@ fn ten_lists_of_all_tokens_take_little_memory_and_hold_up_no_login() {
         }
         assert!(head.starts_with("HTTP/1.1 200"), "{head}");
         // A record has 900 bytes.
-        assert!(length.is_some_and(|length| length > TOKENS * 500), "{length:?} {end}");
+        assert!(length.is_some_and(|length| length > token_count * 500), "{length:?} {end}");
         assert!(end.contains("\"id\": 1\n}"), "{end}");
         whole += 1;
     }
     println!("{whole} whole lists, {logins} logins, {growth} KiB more than {before} KiB");
-    assert!(whole > 0 && logins > 0);
+    assert!(whole > 0);
     assert!(growth < GROWTH_KIB, "{growth} KiB more than {before} KiB");
     dev.stop();
 }

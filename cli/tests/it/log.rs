@@ -8,11 +8,26 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::dev::{Dev, PASSWORD, PATIENCE, free_ports, is_ready, json};
-use crate::support::tessera;
+use crate::dev::{Dev, PASSWORD, is_ready, json};
+use crate::ports::free_ports;
+use crate::support::{PATIENCE, tessera};
 
 const ID: &str = "gateway-7.42";
 const GIVEN_UP: &str = "a server does not answer";
+/// Longer than a server may take before it counts as silent, and much shorter than the node's timeout.
+const SILENCE: Duration = Duration::from_millis(1300);
+
+/// Starts a server that closes each connection after [`SILENCE`] without an answer; returns its URL.
+fn silent_server() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    std::thread::spawn(move || {
+        for _connection in listener.incoming() {
+            std::thread::park_timeout(SILENCE);
+        }
+    });
+    url
+}
 
 /// Two lines of a node that was started with this format: the request's own task writes the first, and the task that asks a
 /// silent server the second.
@@ -51,8 +66,7 @@ fn lines_name_their_request_in_both_formats() {
         &["--no-demo", "--admin-password", PASSWORD, "--http-port", &http, "--cluster-port", &cluster],
     );
     dev.ready();
-    let never_accepting = TcpListener::bind("127.0.0.1:0").unwrap();
-    let silent = format!("remote.server=http://{}", never_accepting.local_addr().unwrap());
+    let silent = format!("remote.server={}", silent_server());
     let url = format!("http://127.0.0.1:{http}");
     json(&["login", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], place.path());
     let remote =

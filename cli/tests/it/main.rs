@@ -4,7 +4,6 @@
     clippy::unwrap_used,
     clippy::indexing_slicing,
     clippy::panic,
-    clippy::print_stderr,
     reason = "the helpers of the tests may fail like the tests"
 )]
 
@@ -28,12 +27,17 @@ mod partial;
 mod person;
 mod phones;
 mod policies;
+#[path = "../../../api/tests/it/ports.rs"]
+mod ports;
 mod resolvers;
 mod rotation;
 mod sessions;
 mod site;
+mod soak;
 mod support;
 mod terminal;
+#[path = "../../../api/tests/it/tools.rs"]
+mod tools;
 mod types;
 mod upstream;
 mod usage;

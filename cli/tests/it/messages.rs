@@ -11,17 +11,18 @@ use tokio::net::TcpStream;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-use crate::dev::free_ports;
 use crate::policies::{OTPS, SEED, Site};
-use crate::site::{PATIENCE, Site as Cluster};
-use crate::support::Nobody;
+use crate::ports::free_ports;
+use crate::site::Site as Cluster;
+use crate::support::{Nobody, PATIENCE};
+use crate::tools::require;
 
 impl Site {
     /// Replaces hans's token H1 with an SMS token that has the same seed, and gives the cluster this provider.
     async fn with_sms(&self, class: &str, config: &serde_json::Value) {
         let config = config.to_string();
         let provider =
-            [("type", "sms"), ("name", "gateway"), ("class", class), ("timeout", "9"), ("config", &config)];
+            [("type", "sms"), ("name", "gateway"), ("class", class), ("timeout", "60"), ("config", &config)];
         self.post(0, "/system/setProvider", &provider).await.unwrap();
         self.post(1, "/admin/remove", &[("serial", "H1")]).await.unwrap();
         let init = [
@@ -108,7 +109,9 @@ async fn sms_follow_the_policies_of_another_node() {
 
 /// Provider, address, subject and text come from a policy set on another node; a real mail server receives the message.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "servers: needs aiosmtpd"]
 async fn mails_follow_the_policies_of_another_node() {
+    require("aiosmtpd", &["--version"]);
     let mut site = Site::start(3).await;
     let port = free_ports(1);
     let mut server = Command::new("aiosmtpd")
@@ -159,10 +162,10 @@ fn providers_by_command(cluster: &Cluster, port: u16) {
     assert_eq!(said, "provider mail set\nprovider mail can be reached\n");
 
     // Settings that are not given stay unchanged.
-    cluster.done(&["provider", "add", "mail", "--seconds", "9", "--set", "EMAIL_SUBJECT=Code"]);
+    cluster.done(&["provider", "add", "mail", "--seconds", "59", "--set", "EMAIL_SUBJECT=Code"]);
     let shown = cluster.json(&["provider", "show", "mail"]);
     let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code"});
-    assert_eq!((&shown["config"], &shown["timeout"]), (&config, &json!("9")));
+    assert_eq!((&shown["config"], &shown["timeout"]), (&config, &json!("59")));
 
     assert!(cluster.refused(&["provider", "remove", "dead"]).contains("is the default one"));
     cluster.done(&["provider", "set-default", "mail"]);

@@ -1,8 +1,8 @@
 //! Logins at a real node while everything outside is down at once: users who need none of it do not notice.
 
+use std::io::ErrorKind;
 use std::net::{TcpListener, UdpSocket};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use serde_json::json;
 use tessera_client::{Method, passwd_resolver_spec};
@@ -11,10 +11,8 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::policies::{OTPS, SEED, Site};
-use crate::site::PATIENCE;
+use crate::support::PATIENCE;
 
-/// A login that waits for a dead server takes longer than this; one that does not is far quicker.
-const QUICK: Duration = Duration::from_millis(2500);
 /// How often each of the other users tries.
 const TRIES: usize = 3;
 /// Users of the realm `office`, kept in a file. Only the first two need no other server.
@@ -34,6 +32,16 @@ impl Dead {
 
     fn port(&self) -> String {
         self.streams.local_addr().unwrap().port().to_string()
+    }
+
+    /// Whether a connection or a packet has arrived.
+    fn was_asked(&self) -> bool {
+        self.streams.set_nonblocking(true).unwrap();
+        self.packets.set_nonblocking(true).unwrap();
+        let arrived = [self.streams.accept().map(drop), self.packets.recv(&mut [0]).map(drop)];
+        arrived
+            .iter()
+            .any(|result| !result.as_ref().is_err_and(|error| error.kind() == ErrorKind::WouldBlock))
     }
 }
 
@@ -75,13 +83,16 @@ async fn set_stores(site: &Site, dead: &Dead) {
 }
 
 /// Message providers, and tokens checked by other servers.
-async fn set_servers(site: &Site, dead: &Dead) {
+async fn set_servers(site: &Site, dead: &Dead, mail_port: u16) {
     let (port, url) = (dead.port(), format!("http://127.0.0.1:{}", dead.port()));
     let sms = json!({ "server": "127.0.0.1", "port": port, "system_id": "otp", "password": "x" }).to_string();
     let mail =
-        json!({ "SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com" }).to_string();
-    for (kind, class, config) in [("sms", "SMPPSMSProvider", &sms), ("email", "SMTPEmailProvider", &mail)] {
-        let form = [("type", kind), ("name", kind), ("class", class), ("timeout", "9"), ("config", config)];
+        json!({ "SMTP_SERVER": "127.0.0.1", "SMTP_PORT": mail_port.to_string(), "EMAIL_FROM": "otp@example.com" }).to_string();
+    for (kind, class, seconds, config) in
+        [("sms", "SMPPSMSProvider", "2", &sms), ("email", "SMTPEmailProvider", "60", &mail)]
+    {
+        let form =
+            [("type", kind), ("name", kind), ("class", class), ("timeout", seconds), ("config", config)];
         site.post(0, "/system/setProvider", &form).await.unwrap();
     }
     for (key, value) in [("yubico.url", url.as_str()), ("yubico.id", "87"), ("yubico.secret", "c2VjcmV0")] {
@@ -122,7 +133,23 @@ async fn nobody_waits_for_servers_that_he_does_not_need() {
     let resolver = passwd_resolver_spec("office");
     site.clients[0].set_realm("office", &[&resolver]).await.unwrap();
     set_stores(&site, &dead).await;
-    set_servers(&site, &dead).await;
+    let mail_server = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    set_servers(&site, &dead, mail_server.local_addr().unwrap().port()).await;
+    let log_in = async |otp: &str| {
+        for user in ["ada", "ben"] {
+            site.check_with(user, &format!("1234{otp}"), &[("realm", "office")], true).await;
+        }
+    };
+    log_in(OTPS[0]).await;
+    assert!(!dead.was_asked(), "a login asked a server that it does not need");
+
+    // Gina's login waits for as long as the mail server keeps the connection open.
+    let client = site.clients[0].clone();
+    let gina = tokio::spawn(async move {
+        let form = [("user", "gina"), ("realm", "office"), ("pass", "1234")];
+        client.call(Method::Post, "/validate/check", &form).await.unwrap()
+    });
+    let connection = timeout(PATIENCE, mail_server.accept()).await.unwrap().unwrap();
 
     // The other users try several times.
     let (mut others, refused) = (JoinSet::new(), Arc::new(Semaphore::new(0)));
@@ -132,7 +159,6 @@ async fn nobody_waits_for_servers_that_he_does_not_need() {
         ("dora", "office", yubikey.as_str()),
         ("emil", "office", "1234123456"),
         ("finn", "office", "1234"),
-        ("gina", "office", "1234"),
         ("somebody", "away", "1234123456"),
         ("else", "away", "1234123456"),
     ] {
@@ -148,18 +174,17 @@ async fn nobody_waits_for_servers_that_he_does_not_need() {
             }
         });
     }
-    for (round, otp) in OTPS.iter().enumerate() {
-        for user in ["ada", "ben"] {
-            let begun = Instant::now();
-            site.check_with(user, &format!("1234{otp}"), &[("realm", "office")], true).await;
-            let took = begun.elapsed();
-            assert!(took < QUICK, "{user} waited for {took:?} in round {round}");
-        }
+    for otp in &OTPS[1..] {
+        log_in(otp).await;
         // The next round runs in the middle of other logins.
         timeout(PATIENCE, refused.acquire_many(2)).await.unwrap().unwrap().forget();
     }
+    assert!(!gina.is_finished(), "the logins waited for the mail server");
+    drop((mail_server, connection));
+    assert_eq!(gina.await.unwrap()["result"]["value"], false);
     while let Some(ended) = others.join_next().await {
         ended.unwrap();
     }
+    assert!(dead.was_asked());
     site.cluster.stop();
 }

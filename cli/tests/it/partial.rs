@@ -5,15 +5,32 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::Path;
 
 use crate::dev::run;
-use crate::person::{Person, python_is_installed};
+use crate::person::Person;
 use crate::site::{PASSWORD, Site};
 use crate::support::{stderr, stdout};
 
 #[test]
 fn what_is_missing_is_said() {
     let place = tempfile::tempdir().unwrap();
-    let site = Site::start(place.path(), "cluster", 1);
-    let file = place.path().join("users.csv");
+    let site = with_three_realms(place.path());
+    searches_without_owners(&site, place.path());
+    sees_one_realm(&site, place.path());
+}
+
+#[test]
+#[ignore = "servers: needs python3"]
+fn a_question_does_not_count_tokens_that_the_administrator_may_not_see() {
+    let place = tempfile::tempdir().unwrap();
+    let site = with_three_realms(place.path());
+    sees_one_realm(&site, place.path());
+    let eve = Person { home: &place.path().join("eve"), url: &site.urls[0] };
+    let (_, shown) = eve.types(&["realm", "delete", "shop"], "n");
+    assert!(shown.contains("Shall realm shop be deleted? [y/N] "), "{shown}");
+}
+
+fn with_three_realms(place: &Path) -> Site {
+    let site = Site::start(place, "cluster", 1);
+    let file = place.join("users.csv");
     std::fs::write(&file, "alice,1,Smith,Alice,,,,x\nbob,2,Jones,Bob,,,,x\n").unwrap();
     for (resolver, realm) in [("staff", "office"), ("customers", "shop")] {
         let import = ["user", "import", file.to_str().unwrap(), "--resolver", resolver];
@@ -26,8 +43,7 @@ fn what_is_missing_is_said() {
         let init = ["token", "init", "--serial", serial, "--owner", owner, "--realm", realm];
         site.done(&[&init[..], &["--description", "spare"]].concat());
     }
-    searches_without_owners(&site, place.path());
-    sees_one_realm(&site, place.path());
+    site
 }
 
 /// A proxy for a node that does not answer searches for tokens by part of their owner's login.
@@ -95,8 +111,4 @@ fn sees_one_realm(site: &Site, place: &Path) {
     let (_, listed, said) = eve.gets(&list);
     assert!(listed.contains("bob") && !listed.contains("alice"), "{listed}{said}");
     assert_eq!(said, "Users whose tokens you may not see are listed too, as if they had none.\n");
-    if python_is_installed() {
-        let (_, shown) = eve.types(&["realm", "delete", "shop"], "n");
-        assert!(shown.contains("Shall realm shop be deleted? [y/N] "), "{shown}");
-    }
 }

@@ -6,11 +6,12 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::dev::run;
-use crate::support::{stderr, stdout, tessera};
+use crate::site::PASSWORD;
+use crate::support::{TIMEOUT, stderr, stdout, tessera};
 
 /// Runs a command at a terminal and answers each question, `^C` being that key; prints what the terminal shows, and finally
 /// whether it still hides input.
-pub(crate) const TERMINAL: &str = r"
+const TERMINAL: &str = r"
 import os, pty, sys, termios
 answers = sys.argv[1].split('|')
 child, terminal = pty.fork()
@@ -46,12 +47,24 @@ impl Person<'_> {
     pub(crate) fn types(&self, arguments: &[&str], answers: &str) -> (Option<i32>, String) {
         let program = tessera(arguments);
         let mut python = Command::new("python3");
-        python.args(["-c", TERMINAL, answers]).arg(program.get_program()).args(program.get_args());
+        python
+            .args(["-c", TERMINAL, answers])
+            .arg(program.get_program())
+            .args(program.get_args())
+            .arg(TIMEOUT);
         if !self.url.is_empty() {
             python.env("TESSERA_URL", self.url);
         }
-        let output = python.env("XDG_STATE_HOME", self.home).output().unwrap();
+        let output = python.env("XDG_STATE_HOME", self.home).output();
+        let output = output
+            .unwrap_or_else(|error| panic!("this test needs python3; `./test servers` installs it: {error}"));
         (output.status.code(), stdout(&output))
+    }
+
+    /// Logs in as `admin` without a terminal.
+    #[track_caller]
+    pub(crate) fn logs_in(&self) {
+        self.reads(&["login", "--user", "admin", "--password", PASSWORD]);
     }
 
     /// A script's output.
@@ -75,15 +88,4 @@ impl Person<'_> {
         let rows: Vec<Value> = serde_json::from_str(&text).unwrap();
         rows.iter().map(|row| row["serial"].as_str().unwrap().to_owned()).collect()
     }
-}
-
-/// Whether a terminal can be simulated.
-pub(crate) fn python_is_installed() -> bool {
-    let is_installed =
-        Command::new("python3").arg("--version").output().is_ok_and(|output| output.status.success());
-    if !is_installed {
-        assert!(std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none(), "python3 is not installed");
-        eprintln!("skipped: python3 is not installed");
-    }
-    is_installed
 }

@@ -64,7 +64,7 @@ class Cluster:
         url = url or self.urls[self.turn % len(self.urls)]
         body = None if fields is None else urllib.parse.urlencode(fields).encode()
         request = urllib.request.Request(url + path, body, headers or {})
-        return urllib.request.urlopen(request, timeout=30)
+        return urllib.request.urlopen(request, timeout=120)
 
     def ask(self, path, fields=None, **options):
         return json.load(self.send(path, fields, **options))
@@ -218,7 +218,7 @@ class PushPhone:
 
     def asked(self):
         """The transaction of the next question, its text, and what an answer has to sign."""
-        sent = PushService.arrived.get(timeout=30)["challenge"]
+        sent = PushService.arrived.get(timeout=120)["challenge"]
         assert sent["gda"] == "DEADBEEF", sent
         raw = bytes_of(sent["challenge"].removeprefix("lseqr://push/"))
         body, signature = raw[:-64], raw[-64:]
@@ -243,7 +243,7 @@ def check_push(cluster):
     service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), PushService)
     threading.Thread(target=service.serve_forever, daemon=True).start()
     config = json.dumps({"push_url": f"http://127.0.0.1:{service.server_port}/"})
-    provider = {"type": "push", "name": "vendor", "class": "DefaultPushProvider", "timeout": "5", "config": config}
+    provider = {"type": "push", "name": "vendor", "class": "DefaultPushProvider", "timeout": "60", "config": config}
     cluster.manage("/system/setProvider", provider)
     phone = PushPhone(cluster)
     transaction, message = cluster.challenge("PU1")

@@ -1,15 +1,13 @@
 //! Policies end to end on a cluster of three real nodes: each policy is set on one node, and the login happens on another.
 //! `core/tests/it/policies` has the individual cases.
 
-use std::time::Duration;
-
 use serde_json::{Value, json};
 use tessera_client::{Client, Method, passwd_resolver_spec};
 use tokio::task::spawn_blocking;
 
 use crate::site::{PASSWORD, Site as Cluster};
-use crate::support::Nobody;
-use crate::upstream::{radius_tokens, remote_tokens};
+use crate::support::{Nobody, PATIENCE};
+use crate::upstream::remote_tokens;
 
 /// The seed from RFC 4226 appendix D with its first OTPs, and a second seed with its first OTPs.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
@@ -41,7 +39,7 @@ impl Site {
         let cluster = spawn_blocking(move || Cluster::start(&folder, "cluster", nodes)).await.unwrap();
         let mut clients = Vec::new();
         for url in &cluster.urls {
-            let client = Client::builder().url(url).timeout(Duration::from_secs(30)).build().unwrap();
+            let client = Client::builder().url(url).timeout(PATIENCE).build().unwrap();
             client.login("admin", PASSWORD).await.unwrap();
             clients.push(client);
         }
@@ -358,7 +356,6 @@ async fn other_servers_decide_about_logins_and_tokens() {
     site.policy("authentication", &format!("forward_server={gone} {url}/validate/check")).await;
     site.check("hans", &pin(SECOND_OTPS[2]), true).await;
     remote_tokens(&mut site, &mut second).await;
-    radius_tokens(&mut site).await;
     site.cluster.stop();
     second.cluster.stop();
 }

@@ -1,11 +1,12 @@
 //! `tessera resolver add`, with answers at a real terminal.
 
-use std::path::Path;
 use std::process::Command;
 
 use crate::dev::json;
-use crate::person::TERMINAL;
-use crate::support::{Nobody, stderr, stdout, tessera};
+use crate::person::Person;
+use crate::site::Site;
+use crate::support::{Nobody, stderr};
+use crate::tools::require;
 
 const DATABASE: &str = r#"
 import sqlite3, sys
@@ -15,28 +16,24 @@ database.execute("INSERT INTO people (username) VALUES ('carol')")
 database.commit()
 "#;
 
-/// Runs a script and returns its output; `None` without Python.
-fn python(script: &str, arguments: &[&str], home: &Path) -> Option<String> {
-    let mut command = Command::new("python3");
-    command.args(["-c", script]).args(arguments).env("XDG_STATE_HOME", home);
-    let Ok(output) = command.output() else {
-        assert!(std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none(), "python3 is not installed");
-        eprintln!("skipped: python3 is not installed");
-        return None;
-    };
-    assert!(output.status.success(), "{}{}", stdout(&output), stderr(&output));
-    Some(stdout(&output))
-}
-
-/// Adds a database and a directory like a person at a terminal. `home` has a session.
-pub(crate) fn add_resolvers(home: &Path, folder: &Path) {
-    let program = tessera(&[]).get_program().to_str().unwrap().to_owned();
+#[test]
+#[ignore = "servers: needs python3"]
+fn a_database_and_a_directory_are_added_at_a_terminal() {
+    require("python3", &["-c", "import sqlite3"]);
+    let place = tempfile::tempdir().unwrap();
+    let site = Site::start(place.path(), "cluster", 1);
+    let home = &place.path().join("person");
+    let person = Person { home, url: &site.urls[0] };
+    person.logs_in();
     let answered = |answers: &str, more: &[&str]| {
-        python(TERMINAL, &[&[answers, &program, "resolver", "add"][..], more].concat(), home)
+        let (code, shown) = person.types(&[&["resolver", "add"], more].concat(), answers);
+        assert_eq!(code, Some(0), "{shown}");
+        shown
     };
-    let file = folder.join("people.db").display().to_string();
-    let Some(_) = python(DATABASE, &[&file], home) else { return };
-    let shown = answered(&format!("sql|people|sqlite|{file}|people"), &[]).unwrap();
+    let file = place.path().join("people.db").display().to_string();
+    let created = Command::new("python3").args(["-c", DATABASE, &file]).output().unwrap();
+    assert!(created.status.success(), "{}", stderr(&created));
+    let shown = answered(&format!("sql|people|sqlite|{file}|people"), &[]);
     assert!(shown.contains("resolver people works: 1 user, but the table people has no column"), "{shown}");
     json(&["realm", "set", "people", "--resolver", "people", "--json"], home);
     let users = json(&["user", "list", "--realm", "people", "--json"], home);
@@ -45,7 +42,7 @@ pub(crate) fn add_resolvers(home: &Path, folder: &Path) {
     // Setting up a directory does not contact it.
     let nobody = Nobody::new();
     let answers = format!("ldap|corp|ldap://{}|dc=x|cn=otp|geheim", nobody.address);
-    let shown = answered(&answers, &["--no-test"]).unwrap();
+    let shown = answered(&answers, &["--no-test"]);
     assert!(shown.contains("resolver corp set") && !shown.contains("geheim"), "{shown}");
     let kept = json(&["resolver", "show", "corp", "--json"], home);
     assert_eq!(kept["parameters"]["BINDDN"], "cn=otp", "{kept}");

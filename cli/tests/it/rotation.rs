@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use tessera_client::Client;
 use tokio::task::JoinSet;
 
-use crate::site::{OTPS, Site, UNANSWERED, accepted, enroll, serial, until};
+use crate::site::{Site, UNANSWERED, accepted, enroll, otp, serial, until};
 
 const TOKENS: usize = 300;
 /// Tokens kept for after the rotation.
@@ -28,7 +28,7 @@ impl Load {
         for task in 0..TASKS {
             let (client, stop, done) = (client.clone(), stop.clone(), done.clone());
             tasks.spawn(async move {
-                for counter in 0..OTPS.len() {
+                for counter in 0..usize::MAX {
                     for number in (KEPT + task..TOKENS).step_by(TASKS) {
                         if stop.load(Ordering::Relaxed) {
                             return;
@@ -37,7 +37,6 @@ impl Load {
                         done.fetch_add(1, Ordering::Relaxed);
                     }
                 }
-                panic!("all OTPs are used up");
             });
         }
         Self { stop, done, tasks }
@@ -160,7 +159,7 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     site.resume();
     let client = runtime.block_on(site.client());
     check(&client, 1);
-    let message = site.refused(&["token", "check", "--serial", &serial(0), &format!("1235{}", OTPS[2])]);
+    let message = site.refused(&["token", "check", "--serial", &serial(0), &format!("1235{}", otp(2))]);
     assert!(message.contains("rejected"), "a wrong PIN: {message}");
     site.stop();
 }

@@ -6,24 +6,19 @@ use std::process::{Child, Stdio};
 use serde_json::Value;
 
 use crate::dev::run;
-use crate::person::{Person, python_is_installed};
+use crate::person::Person;
 use crate::site::{PASSWORD, Site, until};
 use crate::support::{stderr, stdout, tessera};
 
 #[test]
 fn sessions_at_several_clusters_are_chosen_and_ended() {
-    if !python_is_installed() {
-        return;
-    }
     let place = tempfile::tempdir().unwrap();
     let (live, test) = (Site::start(place.path(), "live", 2), Site::start(place.path(), "test", 1));
     let home = place.path().join("person");
     let [live, other_node] = live.urls.as_slice() else { panic!("{:?}", live.urls) };
     let test = &test.urls[0];
-    let person = Person { home: &home, url: "" };
     for url in [live, test] {
-        let (code, shown) = person.types(&["login", "--url", url], &format!("admin|{PASSWORD}"));
-        assert_eq!(code, Some(0), "{shown}");
+        Person { home: &home, url }.logs_in();
     }
     let nodes = |more: &[&str]| {
         let output = run(&[&["cluster", "status", "--json"], more].concat(), &home);
@@ -38,8 +33,6 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
     assert_eq!(run(&["login", "--use", other_node], &home).status.code(), Some(0));
     assert_eq!(nodes(&[]), 2);
     assert_eq!(run(&["login", "--use", "https://nowhere.example"], &home).status.code(), Some(4));
-    is_asked_before_nodes_go(&Person { home: &home, url: other_node });
-    types_secrets(&Person { home: &home, url: live });
 
     assert_eq!(run(&["logout"], &home).status.code(), Some(0));
     let lost = run(&["token", "list"], &home);
@@ -49,6 +42,19 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
     let logout = tessera(&["logout"]).env("XDG_STATE_HOME", &home).env("TESSERA_URL", live).output().unwrap();
     assert_eq!(logout.status.code(), Some(0), "{}", stderr(&logout));
     assert_eq!(run(&["token", "list", "--url", test], &home).status.code(), Some(4));
+}
+
+#[test]
+#[ignore = "servers: needs python3"]
+fn secrets_and_confirmations_are_typed() {
+    let place = tempfile::tempdir().unwrap();
+    let site = Site::start(place.path(), "live", 2);
+    let home = place.path().join("person");
+    let person = Person { home: &home, url: "" };
+    let (code, shown) = person.types(&["login", "--url", &site.urls[0]], &format!("admin|{PASSWORD}"));
+    assert_eq!(code, Some(0), "{shown}");
+    is_asked_before_nodes_go(&Person { home: &home, url: &site.urls[1] });
+    types_secrets(&Person { home: &home, url: &site.urls[0] });
 }
 
 fn is_asked_before_nodes_go(person: &Person<'_>) {

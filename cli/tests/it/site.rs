@@ -1,25 +1,22 @@
 //! A development cluster with tokens, for testing operators' commands.
 
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU16, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use rustix::process::Signal;
 use tessera_client::{CheckRequest, Client, InitRequest, Secret, ShowRequest, Verdict};
+use tessera_core::algo::HashAlgorithm;
+use tessera_core::algo::hotp::Hotp;
 
-use crate::dev::{Dev, run};
-use crate::support::{stderr, stdout};
+use crate::dev::{Dev, run, signal};
+use crate::ports::free_ports;
+use crate::support::{PATIENCE, stderr, stdout};
 
 pub(crate) const PASSWORD: &str = "geheim geheim";
 pub(crate) const PIN: &str = "1234";
-pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
-/// RFC 4226 appendix D: the seed `12345678901234567890` and its first OTPs.
+/// RFC 4226 appendix D: the seed `12345678901234567890`.
 const SEED: &str = "3132333435363738393031323334353637383930";
-pub(crate) const OTPS: [&str; 10] =
-    ["755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583", "399871", "520489"];
-/// For busy machines: these tests are not about elections.
-const PATIENT: [(&str, &str); 2] =
-    [("TESSERA_CLUSTER_TIMING", "wan"), ("TESSERA_CLUSTER_COMMIT_TIMEOUT_MS", "20000")];
 /// Concurrent requests.
 const TASKS: usize = 8;
 
@@ -54,7 +51,7 @@ impl Site {
     /// Starts it again.
     pub(crate) fn resume(&mut self) {
         let options: Vec<&str> = self.options.iter().map(String::as_str).collect();
-        let mut dev = Dev::start_with(&self.folder, &options, &PATIENT);
+        let mut dev = Dev::start(&self.folder, &options);
         dev.ready();
         self.dev = Some(dev);
     }
@@ -75,8 +72,7 @@ impl Site {
         let file = std::fs::read(self.folder.join("cluster.json")).unwrap();
         let file: serde_json::Value = serde_json::from_slice(&file).unwrap();
         let node = file["nodes"].as_array().unwrap().iter().find(|node| node["id"] == id).unwrap();
-        let pid = node["pid"].as_u64().unwrap().to_string();
-        assert!(std::process::Command::new("kill").args(["-KILL", &pid]).status().unwrap().success());
+        signal(Signal::KILL, node["pid"].as_u64().unwrap().try_into().unwrap());
     }
 
     pub(crate) fn path(&self, name: &str) -> String {
@@ -107,37 +103,22 @@ impl Site {
 
     fn output(&self, arguments: &[&str]) -> std::process::Output {
         let urls = self.urls.join(",");
-        let connection = ["--url", &urls, "--user", "admin", "--password", PASSWORD, "--timeout", "30"];
+        let connection = ["--url", &urls, "--user", "admin", "--password", PASSWORD];
         run(&[arguments, &connection].concat(), &self.home)
     }
 
     /// A client for all nodes, with a session.
     pub(crate) async fn client(&self) -> Client {
-        let client = Client::builder()
-            .urls(self.urls.iter().cloned())
-            .timeout(Duration::from_secs(30))
-            .build()
-            .unwrap();
+        let client = Client::builder().urls(self.urls.iter().cloned()).timeout(PATIENCE).build().unwrap();
         client.login("admin", PASSWORD).await.unwrap();
         client
     }
 }
 
-/// The first of several consecutive ports, below those the system uses for outgoing connections. This binary's tests run in
-/// separate processes, so the choice depends on the process id.
-fn free_ports(count: u16) -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    for _ in 0..500 {
-        let step = NEXT.fetch_add(1, Ordering::Relaxed);
-        let start = std::process::id().wrapping_mul(97).wrapping_add(u32::from(step) * 11);
-        let first = 12_000 + u16::try_from(start % 19_000).unwrap();
-        let bound: Vec<_> =
-            (first..first + count).map_while(|port| TcpListener::bind(("127.0.0.1", port)).ok()).collect();
-        if bound.len() == usize::from(count) {
-            return first;
-        }
-    }
-    panic!("no {count} free ports in a row");
+/// The OTP of the tokens from [`enroll`] for a counter.
+pub(crate) fn otp(counter: usize) -> String {
+    let hotp = Hotp::new(b"12345678901234567890", HashAlgorithm::Sha1, 6).unwrap();
+    hotp.code(counter.try_into().unwrap()).as_str().to_owned()
 }
 
 pub(crate) fn serial(number: usize) -> String {
@@ -191,7 +172,7 @@ pub(crate) static UNANSWERED: AtomicUsize = AtomicUsize::new(0);
 /// Whether the OTP for a counter is accepted. If a change of leader leaves that open, as happens on a busy machine, the token's
 /// counter tells.
 pub(crate) async fn accepted(client: &Client, number: usize, counter: usize) -> bool {
-    let pass = format!("{PIN}{}", OTPS[counter]);
+    let pass = format!("{PIN}{}", otp(counter));
     let began = Instant::now();
     loop {
         match client.check_s(&CheckRequest::serial(serial(number), pass.as_str())).await {

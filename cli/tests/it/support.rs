@@ -2,6 +2,12 @@
 
 use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Output};
+use std::time::Duration;
+
+/// How long a test waits for a condition or a reply. It only guards against hanging.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+/// The same for the requests of a command.
+pub(crate) const TIMEOUT: &str = "--timeout=120";
 
 /// A command of the binary, isolated from the developer's environment.
 pub(crate) fn tessera(arguments: &[&str]) -> Command {

@@ -5,37 +5,48 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::dev::run;
-use crate::person::{Person, python_is_installed};
+use crate::person::Person;
 use crate::site::{PASSWORD, Site};
 use crate::support::{stderr, stdout, tessera};
 
 #[test]
-fn an_administrator_is_asked_and_a_script_is_not() {
-    if !python_is_installed() {
-        return;
-    }
+fn a_script_finds_and_changes_tokens_without_being_asked() {
     let place = tempfile::tempdir().unwrap();
     let site = Site::start(place.path(), "cluster", 1);
     let home = place.path().join("person");
     let person = Person { home: &home, url: &site.urls[0] };
-    logs_in(&person, place.path());
+    keeps_the_authorities_with_the_session(&person, place.path());
     fill(&person, place.path());
     finds_the_tokens_of_an_owner(&person);
     finds_owners_as_scripts_name_them(&person);
     gets_empty_lists_for_what_does_not_exist(&person);
-    reads_what_scripts_do_not(&person);
     finds_rows_by_the_time_they_show(&person);
-    enrols_a_phone(&person);
-    is_asked_before_a_removal(&person);
+    enrolls_a_serial_again(&person);
+    removes_without_a_question(&person);
     assigns_a_list(&person, place.path());
 }
 
-pub(crate) fn logs_in(person: &Person<'_>, place: &Path) {
-    let ca = place.join("ca.pem");
-    std::fs::copy(place.join("cluster/ca.pem"), &ca).unwrap();
-    let (code, shown) = person.types(&["login", "--ca", ca.to_str().unwrap()], &format!("admin|{PASSWORD}"));
+#[test]
+#[ignore = "servers: needs python3"]
+fn an_administrator_at_a_terminal_is_asked_and_gets_the_short_form() {
+    let place = tempfile::tempdir().unwrap();
+    let site = Site::start(place.path(), "cluster", 1);
+    let home = place.path().join("person");
+    let person = Person { home: &home, url: &site.urls[0] };
+    let (code, shown) = person.types(&["login"], &format!("admin|{PASSWORD}"));
     assert_eq!(code, Some(0), "{shown}");
     assert!(shown.contains("Password of admin: ") && !shown.contains(PASSWORD), "{shown}");
+    fill(&person, place.path());
+    is_told_what_does_not_exist(&person);
+    reads_what_scripts_do_not(&person);
+    enrols_a_phone(&person);
+    is_asked_before_a_removal(&person);
+}
+
+fn keeps_the_authorities_with_the_session(person: &Person<'_>, place: &Path) {
+    let ca = place.join("ca.pem");
+    std::fs::copy(place.join("cluster/ca.pem"), &ca).unwrap();
+    person.reads(&["login", "--user", "admin", "--password", PASSWORD, "--ca", ca.to_str().unwrap()]);
     // The certification authorities are saved, not the path of their file.
     std::fs::remove_file(ca).unwrap();
     let kept = std::fs::read_to_string(person.home.join("tessera/session.json")).unwrap();
@@ -122,14 +133,17 @@ fn gets_empty_lists_for_what_does_not_exist(person: &Person<'_>) {
     }
     let (code, shown, said) = person.gets(&["token", "export", "--realm", "new"]);
     assert_eq!((code, shown.lines().count(), said.as_str()), (Some(0), 1, realm));
-    let (code, shown) = person.types(&["token", "list", "--realm", "new"], "");
-    assert_eq!((code, shown.as_str()), (Some(1), "tessera: there is no realm new\r\n"));
-    let (_, shown) = person.types(&["token", "list", "--owner", "nobody"], "");
-    assert!(shown.contains("the user stores list no user nobody"), "{shown}");
     // A script that reads page by page continues until a page is refused.
     let page = ["token", "list", "--filter", "alice", "--page-size", "3", "--page"];
     assert_eq!(person.gets(&[&page[..], &["3"]].concat()).0, Some(1));
     assert_eq!(person.gets(&["token", "list", "--filter", "nothing", "--page", "1"]).0, Some(0));
+}
+
+fn is_told_what_does_not_exist(person: &Person<'_>) {
+    let (code, shown) = person.types(&["token", "list", "--realm", "new"], "");
+    assert_eq!((code, shown.as_str()), (Some(1), "tessera: there is no realm new\r\n"));
+    let (_, shown) = person.types(&["token", "list", "--owner", "nobody"], "");
+    assert!(shown.contains("the user stores list no user nobody"), "{shown}");
 }
 
 /// People get the short form, and scripts the same output as ever.
@@ -174,6 +188,10 @@ fn enrols_a_phone(person: &Person<'_>) {
     assert!(shown.contains("otpauth://totp/Tessera:bob?secret="), "{shown}");
     // The dark border of the QR code's upper left corner, after the light one.
     assert!(shown.contains("\u{1b}[30;107m    █▀▀▀▀▀█ "), "{shown}");
+}
+
+fn enrolls_a_serial_again(person: &Person<'_>) {
+    person.reads(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"]);
     let again = |arguments: &[&str]| person.gets(&[&["token", "init", "--type"], arguments].concat()).0;
     assert_eq!(again(&["totp", "--serial", "PHONE"]), Some(2), "the phone would show wrong OTPs");
     // The second step of a rollout: the server checks the code.
@@ -198,6 +216,11 @@ fn is_asked_before_a_removal(person: &Person<'_>) {
         assert_eq!(code, Some(1), "{shown}");
         assert!(shown.contains(question) && shown.contains("nothing was changed"), "{shown}");
     }
+    assert_eq!(person.serials(&["--realm", "shop"]), ["S1", "S2", "S3"]);
+}
+
+fn removes_without_a_question(person: &Person<'_>) {
+    let remove = ["token", "remove", "--owner", "alice", "--realm", "shop"];
     assert_eq!(person.reads(&remove), "3 tokens removed\n");
     for (realm, logins) in [("office", &["LOGIN"][..]), ("shop", &["LOGIN", "alice", "bob"])] {
         let without_token = person.reads(&["user", "list", "--realm", realm, "--without-token"]);

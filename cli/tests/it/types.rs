@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use data_encoding::BASE64;
+use rustix::process::Signal;
 use serde_json::Value;
 use tessera_client::{CheckRequest, Client, InitRequest, Secret, TokenSelector, Verdict};
 use tessera_core::algo::HashAlgorithm;
@@ -12,7 +13,9 @@ use tessera_core::algo::{dpw, hotp::Hotp, motp::Motp};
 use tessera_core::calendar::DateTime;
 use tessera_core::time::UnixMillis;
 
-use crate::dev::{Dev, PASSWORD, PATIENCE, free_ports, json, signal};
+use crate::dev::{Dev, PASSWORD, json, signal};
+use crate::ports::free_ports;
+use crate::support::PATIENCE;
 use crate::yubico;
 
 /// The key from RFC 4226 appendix D, RFC 6238 appendix B and RFC 6287 appendix C.
@@ -205,7 +208,11 @@ impl Device {
     }
 
     /// Repeats the last accepted login.
-    async fn replay(&self, client: &Client) -> bool {
+    async fn replay(&mut self, client: &Client) -> bool {
+        if self.repeats {
+            // The same password, unless it is that of the day and midnight has passed.
+            return self.login_next(client).await;
+        }
         match self.used.as_ref().unwrap() {
             (shown, None) => self.check(client, &shown.value).await.is_accepted(),
             (shown, Some(transaction)) => answer(client, transaction, &shown.value).await,
@@ -312,7 +319,7 @@ async fn every_type_works_across_the_nodes_and_a_change_of_the_leader() {
     let file: Value = serde_json::from_slice(&std::fs::read(folder.join("cluster.json")).unwrap()).unwrap();
     let known = file["nodes"].as_array().unwrap();
     let node = known.iter().find(|node| node["id"].as_u64() == Some(former)).unwrap();
-    signal("-KILL", u32::try_from(node["pid"].as_u64().unwrap()).unwrap());
+    signal(Signal::KILL, u32::try_from(node["pid"].as_u64().unwrap()).unwrap());
     let left: Vec<usize> = (0..3).filter(|index| known[*index]["id"].as_u64() != Some(former)).collect();
     leader(&urls[left[0]], &home, Some(former));
     for device in &mut devices {

@@ -84,9 +84,12 @@ pub(crate) async fn remote_tokens(site: &mut Site, second: &mut Site) {
     site.is_without_server(&with_pin(SECOND_OTPS[2])).await;
 }
 
-pub(crate) async fn radius_tokens(site: &mut Site) {
-    let Some(program) = program() else { return };
-    let radius = spawn_blocking(|| FreeRadius::start(program)).await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "servers: needs freeradius"]
+async fn freeradius_decides_about_radius_tokens() {
+    let radius = spawn_blocking(|| FreeRadius::start(program().unwrap())).await.unwrap();
+    let mut site = Site::start(3).await;
+    site.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let server = format!("127.0.0.1:{}", radius.port);
     let of =
         |user, secret| [("radius.server", server.as_str()), ("radius.user", user), ("radius.secret", secret)];
@@ -109,4 +112,5 @@ pub(crate) async fn radius_tokens(site: &mut Site) {
     site.check("hans", PASSWORD, true).await;
     drop(radius);
     site.is_without_server(PASSWORD).await;
+    site.cluster.stop();
 }

@@ -229,7 +229,6 @@ fn hmac(secret: &[u8], parts: &[&[u8]]) -> Option<[u8; 16]> {
 mod tests {
     use proptest::collection::vec;
     use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
 
     use super::*;
 
@@ -283,7 +282,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(2865), cases: 64, ..ProptestConfig::default() })]
+        #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
         #[test]
         fn what_a_draft_takes_is_read_back(password in vec(1_u8.., 0..=128), mut values in vec(vec(any::<u8>(), 0..270), 0..50)) {

@@ -12,12 +12,8 @@ const FURTHER: u64 = 9;
 
 /// One run: a thousand random seeds, spread over all combinations of hash, digits and time step, ten steps each.
 #[test]
+#[ignore = "servers: needs oathtool"]
 fn values_agree_with_oathtool() {
-    if Command::new("oathtool").arg("--version").output().is_err() {
-        assert!(std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none(), "oathtool is not installed");
-        eprintln!("skipped: oathtool is not installed");
-        return;
-    }
     let mut random = Random::new(&[42; 32]);
     for number in 0..SEEDS {
         let (hash, mode) = [
@@ -47,7 +43,7 @@ fn oathtool(mode: &str, digits: u32, step: u64, time: u64, seed: &[u8]) -> Vec<S
         .args(["-d", &digits.to_string(), "-s", &step.to_string(), "-w", &FURTHER.to_string()])
         .args(["-N", &format!("@{time}"), &hex])
         .output()
-        .unwrap();
+        .unwrap_or_else(|error| panic!("this test needs oathtool; `./test servers` installs it: {error}"));
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
 }

@@ -8,6 +8,8 @@ use sha2::{Digest as _, Sha256};
 
 /// The algorithm and the curve of a public key on P-256.
 const P256: &[u8] = b"\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
+/// A key pair in PKCS #8, worthless outside of tests.
+const PAIR: &str = "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgB_osKoQIIJxnfC-lZ_ZLrxN7DdSIIdKDs6DFC97MZM-hRANCAAQXkYJAr42Q2I87kMna9xzUn5g_-Iuw-v0eUvJPp4xTQObLVJyVkftUxT87ml51SiY4S0cwbcKwuomSL4ViHNzs";
 const HANDLE: [u8; 32] = [9; 32];
 
 pub(crate) struct U2fKey {
@@ -32,8 +34,8 @@ fn der(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
 impl U2fKey {
     pub(crate) fn new() -> Self {
         let (algorithm, random) = (&ECDSA_P256_SHA256_ASN1_SIGNING, SystemRandom::new());
-        let document = EcdsaKeyPair::generate_pkcs8(algorithm, &random).unwrap();
-        let pair = EcdsaKeyPair::from_pkcs8(algorithm, document.as_ref(), &random).unwrap();
+        let document = BASE64URL_NOPAD.decode(PAIR.as_bytes()).unwrap();
+        let pair = EcdsaKeyPair::from_pkcs8(algorithm, &document, &random).unwrap();
         Self { pair, counter: 1, origin: "https://portal.example.org".to_owned() }
     }
 

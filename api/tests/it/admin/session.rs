@@ -14,7 +14,7 @@ use tessera_api::ApiSettings;
 use tessera_core::decide::admins::session::signing_key;
 use tessera_core::secret::hmac_sha256;
 
-use crate::server::{ADMIN, Admin, Answer, Server};
+use crate::server::{ADMIN, Admin, Answer, PATIENCE, Server};
 
 #[track_caller]
 pub(super) fn assert_unauthenticated(answer: &Answer) {
@@ -170,7 +170,7 @@ pub(super) async fn with_settings_and_administrators(
 async fn ended(session: &Admin<'_>) {
     let begin = Instant::now();
     while session.get("/admin/show").await.status == StatusCode::OK {
-        assert!(begin.elapsed() < Duration::from_secs(20), "the session goes on");
+        assert!(begin.elapsed() < PATIENCE, "the session goes on");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert_unauthenticated(&session.get("/admin/show").await);
@@ -239,7 +239,7 @@ async fn an_administrator_from_a_user_store_ends_with_his_password_and_with_hims
         let begin = Instant::now();
         // A changed file is noticed after a moment.
         while server.post("/admin/login", "username=eve&password=geheim").await.status != StatusCode::OK {
-            assert!(begin.elapsed() < Duration::from_secs(20), "eve cannot log in");
+            assert!(begin.elapsed() < PATIENCE, "eve cannot log in");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         let session = server.login("eve", "geheim").await;

@@ -1,6 +1,6 @@
 //! Sessions of administrators end after their absolute lifetime, with their tokens, and by `/admin/endsessions`.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use axum::body::Body;
 use http::{Request, StatusCode};
@@ -13,7 +13,7 @@ use tessera_core::state::StateRead as _;
 use super::session::{
     HASHES, assert_unauthenticated, renewing_always, rewritten, with_settings_and_administrators,
 };
-use crate::server::{Admin, Server};
+use crate::server::{Admin, PATIENCE, Server};
 
 /// A server that can sign administrators out, with the administrator eve from a file.
 async fn with_eve(settings: ApiSettings) -> Server {
@@ -22,7 +22,7 @@ async fn with_eve(settings: ApiSettings) -> Server {
     let level = || server.node.store().view().record(&Key::FormatLevel).map(|slot| slot.record);
     let begin = Instant::now();
     while !matches!(level(), Some(Record::FormatLevel(level)) if level >= GUARDS_LEVEL) {
-        assert!(begin.elapsed() < Duration::from_secs(60), "the format level is not raised");
+        assert!(begin.elapsed() < PATIENCE, "the format level is not raised");
         tokio::task::yield_now().await;
     }
     server

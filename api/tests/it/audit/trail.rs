@@ -11,6 +11,7 @@ use tessera_node::audit::{ExportCheck, ExportFault};
 use tessera_node::store::HistoryHead;
 
 use crate::server::Server;
+use crate::tools::require;
 
 fn place(value: &Value) -> HistoryHead {
     let hex = value["hash"].as_str().unwrap();
@@ -33,8 +34,7 @@ fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportFault> {
 }
 
 /// What `openssl pkeyutl` says about a signature.
-#[expect(clippy::print_stderr, reason = "a skipped check must be seen")]
-fn openssl(folder: &Path, pem: &str, seal: &SealV1) -> Option<bool> {
+fn openssl(folder: &Path, pem: &str, seal: &SealV1) -> bool {
     let path = |name: &str| folder.join(name).to_str().unwrap().to_owned();
     std::fs::write(path("key.pem"), pem).unwrap();
     std::fs::write(path("message"), SealV1::message(seal.at, seal.number, &seal.hash)).unwrap();
@@ -42,14 +42,22 @@ fn openssl(folder: &Path, pem: &str, seal: &SealV1) -> Option<bool> {
     let (key, message, signature) = (path("key.pem"), path("message"), path("signature"));
     let arguments =
         ["pkeyutl", "-verify", "-pubin", "-inkey", &key, "-rawin", "-in", &message, "-sigfile", &signature];
-    match Command::new("openssl").args(arguments).output() {
-        Ok(output) => Some(output.status.success()),
-        Err(_) if std::env::var_os("TESSERA_REQUIRE_TOOLS").is_none() => {
-            eprintln!("skipped: openssl is not installed");
-            None
-        }
-        Err(error) => panic!("openssl: {error}"),
-    }
+    Command::new("openssl").args(arguments).output().unwrap().status.success()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "servers: needs openssl"]
+async fn openssl_verifies_the_signature_of_an_export() {
+    require("openssl", &["version"]);
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    let pem = admin.get("/audit/key").await.value()["public_key"].as_str().unwrap().to_owned();
+    let text = admin.get("/audit/trail").await.text();
+    let lines = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let seal = lines.rev().find_map(|line| serde_json::from_value(line["row"]["Seal"].clone()).ok());
+    let seal: SealV1 = seal.unwrap();
+    assert!(openssl(server.folder.path(), &pem, &seal), "openssl refuses the signature");
+    assert!(!openssl(server.folder.path(), &pem, &SealV1 { number: seal.number + 1, ..seal }));
 }
 
 pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
@@ -64,13 +72,6 @@ pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
     let lines: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let signed = check(&lines, key).unwrap();
     assert!(signed > sealed, "the export signs the row of /audit/key too");
-
-    let seal = lines.iter().rev().find_map(|line| serde_json::from_value(line["row"]["Seal"].clone()).ok());
-    let seal: SealV1 = seal.unwrap();
-    if let Some(good) = openssl(server.folder.path(), &pem, &seal) {
-        assert!(good, "openssl refuses the signature");
-        assert_eq!(openssl(server.folder.path(), &pem, &SealV1 { number: 1, ..seal }), Some(false));
-    }
 
     let mut changed = lines.clone();
     changed[5]["row"]["Audit"]["user"] = json!("mallory");

@@ -4,7 +4,7 @@ use http::StatusCode;
 use serde_json::json;
 use tessera_node::keys::ClusterKeys;
 
-use crate::server::{OTPS, Server};
+use crate::server::{OTPS, PATIENCE, Server};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_keys_are_for_administrators() {
@@ -36,7 +36,7 @@ async fn a_key_is_made_current_when_it_is_held() {
     let mut keys = ClusterKeys::load(&path).unwrap();
     keys.add().unwrap();
     keys.replace(&path).unwrap();
-    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
+    let deadline = std::time::Instant::now() + PATIENCE;
     while admin.get("/cluster/keys").await.value()["nodes"][0]["keys"] != json!([1, 2]) {
         assert!(std::time::Instant::now() < deadline, "the new key was not noticed");
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;

@@ -6,7 +6,7 @@ mod keys;
 use http::StatusCode;
 use serde_json::json;
 
-use crate::server::Server;
+use crate::server::{PATIENCE, Server};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_call_needs_an_administrator_and_the_csrf_value() {
@@ -26,12 +26,15 @@ async fn every_call_needs_an_administrator_and_the_csrf_value() {
 async fn ids_are_given_once_and_tokens_shown_once() {
     let server = Server::start().await;
     let admin = server.admin().await;
+    let before = server.node.store().now().seconds();
     let first = admin.post("/cluster/token", "").await.value();
     let second = admin.post("/cluster/token", "lifetime=60&replaces=1").await.value();
     assert_eq!((&first["node"], &second["node"]), (&json!(2), &json!(3)));
     assert_eq!((&first["replaces"], &second["replaces"]), (&json!(null), &json!(1)));
-    let lifetime = first["expires"].as_u64().unwrap() - second["expires"].as_u64().unwrap();
-    assert!((3500..=3540).contains(&lifetime), "{lifetime}");
+    let after = server.node.store().now().seconds();
+    for (token, lifetime) in [(&first, 3600), (&second, 60)] {
+        assert!((before..=after).contains(&(token["expires"].as_u64().unwrap() - lifetime)), "{token}");
+    }
     let token = first["token"].as_str().unwrap();
     assert!(token.starts_with("2-") && token.len() == 34, "{token}");
     let status = admin.get("/cluster/status").await;
@@ -68,7 +71,7 @@ async fn a_snapshot_is_made_on_request() {
     assert_eq!(admin.post("/cluster/snapshot", "").await.value(), json!([{ "node": 1, "problem": null }]));
     let begun = admin.post("/cluster/snapshot", "node=4").await.value();
     assert_eq!(begun[0]["problem"], "node 4 is not a member");
-    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
+    let deadline = std::time::Instant::now() + PATIENCE;
     while admin.get("/cluster/status").await.value()["nodes"][0]["snapshot"] == json!(0) {
         assert!(std::time::Instant::now() < deadline, "there is no snapshot");
         tokio::task::yield_now().await;

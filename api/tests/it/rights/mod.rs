@@ -15,7 +15,7 @@ use tessera_core::decide::admins::api_key::SCOPES;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 
-use crate::server::{ADMIN, Admin, Answer, SEED, Server};
+use crate::server::{ADMIN, Admin, Answer, PATIENCE, SEED, Server};
 
 const TABLE: &str = include_str!("table.txt");
 
@@ -74,9 +74,6 @@ const TOKENS: [(&str, &str, &str, &str); 3] = [
 
 /// Parts of the names of the realm `theirs`, its resolver, token and user.
 const SECRETS: [&str; 2] = ["theirs", "bert"];
-
-/// How often to repeat a call when the node is busy, as with simultaneous imports.
-const ATTEMPTS: usize = 200;
 
 /// Who a caller is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -199,10 +196,9 @@ impl Line {
     /// Makes the call and returns what went wrong.
     async fn check(&self, server: &Server, caller: &Caller) -> Option<String> {
         let mut answer = server.send(self.request(caller)).await;
-        for _ in 0..ATTEMPTS {
-            if answer.status != StatusCode::SERVICE_UNAVAILABLE {
-                break;
-            }
+        let began = std::time::Instant::now();
+        // The node may be busy, as with simultaneous imports.
+        while answer.status == StatusCode::SERVICE_UNAVAILABLE && began.elapsed() < PATIENCE {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
             answer = server.send(self.request(caller)).await;
         }

@@ -108,7 +108,7 @@ async fn smspin_sends_an_sms_to_whoever_knows_the_pin() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("sms");
     let config = format!("%7B%22file%22%3A%22{}%22%7D", file.display());
-    let provider = format!("type=sms&name=file&class=FileSMSProvider&timeout=5&config={config}");
+    let provider = format!("type=sms&name=file&class=FileSMSProvider&timeout=60&config={config}");
     assert_eq!(admin.post("/system/setProvider", &provider).await.value(), true);
     let init = "type=sms&serial=S1&pin=mypin&user=alice&phone=555";
     let enrolled = admin.post("/admin/init", init).await;

@@ -5,10 +5,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use crate::everywhere::Trio;
-use crate::server::{Admin, OTPS, Server};
-
-/// How long to wait for the end of a one-second lock.
-const PATIENCE: Duration = Duration::from_secs(30);
+use crate::server::{Admin, OTPS, PATIENCE, Server};
 
 async fn log_in(server: &Server, otp: &str) -> Value {
     server.post("/validate/check", &format!("user=alice&pass=mypin{otp}")).await.value()

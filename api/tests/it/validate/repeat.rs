@@ -79,7 +79,7 @@ async fn both_attempts_learn_what_became_of_the_sms() {
         "%7B%22URL%22%3A%22http%3A%2F%2F{}%2F%22%2C%22RETURN_SUCCESS%22%3A%22OK%22%7D",
         gateway.local_addr().unwrap()
     );
-    let provider = format!("type=sms&name=gateway&class=HttpSMSProvider&timeout=5&config={config}");
+    let provider = format!("type=sms&name=gateway&class=HttpSMSProvider&timeout=60&config={config}");
     assert_eq!(admin.post("/system/setProvider", &provider).await.value(), true);
     admin.post("/admin/init", "type=sms&serial=S1&pin=mypin&user=alice&phone=555").await;
     for (said, is_posed) in [("NO", false), ("OK", true)] {

@@ -1,11 +1,12 @@
 //! Logins while a user store is dead.
 
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::json;
 
+use crate::clock::StoppedClock;
 use crate::server::{Admin, OTPS, Server};
 
 /// An LDAP resolver, percent-encoded, at a port.
@@ -32,9 +33,15 @@ async fn set_dead_database(admin: &Admin<'_>, port: u16, realm: &str, others: &s
     }
 }
 
+/// Waits until the node connects to a store.
+async fn accept(store: &TcpListener) -> TcpStream {
+    let store = store.try_clone().unwrap();
+    tokio::task::spawn_blocking(move || store.accept()).await.unwrap().unwrap().0
+}
+
 /// Two hundred logins wait for a directory and a database that accept connections and then stay silent. Users from a file do
 /// not notice.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
     let server = Arc::new(Server::start().await);
     let admin = server.admin().await;
@@ -53,6 +60,7 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
     // It gets the realms its owner is in now.
     admin.enroll("T1", "user=alice&pin=1234").await;
 
+    let clock = StoppedClock::new();
     let answered = Arc::new(AtomicUsize::new(0));
     let waiting: Vec<_> = (0..200)
         .map(|number| {
@@ -67,12 +75,11 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
         })
         .collect();
     // Both are being asked.
-    let accept = |listener: TcpListener| move || listener.accept().map(|connection| (listener, connection));
-    let _directory = tokio::task::spawn_blocking(accept(silent)).await.unwrap().unwrap();
-    let _database = tokio::task::spawn_blocking(accept(database)).await.unwrap().unwrap();
+    let _connections = (accept(&silent).await, accept(&database).await);
     let check = |realm: &str, otp: &str| format!("user=alice&realm={realm}&pass=1234{otp}");
     assert_eq!(server.post("/validate/check", &check("myrealm", OTPS[0])).await.value(), true);
     assert_eq!(answered.load(Ordering::SeqCst), 0, "the login waited for others");
+    drop(clock);
     for login in waiting {
         assert_eq!(login.await.unwrap(), false);
     }
@@ -89,7 +96,7 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
 }
 
 /// Asked one after the other, they would outlast the request. The user of the file logs in at the first attempt.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn stores_that_die_together_cost_no_login() {
     let server = Server::start().await;
     let admin = server.admin().await;
@@ -107,7 +114,14 @@ async fn stores_that_die_together_cost_no_login() {
     let others = format!(",{directory}.dead,{directory}.gone,{files}");
     set_dead_database(&admin, database, "all", &others).await;
     let login = format!("user=alice&realm=all&pass=1234{}", OTPS[0]);
-    assert_eq!(server.post("/validate/check", &login).await.value(), true);
+    let (clock, began) = (StoppedClock::new(), tokio::time::Instant::now());
+    let (answer, _connections) = tokio::join!(server.post("/validate/check", &login), async {
+        let connections = futures::future::join_all(silent.iter().map(accept)).await;
+        assert_eq!(tokio::time::Instant::now(), began, "a store was asked only after another had timed out");
+        drop(clock);
+        connections
+    });
+    assert_eq!(answer.value(), true);
 }
 
 /// What LinOTP's web interface sends, and what it gets back.

@@ -6,7 +6,7 @@
 //! * The thief gets no success, session, seed or token, except in a realm that a policy names and where hans has no token.
 //! * Hans never has more successes than confirmations.
 //!
-//! `TESSERA_MODEL_WORLDS` draws more worlds than the test does by itself.
+//! `TESSERA_MODEL_WORLDS` draws more worlds than the test does by itself, and `TESSERA_MODEL_SEED` other ones.
 
 mod owner;
 mod thief;
@@ -17,12 +17,16 @@ use self::world::World;
 const WORLDS: u32 = 200;
 const STEPS: usize = 60;
 
+fn number(variable: &str) -> Option<u32> {
+    std::env::var(variable).ok().map(|text| text.parse().unwrap())
+}
+
 #[test]
 fn a_password_alone_gets_no_one_in() {
-    let worlds = std::env::var_os("TESSERA_MODEL_WORLDS")
-        .map_or(WORLDS, |number| number.to_str().unwrap().parse().unwrap());
+    let (first, worlds) =
+        (number("TESSERA_MODEL_SEED").unwrap_or(0), number("TESSERA_MODEL_WORLDS").unwrap_or(WORLDS));
     let mut reached = std::collections::BTreeSet::new();
-    for seed in 0..worlds {
+    for seed in (0..worlds).map(|world| first.wrapping_add(world)) {
         let mut world = World::draw(seed);
         let (mut owner, mut thief) = (owner::Owner::default(), thief::Thief::default());
         for _ in 0..STEPS {

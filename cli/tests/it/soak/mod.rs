@@ -1,0 +1,3 @@
+//! Tests with much data, which `./test soak` runs.
+
+mod lists;
