@@ -1,13 +1,12 @@
 // The way of somebody who has just started a cluster and looks at nothing but its pages: from an empty one to the first login.
 
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
 import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, visitor } from "./harness/browser.js";
 import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
-import { codeAt } from "./harness/code.js";
+import { codeAt, seedOf } from "./harness/code.js";
 import { ACCOUNT, BASE, openDirectory } from "./harness/directory.js";
 
 const TOKENS = 500;
@@ -25,7 +24,7 @@ after(async () => {
 test("from an empty cluster to the first login", async () => {
   const { page, complaints } = await openPage(await visitor(browser));
   const admin = new Administrator(page);
-  const seeds = Array.from({ length: TOKENS }, () => randomBytes(20));
+  const seeds = Array.from({ length: TOKENS }, (_, number) => seedOf(`FT${1000 + number}`));
   const order = ["serial,key,type,digits", ...seeds.map((seed, number) => `FT${1000 + number},${seed.toString("hex")},hotp,6`)];
 
   await page.goto(cluster.nodes[0].http);

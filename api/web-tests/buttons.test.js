@@ -1,15 +1,14 @@
 // What is set up once: every button does what it says, as the calls of the HTTP interface then tell.
 
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, visitor } from "./harness/browser.js";
-import { Cluster } from "./harness/cluster.js";
-import { codeAt } from "./harness/code.js";
+import { Cluster, until } from "./harness/cluster.js";
+import { codeAt, seedOf } from "./harness/code.js";
 import { Office, PIN, REALM } from "./harness/office.js";
 
 const cluster = await Cluster.start();
@@ -73,7 +72,7 @@ test("a token is given away, renamed, put right and taken back", async () => {
 });
 
 test("a device that has its key already is set up with it", async () => {
-  const seed = randomBytes(20);
+  const seed = seedOf("carla");
   await does("/manage/tokens/new?user=carla@office", "More", "App that counts", "For certain devices");
   await admin.types("Its key", seed.toString("hex"));
   await page.getByLabel("Digits of a code").selectOption("8");
@@ -138,7 +137,7 @@ test("a setting is changed and goes back", async () => {
   assert.equal(await setting(), "7");
   await admin.presses("Undo");
   await page.waitForURL(/saved=/);
-  assert.equal(await setting(), before);
+  await until("the setting has its former value", async () => (await setting()) === before);
 });
 
 test("an administrator and a key come and go", async () => {

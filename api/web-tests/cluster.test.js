@@ -73,7 +73,7 @@ test("the leader dies between two clicks: no error page, and nothing is done twi
   /** Presses a button just after the leader was killed, and waits for what the page says then. */
   const pressesWithoutLeader = async (words, answer) => {
     const leader = await cluster.leader();
-    cluster.kill(leader);
+    await cluster.kill(leader);
     await admin.presses(words);
     await admin.reads(answer);
     await cluster.revive(leader);
@@ -104,7 +104,7 @@ test("without a majority the page about the cluster says so", async () => {
   const { page } = await openPage(await visitor(browser, { cookies: cluster.cookies }));
   const admin = new Administrator(page);
   const [left, ...dead] = cluster.nodes;
-  for (const node of dead) cluster.kill(node);
+  for (const node of dead) await cluster.kill(node);
   await page.goto(`${left.http}/manage/cluster`);
   await admin.reads("No majority. Nobody can log in here");
   await Promise.all(dead.map((node) => cluster.revive(node)));

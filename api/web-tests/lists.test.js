@@ -7,7 +7,7 @@ import { after, beforeEach, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, visitor } from "./harness/browser.js";
-import { Cluster } from "./harness/cluster.js";
+import { Cluster, PATIENCE } from "./harness/cluster.js";
 import { Office } from "./harness/office.js";
 
 /** More than a page of the list has. */
@@ -68,21 +68,24 @@ test("so is everything that the search finds", async () => {
 });
 
 test("tokens do not wait for a directory that does not answer", async () => {
-  const silent = createServer(() => {}).listen(0, "127.0.0.1");
+  const connections = [];
+  const silent = createServer((connection) => connections.push(connection)).listen(0, "127.0.0.1");
   await once(silent, "listening");
   await cluster.call("/system/setResolver", {
     name: "deaf", type: "ldapresolver", LDAPURI: `ldap://127.0.0.1:${silent.address().port}`, LDAPBASE: "dc=example", BINDDN: "", BINDPW: "",
     EnforceTLS: "False", LOGINNAMEATTRIBUTE: "uid", LDAPFILTER: "(uid=%s)", LDAPSEARCHFILTER: "(uid=*)", USERINFO: '{"username":"uid"}',
-    UIDTYPE: "entryUUID", TIMEOUT: "3",
+    UIDTYPE: "entryUUID", TIMEOUT: String(PATIENCE / 1000),
   });
   await cluster.call("/system/setRealm", { realm: "far", resolvers: "useridresolver.LDAPIdResolver.IdResolver.deaf" });
   await admin.types("Search", "STOCK2");
   await admin.reads("STOCK21");
   await admin.reads("still being asked");
+  // The directory fails only now, so the tokens were shown while the search was waiting for it.
+  silent.close();
+  for (const connection of connections) connection.destroy();
   await admin.reads("deaf does not answer");
   await admin.reads("STOCK21");
   await cluster.call("/system/delRealm", { realm: "far" });
-  silent.close();
 });
 
 test("many tokens are deleted only by their number", async () => {

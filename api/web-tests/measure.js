@@ -1,8 +1,7 @@
 // How long pages take with 100,000 tokens and a directory of 10,000 people. TESSERA_BIN names the server's program.
 
-import { randomBytes } from "node:crypto";
-
 import { Cluster } from "./harness/cluster.js";
+import { seedOf } from "./harness/code.js";
 import { ACCOUNT, BASE, openDirectory } from "./harness/directory.js";
 
 const [TOKENS, PEOPLE, REQUESTS] = [100_000, 10_000, 100];
@@ -30,7 +29,7 @@ await cluster.call("/system/setResolver", {
   USERINFO: JSON.stringify({ username: "uid", givenname: "givenName", surname: "sn", email: "mail" }),
 });
 await cluster.call("/system/setRealm", { realm: "office", resolvers: "useridresolver.LDAPIdResolver.IdResolver.corp" });
-const line = (number) => [serial(number), randomBytes(20).toString("hex"), "hotp", 6, people[number]?.login ?? ""].join();
+const line = (number) => [serial(number), seedOf(serial(number)).toString("hex"), "hotp", 6, people[number]?.login ?? ""].join();
 const file = ["serial,key,type,digits,user", ...Array.from({ length: TOKENS }, (_, number) => line(number))].join("\n");
 await cluster.call("/admin/loadtokens", { type: "oathcsv", realm: "office", file });
 

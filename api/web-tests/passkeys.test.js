@@ -84,7 +84,7 @@ test("a passkey made at one node is good at the others, also while the leader di
   const leader = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== leader);
   const challenge = await asked(login, leader);
-  cluster.kill(leader);
+  await cluster.kill(leader);
   assert.equal(await isIn(login, challenge, await answers(page, challenge.signrequest), others[0]), true);
   await cluster.revive(leader);
 
@@ -102,6 +102,7 @@ test("a passkey made at one node is good at the others, also while the leader di
   const [copy] = (await key("getCredentials")).credentials;
   await key("removeCredential", { credentialId: copy.credentialId });
   await key("addCredential", { credential: { ...copy, signCount: 1 } });
+  // The server compares whole seconds, and the challenge has to be later than the last login.
   await new Promise((ends) => setTimeout(ends, 1100));
   const copied = await asked(login, leader);
   assert.equal(await isIn(login, copied, await answers(page, copied.signrequest), leader), false);

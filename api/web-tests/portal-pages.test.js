@@ -16,6 +16,9 @@ const PEOPLE = ["alice", "bob", "carla", "david"];
 const cluster = await Cluster.start();
 const office = new Office(cluster);
 await office.open();
+// Inspecting a page takes long, so neither the second factor nor a challenge may expire meanwhile.
+await cluster.call("/system/setConfig", { DefaultChallengeValidityTime: 3600 });
+await office.rule("fresh", "selfservice", "fresh_factor=1h");
 await office.rule("portal", "selfservice", `${RIGHTS}, mfa_login, helpdesk_text="Tel. 4711", imprint_url=https://example.com/imprint`);
 await office.rule("passkeys", "enrollment", "fido2_rp_id=localhost");
 await cluster.call("/system/setConfig", { "selfservice.url": cluster.nodes[0].http });

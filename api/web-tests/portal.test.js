@@ -6,7 +6,7 @@ import { after, before, describe, test } from "node:test";
 
 import { Balancer } from "./harness/balancer.js";
 import { openBrowser, openPage, plugInKey, visitor } from "./harness/browser.js";
-import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
+import { ADMINISTRATOR, Cluster, PATIENCE } from "./harness/cluster.js";
 import { codeNow } from "./harness/code.js";
 import { openMailbox } from "./harness/mailbox.js";
 import { Office, PASSWORD, PIN, REALM } from "./harness/office.js";
@@ -270,7 +270,8 @@ const RARER_TASKS = [
     name: "a link from the command line", isNew: true,
     async does(user, { login, midway }) {
       const env = { HOME: cluster.folder, TESSERA_URL: cluster.nodes[0].http, TESSERA_USER: ADMINISTRATOR.login, TESSERA_PASSWORD: ADMINISTRATOR.password };
-      const said = execFileSync(process.env.TESSERA_BIN, ["token", "invite", login, "--pin", PIN, "--print"], { env, encoding: "utf8", stdio: "pipe" });
+      const command = ["token", "invite", login, "--pin", PIN, "--print", `--timeout=${PATIENCE / 1000}`];
+      const said = execFileSync(process.env.TESSERA_BIN, command, { env, encoding: "utf8", stdio: "pipe" });
       await hasOnly(login, await followsLink(user, said.match(LINK)[0], midway));
     },
   },
@@ -291,7 +292,9 @@ const office = new Office(cluster);
 await office.open(60);
 const balancer = await Balancer.start(cluster.nodes);
 const mailbox = await openMailbox(cluster);
-await office.rule("portal", "selfservice", `${RIGHTS}, mfa_login, mfa_passOnNoToken`);
+// Tasks wait half-way for all the others, so neither their second factor nor their challenge may expire meanwhile.
+await office.rule("portal", "selfservice", `${RIGHTS}, mfa_login, mfa_passOnNoToken, fresh_factor=1h`);
+await cluster.call("/system/setConfig", { DefaultChallengeValidityTime: 3600, EmailChallengeValidityTime: 3600 });
 await office.rule("passkeys", "enrollment", "fido2_rp_id=localhost, push_app=privacyidea");
 await office.rule("phones", "authentication", `pushtoken_pairing_callback_url=${balancer.address}/ttype/push`);
 await cluster.call("/system/setConfig", { "selfservice.url": balancer.address });
@@ -352,7 +355,7 @@ describe("with the mouse, while the leader dies", { concurrency: 4 }, () => {
       });
     }
     const leader = await cluster.leader();
-    cluster.kill(leader);
+    await cluster.kill(leader);
     // The calls of the test itself go to the first node.
     cluster.nodes = cluster.nodes.filter((node) => node !== leader);
   });

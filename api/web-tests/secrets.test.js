@@ -35,6 +35,8 @@ function filesWith(folder, texts) {
 }
 
 async function assertNoTrace(page, secrets) {
+  await page.waitForLoadState();
+  // Gives a late write of a secret the time to show up.
   await pause(1000);
   const texts = await page.evaluate(() => [
     document.documentElement.outerHTML, location.href, JSON.stringify(history.state), JSON.stringify(localStorage), JSON.stringify(sessionStorage),

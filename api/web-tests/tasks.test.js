@@ -13,7 +13,7 @@ import { Office, PIN, REALM } from "./harness/office.js";
 
 /**
  * What is done, in how many clicks, and whether it has to work without scripts. `given` prepares it for somebody whom no other
- * task knows, `does` is what the administrator does, `then` looks at what came of it. `todo` says what is missing.
+ * task knows, `does` is what the administrator does, `then` looks at what came of it.
  */
 const TASKS = [
   {
@@ -195,7 +195,7 @@ describe("an administrator's day", { concurrency: true }, () => {
       });
       after(() => balancer.stop());
       for (const task of TASKS.filter(({ plain }) => javaScriptEnabled || plain)) {
-        test(task.name, { todo: task.todo }, async () => {
+        test(task.name, async () => {
           const { login } = office.hire();
           const serial = `T${login.toUpperCase()}`;
           const given = await task.given?.(login, serial);

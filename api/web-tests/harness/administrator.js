@@ -69,7 +69,8 @@ export class Administrator {
   async searches(text) {
     await this.types("Search", text);
     this.clicks++;
-    await this.#page.keyboard.press("Enter");
+    // A key press does not wait for the next page, and the old page has buttons with the same labels.
+    await Promise.all([this.#page.waitForEvent("load"), this.#page.keyboard.press("Enter")]);
   }
 
   /** Chooses a file, which the computer asks for once something is pressed. */

@@ -4,14 +4,16 @@ import { fileURLToPath } from "node:url";
 
 import { chromium } from "playwright-core";
 
+import { PATIENCE } from "./cluster.js";
+import { tool } from "./tools.js";
+
 const FONTS = fileURLToPath(new URL("../fonts.conf", import.meta.url));
-/** How long a page may take. */
-const PATIENCE = 10_000;
+
 /** Starts the browser. Its profile and caches are in the cluster's folder. */
 export function openBrowser({ folder }) {
   process.env.TMPDIR = folder;
   return chromium.launch({
-    executablePath: "/usr/bin/chromium-headless-shell",
+    executablePath: tool("/usr/bin/chromium-headless-shell"),
     args: ["--headless", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
     env: { ...process.env, FONTCONFIG_FILE: FONTS, XDG_CACHE_HOME: folder },
   });

@@ -3,15 +3,15 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 
+import { answers, reservePorts } from "./ports.js";
+
 const NODES = 3;
-const PATIENCE = 60_000;
-/** Ports that were free a moment ago may be taken again. */
-const ATTEMPTS = 5;
+/** In milliseconds. Only a guard against hanging: no test depends on how long something takes. */
+export const PATIENCE = 120_000;
 
 /** Where calls come from, as the audit trail has it. */
 const CLIENT = "10.4.2.17";
@@ -19,37 +19,13 @@ const CLIENT = "10.4.2.17";
 export const ADMINISTRATOR = { login: "admin", password: "geheim123" };
 
 /** Waits until something is true. */
-export async function until(what, isSo, patience = PATIENCE) {
-  const deadline = Date.now() + patience;
+export async function until(what, isSo) {
+  const deadline = Date.now() + PATIENCE;
   for (;;) {
     const found = await isSo();
     if (found) return found;
     if (Date.now() > deadline) throw new Error(`waited in vain until ${what}`);
     await pause(25);
-  }
-}
-
-async function isFree(port) {
-  const server = createServer();
-  const listens = once(server, "listening").then(() => true, () => false);
-  server.listen(port, "127.0.0.1");
-  if (!(await listens)) return false;
-  server.close();
-  await once(server, "close");
-  return true;
-}
-
-/** The first of several consecutive ports that were free a moment ago. */
-async function freePorts(count) {
-  for (;;) {
-    const server = createServer().listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const first = server.address().port;
-    server.close();
-    await once(server, "close");
-    if (first + count > 65_000) continue;
-    const ports = Array.from({ length: count }, (_, next) => first + next);
-    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return first;
   }
 }
 
@@ -76,22 +52,16 @@ export class Cluster {
   async #start() {
     const program = process.env.TESSERA_BIN;
     if (!program) throw new Error("TESSERA_BIN has to name the server's program");
+    const [port, folder] = [await reservePorts(2 * NODES), join(this.folder, "nodes")];
+    this.#dev = spawn(program, [
+      "dev", "--no-demo", "--nodes", NODES, "--http-port", port, "--cluster-port", port + NODES, "--data-dir", folder,
+      "--admin-password", ADMINISTRATOR.password,
+    ]);
     let said = "";
-    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      const [port, folder] = [await freePorts(2 * NODES), join(this.folder, `nodes-${attempt}`)];
-      this.#dev = spawn(program, [
-        "dev", "--no-demo", "--nodes", NODES, "--http-port", port, "--cluster-port", port + NODES, "--data-dir", folder,
-        "--admin-password", ADMINISTRATOR.password,
-      ]);
-      said = "";
-      for (const output of [this.#dev.stdout, this.#dev.stderr]) output.on("data", (text) => (said += text));
-      await until("the cluster is ready", () => said.includes("is ready.") || this.#dev.exitCode !== null);
-      if (this.#dev.exitCode === null) {
-        this.nodes = JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8")).nodes;
-        return;
-      }
-    }
-    throw new Error(`tessera dev ended: ${said}`);
+    for (const output of [this.#dev.stdout, this.#dev.stderr]) output.on("data", (text) => (said += text));
+    await until("the cluster is ready", () => said.includes("is ready.") || this.#dev.exitCode !== null);
+    if (this.#dev.exitCode !== null) throw new Error(`tessera dev ended: ${said}`);
+    this.nodes = JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8")).nodes;
   }
 
   async #signIn() {
@@ -121,7 +91,7 @@ export class Cluster {
     for (const [name, value] of Object.entries(fields ?? {})) body.set(name, value);
     const headers = { Cookie: this.cookieLine, "X-CSRF-TOKEN": this.#session.csrf, "X-Forwarded-For": CLIENT };
     const reply = await fetch(node.http + path, fields ? { method: "POST", body, headers } : { headers });
-    return reply.json();
+    return reply.json().catch(() => Promise.reject(new Error(`${path}: status ${reply.status} without JSON`)));
   }
 
   /** The same for calls that answer in LinOTP's form; returns the value. */
@@ -140,9 +110,10 @@ export class Cluster {
     });
   }
 
-  /** Ends a node's process without a warning. */
-  kill(node) {
+  /** Ends a node's process without a warning. Waits for its port to close, because a dying process still accepts connections. */
+  async kill(node) {
     process.kill(node.pid, "SIGKILL");
+    await until(`node ${node.id} is dead`, async () => !(await answers(Number(new URL(node.http).port))));
   }
 
   /** Starts a node that was killed, and waits until it serves. */

@@ -1,9 +1,14 @@
 // The codes that a device shows: RFC 4226 and RFC 6238.
 
-import { createHmac } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
 
 const STEP = 30_000;
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+
+/** A fixed seed, which is different for each name. */
+export function seedOf(name, bytes = 20) {
+  return createHash("sha256").update(name).digest().subarray(0, bytes);
+}
 
 /** The code of an event-based token. */
 export function codeAt(seed, counter, digits = 6) {

@@ -1,12 +1,12 @@
 // An OpenLDAP server with people who do not exist.
 
 import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
 import { join } from "node:path";
 
 import { until } from "./cluster.js";
+import { answers, reservePorts } from "./ports.js";
+import { tool } from "./tools.js";
 
 export const BASE = "ou=people,dc=corp,dc=example";
 /** The account that may read. */
@@ -49,26 +49,10 @@ export async function openDirectory(folder, people) {
     entry(ACCOUNT.name, ["objectClass: organizationalRole", "objectClass: simpleSecurityObject", `userPassword: ${ACCOUNT.password}`]),
     ...people.map(person),
   ];
-  execFileSync("slapadd", ["-q", "-f", configuration], { input: entries.join("\n\n"), stdio: ["pipe", "ignore", "pipe"] });
-  const port = await freePort();
-  const server = spawn("slapd", ["-d", "0", "-h", `ldap://127.0.0.1:${port}`, "-f", configuration], { stdio: "ignore" });
+  execFileSync(tool("slapadd"), ["-q", "-f", configuration], { input: entries.join("\n\n"), stdio: ["pipe", "ignore", "pipe"] });
+  const port = await reservePorts(1);
+  const server = spawn(tool("slapd"), ["-d", "0", "-h", `ldap://127.0.0.1:${port}`, "-f", configuration], { stdio: "ignore" });
   process.on("exit", () => server.kill("SIGKILL"));
   await until("the directory listens", () => answers(port));
   return { address: `ldap://127.0.0.1:${port}`, stop: () => server.kill("SIGKILL") };
-}
-
-export async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  server.close();
-  await once(server, "close");
-  return port;
-}
-
-export async function answers(port) {
-  const socket = connect(port, "127.0.0.1");
-  const open = await once(socket, "connect").then(() => true, () => false);
-  socket.destroy();
-  return open;
 }

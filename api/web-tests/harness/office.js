@@ -1,8 +1,8 @@
 // People and tokens that do not exist.
 
-import { createHash, randomBytes } from "node:crypto";
+import { createHash } from "node:crypto";
 
-import { codeAt, codeNow } from "./code.js";
+import { codeAt, codeNow, seedOf } from "./code.js";
 
 export const REALM = "office";
 export const PIN = "1234";
@@ -76,7 +76,7 @@ export class Office {
 
   /** Makes a token and returns its seed. */
   async equip(type, serial, login, description = "") {
-    const seed = randomBytes(type === "motp" || type === "yubikey" ? 16 : 20);
+    const seed = seedOf(serial, type === "motp" || type === "yubikey" ? 16 : 20);
     const owner = login && { user: login, realm: REALM };
     await this.#cluster.call("/admin/init", {
       type, serial, description, pin: PIN, otpkey: seed.toString("hex"), ...owner,
