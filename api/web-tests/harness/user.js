@@ -29,8 +29,14 @@ export class User extends Administrator {
 
   /** The same without a page, which is quicker. */
   async isSignedIn(username, otp = "") {
-    await this.page.context().clearCookies();
-    await this.page.request.post(`${this.site}/selfservice/login`, { form: { username, password: PASSWORD, otp }, maxRedirects: 0 });
+    const context = this.page.context();
+    await context.clearCookies();
+    // By address: Playwright would ask the name server for the IPv6 address of `localhost` if /etc/hosts has none.
+    const address = this.site.replace("localhost", "127.0.0.1");
+    await this.page.request.post(`${address}/selfservice/login`, { form: { username, password: PASSWORD, otp }, maxRedirects: 0 });
+    const cookies = await context.cookies();
+    await context.clearCookies();
+    await context.addCookies(cookies.map((cookie) => ({ ...cookie, domain: "localhost" })));
     await this.page.goto(`${this.site}/selfservice/`);
   }
 
