@@ -49,7 +49,9 @@ fn replies_are_as_described() {
     let key = json(&arguments, folder.path())["key"].as_str().unwrap().to_owned();
     let seed = std::env::var("TESSERA_CONTRACT_SEED").unwrap_or_else(|_| SEED.to_owned());
     let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
-    let extent = seconds.as_deref().map_or(["--max-examples", EXAMPLES], |seconds| ["--max-time", seconds]);
+    // The phase `coverage` has no limit on its requests and takes minutes.
+    let fixed = vec!["--phases", "fuzzing", "--max-examples", EXAMPLES];
+    let extent = seconds.as_deref().map_or(fixed, |seconds| vec!["--max-time", seconds]);
     let output = Command::new("schemathesis")
         .current_dir(folder.path())
         // The order of Python's sets depends on this.
