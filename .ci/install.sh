@@ -75,7 +75,7 @@ install_nextest() {
 }
 
 install_for_servers() {
-    require oathtool:oathtool ykman:yubikey-manager openssl:openssl curl:curl script:bsdutils \
+    require oathtool:oathtool ykman:yubikey-manager openssl:openssl curl:curl script:bsdutils /bin/kill:procps \
         freeradius:freeradius aiosmtpd:python3-aiosmtpd slapd:slapd mariadbd:mariadb-server pgbouncer:pgbouncer \
         '/usr/lib/postgresql/*/bin/initdb:postgresql' "${SERVERS_PYTHON[@]}"
 }

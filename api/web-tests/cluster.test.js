@@ -14,7 +14,8 @@ const ROUNDS = 3;
 /** The column of the audit trail that says what was done. */
 const ACTION = 4;
 
-const cluster = await Cluster.start();
+// Without a majority a page waits for this long.
+const cluster = await Cluster.start({ commitTimeoutMs: 15_000 });
 const office = new Office(cluster);
 await office.open(ROUNDS);
 const balancer = await Balancer.start(cluster.nodes);

@@ -94,11 +94,11 @@ mod tests {
     use super::*;
 
     #[test]
-    #[ignore = "servers: needs mount, and root to run it"]
+    #[ignore = "deploy: needs mount, and root to run it"]
     fn a_filled_disk_takes_nothing_and_a_relieved_one_does() {
         let folder = tempfile::tempdir().unwrap();
         let disk = SmallDisk::mount(folder.path())
-            .expect("cannot mount a tmpfs: this test needs `mount` and root, run `./test servers` as root");
+            .expect("cannot mount a tmpfs: this test needs `mount` and root, `./test deploy` runs it so");
         disk.fill().unwrap();
         let path = folder.path().join("more");
         let full = fs::write(&path, [1; 8192]).unwrap_err();

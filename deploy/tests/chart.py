@@ -2,7 +2,7 @@
 """Checks the Helm chart: lint, rendering and the Kubernetes schemas for every file in `deploy/helm/tessera/ci`, and what the
 schemas cannot see. `chart.py readme` writes the table of values into the chart's README.
 
-Needs `helm` in the search path, and the packages PyYAML, jsonschema and kubernetes-validate (`./test` installs them).
+Needs `helm` in the search path, and the packages PyYAML, jsonschema and kubernetes-validate (`./test deploy` installs them).
 """
 
 import base64

@@ -80,6 +80,7 @@ class Nodes:
             http = {"LISTEN": f"{address}:7480", "PLAIN": "false", "CERTIFICATE_FILE": pem, "PRIVATE_KEY_FILE": key}
             settings = {f"TESSERA_HTTP_{name}": value for name, value in http.items()}
             settings["TESSERA_HTTP_COMPATIBILITY"] = "privacyidea,getsession"
+            settings["TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"] = "60000"
             for name, value in {"LISTEN": radius, "TLS_LISTEN": f"{address}:2083", "CLIENT_CA_FILE": self.ca}.items():
                 settings[f"TESSERA_RADIUS_{name}"] = value
             with (self.folder / f"{address}.log").open("w") as log:

@@ -35,12 +35,15 @@ export class Cluster {
   /** Id, address, process id and configuration of each node. */
   nodes = [];
   #dev;
+  #environment;
   /** Nodes that were started again. */
   #again = [];
   #session = { cookies: [], csrf: "" };
 
-  static async start() {
+  /** The long commit timeout keeps a slow machine from turning a request into a 503. */
+  static async start({ commitTimeoutMs = 60_000 } = {}) {
     const cluster = new Cluster();
+    cluster.#environment = { ...process.env, TESSERA_CLUSTER_COMMIT_TIMEOUT_MS: String(commitTimeoutMs) };
     // Also after a failure: the nodes end with the process that started them.
     process.on("exit", () => cluster.#abandon());
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => process.exit(1));
@@ -56,7 +59,7 @@ export class Cluster {
     this.#dev = spawn(program, [
       "dev", "--no-demo", "--nodes", NODES, "--http-port", port, "--cluster-port", port + NODES, "--data-dir", folder,
       "--admin-password", ADMINISTRATOR.password,
-    ]);
+    ], { env: this.#environment });
     let said = "";
     for (const output of [this.#dev.stdout, this.#dev.stderr]) output.on("data", (text) => (said += text));
     await until("the cluster is ready", () => said.includes("is ready.") || this.#dev.exitCode !== null);
@@ -121,6 +124,7 @@ export class Cluster {
     // It ends when its standard input closes, thus with this process.
     const server = spawn(process.env.TESSERA_BIN, ["server", "--stop-with-parent", "--config", node.config], {
       stdio: ["pipe", "ignore", "ignore"],
+      env: this.#environment,
     });
     this.#again.push(server);
     node.pid = server.pid;

@@ -32,6 +32,8 @@ class Program:
         self.path, self.folder = path, folder
         # The caller's variables could name another cluster or override the configuration.
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(folder)}
+        # A slow machine must not turn a request into a 503.
+        self.environment["TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"] = "60000"
 
     def run(self, *arguments: Any, **environment: str) -> str:
         """Runs a command that must succeed; returns its output."""

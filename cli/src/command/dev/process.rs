@@ -73,8 +73,8 @@ impl Children {
     }
 }
 
-/// The one key that may be the same for all nodes and that people trying things out want to change.
-const DISABLED_CONTROLLERS: &str = "TESSERA_HTTP_DISABLED_CONTROLLERS";
+/// The keys that may be the same for all nodes and that people trying things out want to change.
+const PASSED_ON: [&str; 2] = ["TESSERA_HTTP_DISABLED_CONTROLLERS", "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"];
 
 fn spawn(folder: &Folder, id: u16) -> anyhow::Result<Child> {
     let place = folder.node(id);
@@ -91,7 +91,7 @@ fn spawn(folder: &Folder, id: u16) -> anyhow::Result<Child> {
         .kill_on_drop(true);
     // A variable meant for one server must not give all nodes the same address.
     for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("TESSERA_") && name != DISABLED_CONTROLLERS {
+        if name.to_string_lossy().starts_with("TESSERA_") && !PASSED_ON.iter().any(|kept| name == *kept) {
             command.env_remove(name);
         }
     }
