@@ -25,7 +25,11 @@ impl From<Router> for Routes {
 
 impl Routes {
     /// Answers a request that came over a connection with this other end.
-    pub fn answer(&self, peer: SocketAddr, mut request: Request<Body>) -> impl Future<Output = Response> + use<> {
+    pub fn answer(
+        &self,
+        peer: SocketAddr,
+        mut request: Request<Body>,
+    ) -> impl Future<Output = Response> + use<> {
         request.extensions_mut().insert(ConnectInfo(peer));
         self.0.clone().oneshot(request).map(|Ok(reply)| reply)
     }

@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use futures::future::{Either, select};
+use futures::future::{BoxFuture, Either, select};
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use http::header::{CONNECTION, HeaderValue};
 use hyper::body::Incoming;
@@ -188,7 +188,19 @@ pub async fn serve(
 
 /// As [`serve`], but connections of these proxies start with a PROXY protocol header, and open requests have this long to
 /// finish at the end.
-pub async fn serve_behind(
+pub fn serve_behind(
+    proxies: &[Network],
+    drain_timeout: Duration,
+    listener: TcpListener,
+    tls: Option<Tls>,
+    routes: Routes,
+    serving: watch::Receiver<Serving>,
+) -> BoxFuture<'_, ()> {
+    // Boxed, so that hyper is compiled in this crate and not in the caller's, which is optimised less.
+    Box::pin(run(proxies, drain_timeout, listener, tls, routes, serving))
+}
+
+async fn run(
     proxies: &[Network],
     drain_timeout: Duration,
     listener: TcpListener,

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use arc_swap::ArcSwap;
+use futures::future::BoxFuture;
 use tessera_connectors::{Connectors, Outlook};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
@@ -78,7 +79,12 @@ impl Node {
     ///
     /// # Errors
     /// [`StartError`].
-    pub async fn start(config: NodeConfig) -> Result<Self, StartError> {
+    pub fn start(config: NodeConfig) -> BoxFuture<'static, Result<Self, StartError>> {
+        // Boxed, so that the node's tasks are compiled in this crate and not in each caller's.
+        Box::pin(Self::open(config))
+    }
+
+    async fn open(config: NodeConfig) -> Result<Self, StartError> {
         let node_keys = NodeKeys::new(ClusterKeys::load(&config.cluster.key_file)?);
         let tls = tls::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
         let metrics = NodeMetrics::new()?;

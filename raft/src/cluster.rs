@@ -19,6 +19,7 @@ use std::{
 };
 
 use arc_swap::ArcSwap;
+use futures::future::BoxFuture;
 use openraft::{Raft, ServerState};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
@@ -148,8 +149,9 @@ impl Store {
     /// # Errors
     /// When the configuration or the certificates are invalid, the disk has a problem, or the address is taken. The
     /// text is for operators.
-    pub async fn open(config: StoreConfig) -> Result<Self, OpenError> {
-        open::open(config).await
+    pub fn open(config: StoreConfig) -> BoxFuture<'static, Result<Self, OpenError>> {
+        // The body of an `async fn` is compiled in each crate that awaits it, and this one leads to all of openraft and tonic.
+        Box::pin(open::open(config))
     }
 
     /// Creates a new cluster with its first members. Exactly one node does this, once.

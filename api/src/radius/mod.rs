@@ -14,6 +14,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use rustls::RootCertStore;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -70,7 +71,12 @@ impl Radius {
     }
 
     /// Serves until told to stop; open requests then have this long to finish.
-    pub async fn serve(self, drain_timeout: Duration, mut serving: watch::Receiver<Serving>) {
+    pub fn serve(self, drain_timeout: Duration, serving: watch::Receiver<Serving>) -> BoxFuture<'static, ()> {
+        // Boxed, so that the server is compiled in this crate and not in the caller's, which is optimised less.
+        Box::pin(self.run(drain_timeout, serving))
+    }
+
+    async fn run(self, drain_timeout: Duration, mut serving: watch::Receiver<Serving>) {
         let Self { server, udp, tls } = self;
         tokio::select! {
             Some(()) = async { udp::serve(&server, Arc::new(udp?)).await; Some(()) } => {}

@@ -17,6 +17,7 @@ use self::world::World;
 const WORLDS: u32 = 200;
 const STEPS: usize = 60;
 
+#[expect(clippy::disallowed_methods, reason = "the environment only chooses which worlds the test draws")]
 fn number(variable: &str) -> Option<u32> {
     std::env::var(variable).ok().map(|text| text.parse().unwrap())
 }
