@@ -38,7 +38,7 @@ impl Node {
         let nodes = members.nodes.into_iter().map(|(status, _)| NodeFacts {
             id: status.id,
             is_voter: status.voter,
-            is_reachable: status.reachable,
+            is_reachable: status.is_live(),
             certificates: certificates::announced(&status.announcement),
             url: status.api_url,
         });

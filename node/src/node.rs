@@ -351,12 +351,21 @@ impl Node {
         if !status.running {
             return Err(Fatal::ReplicationStopped.into());
         }
+        if status.stalled {
+            return Err(NotReady::DiskStalled);
+        }
         // An election reaches all nodes at once, so a load balancer would have none left. Requests wait for its end.
         if (status.leader.is_none() || !status.quorum) && !status.electing {
             return Err(NotReady::NoLeader);
         }
         if !status.voters.contains(&status.node_id) {
             return Err(NotReady::NoVote);
+        }
+        if status.behind {
+            return Err(NotReady::Behind);
+        }
+        if !status.knows_time {
+            return Err(NotReady::NoTime);
         }
         match keys::check(&*self.store().view(), &self.keyring()) {
             KeyCheck::Match => Ok(()),

@@ -8,7 +8,8 @@ const CLOCK_ALARM_MS: u64 = 1000;
 /// What is wrong with a member's disk and clock, a sentence each that names the node.
 #[must_use]
 pub fn warnings(member: &NodeStatus) -> Vec<String> {
-    let warnings = Vitals::announced(&member.announcement).warnings();
+    let mut warnings = Vitals::announced(&member.announcement).warnings();
+    warnings.extend(member.stalled.then(|| "a write to its disk does not finish".to_owned()));
     warnings.into_iter().map(|warning| format!("node {}: {warning}", member.id)).collect()
 }
 

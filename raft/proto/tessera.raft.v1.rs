@@ -101,6 +101,9 @@ pub struct AppendRequest {
     /// On a stream: it only tells `committed`, and gets no reply.
     #[prost(bool, tag = "6")]
     pub is_notice: bool,
+    /// How long ago a majority last answered the sender; 0 when it does not tell.
+    #[prost(uint32, tag = "7")]
+    pub majority_age_ms: u32,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AppendReply {
@@ -376,6 +379,9 @@ pub struct NodeStatusReply {
     /// What the program says about itself beyond replication: which cluster keys it holds.
     #[prost(string, tag = "23")]
     pub announcement: ::prost::alloc::string::String,
+    /// Whether a write to its log does not finish.
+    #[prost(bool, tag = "24")]
+    pub stalled: bool,
 }
 /// Nested message and enum types in `NodeStatusReply`.
 pub mod node_status_reply {

@@ -27,6 +27,7 @@ use crate::{
     codec,
     election::{reached, server_metrics},
     fault::{self, Step},
+    health::Health,
     histogram::{self, Histogram},
     queue::{Bell, Reader, Refused, Writer, queue},
     transport::proto::{self, forward_reply::Reply},
@@ -167,7 +168,7 @@ impl Batcher {
         node: NodeId,
         raft: &Raft<TypeConfig>,
         clock: Arc<Clock>,
-        quorum_limit: Duration,
+        health: Arc<Health>,
     ) -> Self {
         let (queue, proposals) = queue(QUEUE);
         let turn = Arc::new(Mutex::default());
@@ -176,7 +177,7 @@ impl Batcher {
             node,
             raft: raft.clone(),
             clock,
-            quorum_limit,
+            health,
             proposals,
             turn: turn.clone(),
             counters: counters.clone(),
@@ -228,23 +229,11 @@ impl Batcher {
     }
 }
 
-/// Whether this leader was in touch with a majority within `limit`; `None` when it is not the leader.
-pub(crate) fn leads_with_quorum(raft: &Raft<TypeConfig>, limit: Duration) -> Option<bool> {
-    let metrics = server_metrics(raft);
-    if metrics.state != ServerState::Leader {
-        return None;
-    }
-    let voters = metrics.membership_config.membership().voter_ids().count();
-    let acknowledged = raft.data_metrics().borrow().millis_since_quorum_ack;
-    // A newly elected leader has heard nothing yet, but it has a majority of votes.
-    Some(voters == 1 || acknowledged.is_none_or(|millis| Duration::from_millis(millis) <= limit))
-}
-
 struct Worker {
     node: NodeId,
     raft: Raft<TypeConfig>,
     clock: Arc<Clock>,
-    quorum_limit: Duration,
+    health: Arc<Health>,
     proposals: Reader<Proposal>,
     turn: Arc<Mutex<()>>,
     counters: Arc<BatchCounters>,
@@ -257,7 +246,7 @@ impl Worker {
             // A node that leads right after its start may have a wrong clock.
             self.clock.agreed().await;
             let taken = self.take();
-            if leads_with_quorum(&self.raft, self.quorum_limit) != Some(true) {
+            if !self.health.may_propose() {
                 let leader = server_metrics(&self.raft).current_leader.filter(|leader| *leader != self.node);
                 for proposal in taken {
                     proposal.answer.send(Proposed::NotLeader(leader));

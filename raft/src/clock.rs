@@ -39,6 +39,10 @@ const SLEW_MS: i64 = 50;
 const STEP_MS: i64 = 2000;
 /// Most wall clocks must show such a difference for this long before the leader steps.
 const INSIST_MS: i64 = 10_000;
+/// At a cold start, how long the first leader waits for more clocks while those that it knows contradict each other.
+const TIE_BREAK_MS: i64 = 10_000;
+/// A reading with a longer round trip is too vague to count.
+const ROUND_TRIP_MAX_MS: i64 = 1000;
 
 /// An offset is what must be added to the monotonic clock.
 #[derive(Clone, Copy, Debug)]
@@ -75,6 +79,18 @@ struct Known {
     walls: BTreeMap<NodeId, Reading>,
     /// Since when most wall clocks have been further away than [`STEP_MS`]; `None` if they are not.
     insisting_since: Option<i64>,
+    /// Since when the first leader has been waiting for a clock that breaks a tie.
+    tied_since: Option<i64>,
+    /// Whether it gave up waiting, so that the cluster's time is a guess.
+    is_guess: bool,
+}
+
+/// The median of the voters' wall clocks.
+#[derive(Clone, Copy, Debug)]
+struct Median {
+    offset_ms: i64,
+    /// Whether the clocks that are still unknown could move it by more than [`STEP_MS`].
+    is_open: bool,
 }
 
 /// What decides between two clocks.
@@ -176,7 +192,7 @@ impl Clock {
 
     /// Notes the wall clock of another member; versions that do not report it send 0.
     pub(crate) fn note_wall(&self, member: NodeId, asked: i64, heard: i64, read: u64) {
-        if read != 0 {
+        if read != 0 && heard.saturating_sub(asked) <= ROUND_TRIP_MAX_MS {
             self.known().walls.insert(member, Reading::new(asked, heard, read));
         }
     }
@@ -200,8 +216,8 @@ impl Clock {
 
     fn prepare_at(&self, counted: i64, own: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) {
         let most = self.known().most(self.node, own, voters, counted, Reference::State(state));
-        if let Some(most) = most.filter(|_| !self.is_agreed()) {
-            self.offset_ms.store(most, Ordering::Relaxed);
+        if let Some(most) = most.filter(|most| !most.is_open && !self.is_agreed()) {
+            self.offset_ms.store(most.offset_ms, Ordering::Relaxed);
             self.agree();
         }
     }
@@ -218,7 +234,9 @@ impl Clock {
         known.led_by(self.node);
         let offset = self.offset_ms.load(Ordering::Relaxed);
         let reference = if self.is_agreed() { Reference::Offset(offset) } else { Reference::State(state) };
-        let Some(most) = known.most(self.node, own, voters, counted, reference) else {
+        let Some(Median { offset_ms: most, is_open }) =
+            known.most(self.node, own, voters, counted, reference)
+        else {
             // If the others run a version that does not report its clock, the leader has to trust its own.
             let since = *known.insisting_since.get_or_insert(counted);
             if self.is_agreed() || counted.saturating_sub(since) >= STEP_MS {
@@ -227,6 +245,13 @@ impl Clock {
             }
             return false;
         };
+        let is_first_reading = !self.is_agreed() || (known.is_guess && !is_open);
+        if is_first_reading {
+            if is_open && counted.saturating_sub(*known.tied_since.get_or_insert(counted)) < TIE_BREAK_MS {
+                return false;
+            }
+            known.is_guess = is_open;
+        }
         let difference = most.saturating_sub(offset);
         if difference.saturating_abs() <= STEP_MS {
             self.agree();
@@ -238,7 +263,7 @@ impl Clock {
             return true;
         }
         let since = *known.insisting_since.get_or_insert(counted);
-        if self.is_agreed() && counted.saturating_sub(since) < INSIST_MS {
+        if !is_first_reading && counted.saturating_sub(since) < INSIST_MS {
             return false;
         }
         tracing::warn!(difference_ms = difference, "the cluster's time steps to that of most nodes' clocks");
@@ -272,7 +297,7 @@ impl Known {
         voters: &BTreeSet<NodeId>,
         counted: i64,
         reference: Reference,
-    ) -> Option<i64> {
+    ) -> Option<Median> {
         let offset = |voter: &NodeId| {
             if *voter == node {
                 return Some(own);
@@ -293,7 +318,11 @@ impl Known {
                 earlier.saturating_add(counted).saturating_add(STEP_MS) < state
             }
         };
-        Some(if is_later { later } else { earlier })
+        let offset_ms = if is_later { later } else { earlier };
+        let is_close = |other: &&i64| other.saturating_sub(offset_ms).saturating_abs() <= STEP_MS;
+        let has_majority = offsets.iter().filter(is_close).count() > voters.len() / 2;
+        let is_proven = is_later && matches!(reference, Reference::State(_));
+        Some(Median { offset_ms, is_open: offsets.len() < voters.len() && !has_majority && !is_proven })
     }
 }
 
@@ -319,6 +348,8 @@ mod tests {
         clock: Clock,
         own: i64,
         others: Vec<i64>,
+        /// Voters that do not answer.
+        absent: u64,
         counted: i64,
     }
 
@@ -326,7 +357,7 @@ mod tests {
         fn new(own: i64, others: &[i64]) -> Self {
             let clock = Clock::new(1);
             clock.offset_ms.store(TRUE + own, Ordering::Relaxed);
-            Self { clock, own, others: others.to_vec(), counted: 5000 }
+            Self { clock, own, others: others.to_vec(), absent: 0, counted: 5000 }
         }
 
         fn error(&self) -> i64 {
@@ -340,7 +371,7 @@ mod tests {
                 let wall = u64::try_from(self.counted + TRUE + wrong).unwrap();
                 self.clock.note_wall(member, self.counted - 1, self.counted + 1, wall);
             }
-            let voters = voters(1 + u64::try_from(self.others.len()).unwrap());
+            let voters = voters(1 + self.absent + u64::try_from(self.others.len()).unwrap());
             self.clock.lead_at(self.counted, TRUE + self.own, &voters, UnixMillis(0))
         }
     }
@@ -359,6 +390,40 @@ mod tests {
             assert!(cluster.look());
             assert_eq!(cluster.error(), expected, "{own} {others:?}");
         }
+    }
+
+    #[test]
+    fn at_a_cold_start_a_third_clock_decides_between_two() {
+        for (own, second) in [(-DAY, 0), (0, -DAY), (DAY, 0), (0, DAY)] {
+            let mut cluster = Cluster { absent: 1, ..Cluster::new(own, &[second]) };
+            assert!(!cluster.look());
+            cluster.clock.prepare_at(cluster.counted, TRUE + own, &voters(3), UnixMillis(0));
+            assert!(!cluster.clock.is_agreed(), "{own} {second}");
+            (cluster.others, cluster.absent) = (vec![second, 0], 0);
+            assert!(cluster.look() && cluster.clock.is_agreed());
+            assert_eq!(cluster.error(), 0, "{own} {second}");
+        }
+    }
+
+    #[test]
+    fn without_a_third_clock_the_leader_guesses_and_is_corrected_at_once() {
+        let mut cluster = Cluster { absent: 1, ..Cluster::new(0, &[-DAY]) };
+        for _ in 0..20 {
+            cluster.look();
+        }
+        assert_eq!((cluster.clock.is_agreed(), cluster.error()), (true, -DAY));
+        (cluster.others, cluster.absent) = (vec![-DAY, 0], 0);
+        cluster.look();
+        assert_eq!(cluster.error(), 0);
+        cluster.others = vec![DAY, DAY];
+        cluster.look();
+        assert_eq!(cluster.error(), 0, "from then on the clocks have to insist");
+    }
+
+    #[test]
+    fn two_clocks_that_agree_need_no_third() {
+        let mut cluster = Cluster { absent: 1, ..Cluster::new(0, &[5]) };
+        assert!(cluster.look() && cluster.clock.is_agreed());
     }
 
     #[test]

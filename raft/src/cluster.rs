@@ -32,11 +32,12 @@ use tokio::{
 
 use crate::{
     barrier::ReadIndexes,
-    batcher::{Batcher, leads_with_quorum},
+    batcher::Batcher,
     checkpoint::{self, Comparison},
     clock::Clock,
     config::{StoreConfig, Timing},
     election::{Heard, is_running, reached, server_metrics},
+    health::Health,
     history::{History, HistoryReader},
     identity::OwnIdentity,
     level::FIRST_LEVEL,
@@ -105,6 +106,7 @@ struct Inner {
     log: LogReader,
     wal: Arc<WalMetrics>,
     heard: Arc<Heard>,
+    health: Arc<Health>,
     clock: Arc<Clock>,
     batcher: Batcher,
     read_indexes: ReadIndexes,
@@ -306,8 +308,8 @@ impl Store {
         let inner = &self.inner;
         let metrics = inner.raft.metrics().borrow().clone();
         let members = metrics.membership_config.membership();
-        let limit = Duration::from_millis(inner.timing.election_max_ms);
-        let in_touch = metrics.current_leader.is_some() && !inner.heard.silent_for(limit.saturating_mul(2));
+        // Borrowed within the expression below, it would stay locked while `is_behind` borrows it again.
+        let revision = inner.published.applied().borrow().revision.0;
         LocalStatus {
             node_id: inner.node,
             role: role(metrics.state),
@@ -315,12 +317,15 @@ impl Store {
             term: metrics.current_term,
             last_log_index: metrics.last_log_index.unwrap_or_default(),
             applied_index: metrics.last_applied.map_or(0, |id| id.index),
-            revision: inner.published.applied().borrow().revision.0,
+            revision,
             snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
             voters: members.voter_ids().collect(),
             members: members.nodes().map(|(id, info)| (*id, member(info))).collect(),
             joint: members.get_joint_config().len() > 1,
-            quorum: leads_with_quorum(&inner.raft, limit).unwrap_or(in_touch),
+            quorum: metrics.current_leader.is_some() && inner.health.has_quorum(),
+            stalled: inner.health.is_stalled(),
+            behind: inner.health.is_behind(),
+            knows_time: inner.clock.is_agreed(),
             electing: !metrics.state.is_leader() && inner.heard.electing(inner.commit_timeout),
             running: self.is_running(),
             checkpoint: inner.comparison.checkpoints.newest(),
@@ -353,7 +358,13 @@ impl Store {
             answers.push(node_status(id, member, voter, asked.await.ok().flatten()));
         }
         let head = answers.iter().map(|node| node.last_log_index).max().unwrap_or_default();
+        let leaders = answers.iter().filter(|node| node.role == Some(Role::Leader));
+        let newest_term = leaders.map(|node| node.term).max().unwrap_or_default();
         for node in &mut answers {
+            // A leader whose disk hangs does not learn that it has been replaced.
+            if node.role == Some(Role::Leader) && node.term < newest_term {
+                node.role = Some(Role::Follower);
+            }
             node.lag = if node.reachable { head.saturating_sub(node.applied_index) } else { 0 };
         }
         answers
@@ -525,6 +536,7 @@ fn own_reply(status: &LocalStatus, announcement: String) -> proto::NodeStatusRep
         diverged_from: status.diverged_from.clone(),
         level: status.supported_level,
         announcement,
+        stalled: status.stalled,
     }
 }
 
@@ -550,6 +562,7 @@ fn node_status(id: NodeId, member: Member, voter: bool, reply: Option<proto::Nod
         lag: 0,
         version: reply.version,
         reachable,
+        stalled: reply.stalled,
         checkpoint,
         diverged_from: reply.diverged_from,
         supported_level: if reachable { reply.level.max(FIRST_LEVEL) } else { 0 },

@@ -136,7 +136,7 @@ impl fmt::Debug for NodeTls {
 /// A new leader is elected after about `election_max_ms` plus 40 to 200.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// Time between two heartbeats; also the time limit of one replication request.
+    /// Time between two heartbeats.
     pub heartbeat_ms: u64,
     /// Time limit of a vote request.
     pub election_min_ms: u64,

@@ -2,7 +2,7 @@
 
 use std::{io, path::Path};
 
-use rustix::fs::statvfs;
+use rustix::{fs::statvfs, io::Errno};
 
 /// Below this a node does not start: what it writes while it opens its data would be cut off in the middle.
 pub(crate) const START_BYTES: u64 = 8 * 1024 * 1024;
@@ -14,6 +14,11 @@ pub struct DiskSpace {
     pub free: u64,
     /// Bytes of the whole disk.
     pub total: u64,
+}
+
+/// Whether the process or the machine has too many files open.
+pub(crate) fn lacks_files(error: &io::Error) -> bool {
+    matches!(Errno::from_io_error(error), Some(Errno::NFILE | Errno::MFILE))
 }
 
 impl DiskSpace {

@@ -4,6 +4,9 @@
 //! a moment would depose a healthy leader. Here, a node that has not heard from a leader for a little longer than
 //! `election_max` first asks all voters whether they miss the leader too. Only if a majority says yes does it start an
 //! election. Asking changes no node's term or vote, so it cannot weaken Raft's guarantees; it only delays elections.
+//!
+//! A node that is writing its log follows a leader or takes part in an election, so silence counts from the end of that write,
+//! plus an allowance for the other side's disk.
 
 use std::{
     collections::BTreeSet,
@@ -15,24 +18,28 @@ use std::{
 };
 
 use futures::{StreamExt, stream::FuturesUnordered};
-use openraft::{Raft, ServerState, metrics::RaftServerMetrics};
+use openraft::{Raft, ServerState, metrics::RaftServerMetrics, raft::VoteRequest};
 use tessera_core::state::StateRead;
 use tokio::{
     sync::watch,
     time::{Instant, sleep, sleep_until, timeout},
 };
+use tonic::Status;
 
 use crate::{
-    batcher::leads_with_quorum,
     clock::Clock,
     config::Timing,
+    health::Health,
     state_store::Published,
     transport::client::Peers,
     type_config::{LogId, Membership, NodeId, NodeInfo, TypeConfig, Vote},
+    wal::WalMetrics,
 };
 
 /// Random extra wait after `election_max`, so that nodes rarely stand at the same time.
 const JITTER_MS: std::ops::Range<u64> = 40..200;
+/// The longest that a candidate waits for votes.
+const VOTES_MAX: Duration = Duration::from_secs(10);
 /// What a hand-over may take besides waiting for leases to end.
 const HAND_OVER_MARGIN: Duration = Duration::from_millis(500);
 
@@ -133,21 +140,20 @@ pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> boo
         && configs.iter().all(|voters| voters.intersection(granted).count() > voters.len() / 2)
 }
 
-/// Whether this node would vote for `candidate`, whose log ends at `last`.
+/// Whether this node would vote for a candidate whose log ends at `last`.
+///
+/// The candidate need not be a voter in this node's list, which may have missed a change of members (Ongaro, "Consensus: Bridging
+/// Theory and Practice", 4.1). The leader's silence and the log keep removed nodes out.
 pub(crate) fn would_vote(
     raft: &Raft<TypeConfig>,
     heard: &Heard,
+    wal: &WalMetrics,
     timing: Timing,
-    candidate: NodeId,
     last: Option<LogId>,
 ) -> bool {
-    let metrics = server_metrics(raft);
-    let members = metrics.membership_config.membership();
-    // A node without members has not heard of the cluster yet, and cannot judge.
-    let is_voter = members.get_joint_config().is_empty() || members.voter_ids().any(|id| id == candidate);
-    metrics.state != ServerState::Leader
-        && is_voter
+    server_metrics(raft).state != ServerState::Leader
         && heard.silent_for(Duration::from_millis(timing.election_max_ms))
+        && wal.activity.busy_until() <= Some(Instant::now())
         && last_log(raft) <= last
 }
 
@@ -158,6 +164,7 @@ pub(crate) struct ElectionDriver {
     pub(crate) heard: Arc<Heard>,
     pub(crate) clock: Arc<Clock>,
     pub(crate) published: Arc<Published>,
+    pub(crate) wal: Arc<WalMetrics>,
     pub(crate) timing: Timing,
     pub(crate) node: NodeId,
 }
@@ -167,32 +174,46 @@ impl ElectionDriver {
         let election_max = Duration::from_millis(self.timing.election_max_ms);
         let mut not_before = Instant::now();
         let mut wait = if self.votes_alone().await { Duration::ZERO } else { election_max + jitter() };
+        let mut lost_rounds = 0;
         loop {
-            let due = self.heard.last_event().max(not_before) + wait;
+            let quiet_since = self.heard.last_event().max(not_before);
+            let due = self.wal.activity.busy_until().map_or(quiet_since, |busy| busy.max(quiet_since)) + wait;
             if due > Instant::now() {
                 sleep_until(due).await;
                 continue;
             }
+            let metrics = server_metrics(&self.raft);
+            if metrics.state == ServerState::Leader || !self.heard.silent_for(not_before.elapsed()) {
+                lost_rounds = 0;
+            }
             // Leaders, learners and removed nodes just look again later.
             not_before = Instant::now();
             wait = election_max + jitter();
-            let metrics = server_metrics(&self.raft);
             let members = metrics.membership_config.membership();
             if metrics.state == ServerState::Leader || !members.voter_ids().any(|id| id == self.node) {
                 continue;
             }
-            if self.would_win(members).await {
-                tracing::info!(node = self.node, "no leader was heard of, standing for election");
-                self.heard.election();
-                // The first batch may be made before anything else knows that this node leads.
-                let state = StateRead::time(&*self.published.state());
-                self.clock.prepare(&members.voter_ids().collect(), state);
-                if self.raft.trigger().elect().await.is_err() {
-                    return;
-                }
-            } else {
+            if !self.would_win(members).await {
                 // Asking costs little, so ask again soon.
                 wait = jitter();
+                continue;
+            }
+            tracing::info!(node = self.node, "no leader was heard of, standing for election");
+            self.heard.election();
+            if let Some(limit) = time_for_early_votes(self.timing, lost_rounds, self.wal.activity.allowance())
+            {
+                self.ask_for_votes_early(&metrics, limit).await;
+                if !self.heard.silent_for(election_max) {
+                    continue;
+                }
+                not_before = Instant::now();
+            }
+            lost_rounds += 1;
+            // The first batch may be made before anything else knows that this node leads.
+            let state = StateRead::time(&*self.published.state());
+            self.clock.prepare(&members.voter_ids().collect(), state);
+            if self.raft.trigger().elect().await.is_err() {
+                return;
             }
         }
     }
@@ -207,30 +228,50 @@ impl ElectionDriver {
     }
 
     async fn would_win(&self, members: &Membership) -> bool {
-        let mut granted = BTreeSet::from([self.node]);
-        if is_quorum(members, &granted) {
-            return true;
-        }
-        let last = last_log(&self.raft);
-        let limit = Duration::from_millis(self.timing.election_min_ms);
-        let others: BTreeSet<NodeId> = members.voter_ids().filter(|id| *id != self.node).collect();
-        let mut answers: FuturesUnordered<_> = others
-            .into_iter()
-            .filter_map(|id| members.get_node(&id).map(|info| (id, info.raft_addr.clone())))
-            .map(|(id, address)| async move {
-                (id, timeout(limit, self.peers.pre_vote(id, &address, last)).await)
-            })
-            .collect();
-        while let Some((id, answer)) = answers.next().await {
-            if let Ok(Ok(true)) = answer {
-                granted.insert(id);
-                if is_quorum(members, &granted) {
-                    return true;
-                }
-            }
-        }
-        false
+        let (last, limit) = (last_log(&self.raft), Duration::from_millis(self.timing.election_min_ms));
+        self.poll(members, limit, |id, address| self.peers.pre_vote(id, address, last)).await
     }
+
+    /// Lets the voters store their votes before the election begins.
+    ///
+    /// openraft drops a vote that takes longer than `election_min`, and a voter must sync it first. One that has stored the vote
+    /// repeats it at once. Only that second answer counts, for which the voter compares the logs again.
+    async fn ask_for_votes_early(&self, metrics: &ServerMetrics, limit: Duration) {
+        let vote = Vote::new(metrics.vote.leader_id.term.saturating_add(1), self.node);
+        let request = &VoteRequest::new(vote, last_log(&self.raft));
+        let ask = |id, address| async move {
+            self.peers.vote(id, address, request).await.map(|reply| reply.vote_granted)
+        };
+        self.poll(metrics.membership_config.membership(), limit, ask).await;
+    }
+
+    /// Asks all other voters at once; true as soon as a majority agrees.
+    async fn poll<'a, Answer: Future<Output = Result<bool, Status>>>(
+        &self,
+        members: &'a Membership,
+        limit: Duration,
+        ask: impl Fn(NodeId, &'a str) -> Answer,
+    ) -> bool {
+        let mut granted = BTreeSet::from([self.node]);
+        let others: BTreeSet<NodeId> = members.voter_ids().filter(|id| *id != self.node).collect();
+        let mut answers = FuturesUnordered::new();
+        for (id, info) in members.nodes().filter(|(id, _)| others.contains(id)) {
+            let answer = timeout(limit, ask(*id, &info.raft_addr));
+            answers.push(async move { matches!(answer.await, Ok(Ok(true))).then_some(*id) });
+        }
+        while !is_quorum(members, &granted) {
+            let Some(voter) = answers.next().await else { return false };
+            granted.extend(voter);
+        }
+        true
+    }
+}
+
+/// How long to wait for votes before an election; `None` if they are likely to come within openraft's own limit.
+fn time_for_early_votes(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
+    let usual = Duration::from_millis(timing.election_min_ms);
+    let longer = usual.saturating_mul(2_u32.saturating_pow(lost_rounds)).saturating_add(disk_allowance);
+    (lost_rounds > 0 || disk_allowance > usual).then_some(longer.min(VOTES_MAX))
 }
 
 /// Takes over at the request of the leader whose vote is `former`: calls elections without asking around until there is
@@ -268,14 +309,19 @@ pub(crate) async fn take_over(
 ///
 /// If its messages reach the followers but their answers are lost, its heartbeats would keep them from electing a
 /// leader that can commit. So it sends nothing for as long as they need to elect one, then tries again.
-pub(crate) async fn fall_silent(raft: Raft<TypeConfig>, peers: Arc<Peers>, timing: Timing) {
+pub(crate) async fn fall_silent(
+    raft: Raft<TypeConfig>,
+    peers: Arc<Peers>,
+    health: Arc<Health>,
+    timing: Timing,
+) {
     let election_max = Duration::from_millis(timing.election_max_ms);
     let tries = Duration::from_millis(timing.election_min_ms);
     let silence = election_max + tries + Duration::from_millis(JITTER_MS.end);
     let mut said = false;
     while is_running(&raft) {
         sleep(Duration::from_millis(timing.heartbeat_ms)).await;
-        if leads_with_quorum(&raft, election_max * 2) != Some(false) {
+        if !health.has_lost_majority() {
             said = false;
             continue;
         }
@@ -333,6 +379,21 @@ mod tests {
         check(&[&[1, 2, 3], &[3, 4, 5]], &[1, 2], false);
         check(&[&[1, 2, 3], &[3, 4, 5]], &[1, 3, 4], true);
         check(&[], &[1], false);
+    }
+
+    #[test]
+    fn every_lost_round_and_a_slow_disk_give_the_voters_more_time() {
+        for (lost_rounds, allowance_ms, expected_ms) in [
+            (0, 3, None),
+            (0, 1050, Some(1350)),
+            (1, 0, Some(600)),
+            (3, 0, Some(2400)),
+            (99, 0, Some(10_000)),
+        ] {
+            let time =
+                time_for_early_votes(Timing::default(), lost_rounds, Duration::from_millis(allowance_ms));
+            assert_eq!(time, expected_ms.map(Duration::from_millis), "{lost_rounds} {allowance_ms}");
+        }
     }
 
     #[test]

@@ -23,6 +23,7 @@ pub(crate) enum Step {
 
 /// What is wrong at the moment. The default is nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent switches")]
 struct Faults {
     /// Transactions are applied although what they had read has changed.
     skip_revision_check: bool,
@@ -34,6 +35,8 @@ struct Faults {
     clock_step_ms: i64,
     /// Every write to the log takes this much longer.
     sync_delay_ms: u64,
+    /// Writes to the log do not finish.
+    disk_hangs: bool,
     /// The disk of the log has no space left.
     disk_full: bool,
     /// A snapshot is made whenever this number changes.
@@ -64,9 +67,12 @@ pub(crate) fn clock_step_ms() -> i64 {
     current().clock_step_ms
 }
 
-/// A slow disk, or a full one.
+/// A slow disk, a hung one or a full one.
 pub(crate) fn before_write() -> io::Result<()> {
     take(Step::Write);
+    while current().disk_hangs {
+        pause(Duration::from_millis(20));
+    }
     let faults = current();
     pause(Duration::from_millis(faults.sync_delay_ms));
     if faults.disk_full { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
@@ -152,6 +158,7 @@ mod watched {
                 "report-before-flush-ms" => faults.report_before_flush_ms = positive,
                 "clock-step-ms" => faults.clock_step_ms = number,
                 "sync-delay-ms" => faults.sync_delay_ms = positive,
+                "disk-hangs" => faults.disk_hangs = true,
                 "disk-full" => faults.disk_full = true,
                 "snapshot" => faults.snapshot = positive,
                 "keep-entries" => faults.keep_entries = positive,

@@ -15,6 +15,7 @@ pub mod config;
 pub mod disk;
 mod election;
 mod fault;
+mod health;
 mod histogram;
 #[doc(hidden)]
 pub mod history;

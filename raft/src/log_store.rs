@@ -35,8 +35,9 @@ use crate::{
     },
 };
 
-/// Bytes of entries sent to a follower in one message; far below the limit of the transport.
-const READ_BUDGET: usize = 1024 * 1024;
+/// Bytes of entries sent to a follower in one message. The connection's keep-alive ping waits behind it, so a line must carry
+/// that much within two seconds.
+const READ_BUDGET: usize = 256 * 1024;
 /// What an entry occupies in a message besides its payload, roughly.
 const ENTRY_OVERHEAD: usize = 64;
 /// What a membership entry occupies, roughly.
@@ -255,6 +256,13 @@ impl LogReader {
     #[must_use]
     pub fn last_log_id(&self) -> Option<LogId> {
         locked(&self.cache).last()
+    }
+
+    /// Whether a later entry changes the members.
+    pub(crate) fn changes_members_after(&self, index: u64) -> bool {
+        let cache = locked(&self.cache);
+        let mut later = cache.range(index.saturating_add(1), u64::MAX);
+        later.any(|entry| matches!(entry.payload, EntryPayload::Membership(_)))
     }
 
     /// This node's vote, if it is later than that one. It is saved before a later leader changes the log.

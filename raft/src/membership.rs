@@ -30,7 +30,7 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 const HAND_OVER_ATTEMPTS: u32 = 3;
 /// How long to wait for a new leader between two attempts.
 const LEADERLESS: Duration = Duration::from_secs(1);
-/// How long the target of a hand-over may need to catch up.
+/// How long the target of a hand-over or a removal may need to catch up.
 const CATCH_UP: Duration = Duration::from_secs(1);
 /// A learner this close to the leader's log may become a voter.
 pub const PROMOTION_LAG: u64 = 100;
@@ -210,9 +210,10 @@ impl Membership {
             if voters.len() == 1 {
                 return Err(ClusterError::LastVoter(node));
             }
-            // It stays a learner for a moment, so that it learns of its removal and does not call elections.
             self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node]))).await?;
         }
+        // It stays a learner for a moment, so that it learns of its removal and does not call elections. It may be dead, though.
+        self.catches_up(node).await;
         self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node]))).await
     }
 
@@ -233,16 +234,19 @@ impl Membership {
 
     /// Completes a change that the former leader left half done. Call it on becoming leader.
     pub(crate) async fn complete_joint_change(&self) -> Result<(), ClusterError> {
-        let _one = self.changing.lock().await;
+        let one = self.changing.lock().await;
         let metrics = self.leading()?;
-        let members = metrics.membership_config.membership();
-        match members.get_joint_config().as_slice() {
-            [_, target] => {
-                tracing::info!(voters = ?target, "completing the change of members of the former leader");
-                self.change(ChangeMembers::ReplaceAllVoters(target.clone())).await
-            }
-            _ => Ok(()),
+        let [_, target] = metrics.membership_config.membership().get_joint_config().as_slice() else {
+            return Ok(());
+        };
+        if target.contains(&self.node) {
+            tracing::info!(voters = ?target, "completing the change of members of the former leader");
+            return self.change(ChangeMembers::ReplaceAllVoters(target.clone())).await;
         }
+        // With the last entry only in its own log, a leader that is being removed could neither vote nor stand again.
+        drop(one);
+        let successor = target.iter().min_by_key(|id| self.lag(**id).unwrap_or(u64::MAX));
+        self.transfer_leadership(*successor.ok_or(ClusterError::LastVoter(self.node))?).await
     }
 
     /// Moves the vote of one member to another in a single step, so that the cluster never temporarily needs a larger
@@ -314,14 +318,19 @@ impl Membership {
         self.hand_over(target, &address).await
     }
 
-    async fn hand_over(&self, target: NodeId, address: &str) -> Result<(), ClusterError> {
+    /// Waits briefly until a member has what is in the log now.
+    async fn catches_up(&self, member: NodeId) -> bool {
         let last = self.log.last_log_id();
         let mut data = self.raft.data_metrics();
         let caught_up = reached(&mut data, |metrics| {
-            let matching = metrics.replication.as_ref().and_then(|all| all.get(&target)).copied().flatten();
+            let matching = metrics.replication.as_ref().and_then(|all| all.get(&member)).copied().flatten();
             matching >= last
         });
-        if timeout(CATCH_UP, caught_up).await != Ok(true) {
+        timeout(CATCH_UP, caught_up).await == Ok(true)
+    }
+
+    async fn hand_over(&self, target: NodeId, address: &str) -> Result<(), ClusterError> {
+        if !self.catches_up(target).await {
             return Err(ClusterError::NotTakenOver(target));
         }
         timeout(CATCH_UP, self.peers.timeout_now(target, address))

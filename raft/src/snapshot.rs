@@ -13,12 +13,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::{
     codec::{CodecError, MembershipV1},
+    disk::lacks_files,
     type_config::{ClusterId, LogId},
     wal::sync_dir,
 };
@@ -187,11 +187,6 @@ impl SnapshotError {
     }
 }
 
-/// Whether the process or the machine has too many files open.
-pub(crate) fn lacks_files(error: &io::Error) -> bool {
-    matches!(Errno::from_io_error(error), Some(Errno::NFILE | Errno::MFILE))
-}
-
 fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> SnapshotError {
     move |source| SnapshotError::Io { action, path: path.to_owned(), source }
 }
@@ -266,6 +261,8 @@ impl SnapshotDir {
         for path in paths(&self.dir, EXTENSION)? {
             match SnapshotReader::open(&path, self.cluster) {
                 Ok(reader) => found.push(reader.file),
+                // Left out, a good snapshot would be deleted as a bad one.
+                Err(error) if error.is_passing() => return Err(error),
                 Err(error) => {
                     tracing::warn!(path = %path.display(), error = %error, "ignored a bad snapshot");
                 }

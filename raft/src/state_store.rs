@@ -5,7 +5,7 @@
 
 use std::io;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -81,6 +81,11 @@ impl Published {
     #[must_use]
     pub fn applied(&self) -> watch::Receiver<Applied> {
         self.applied.subscribe()
+    }
+
+    /// Index of the newest applied entry.
+    pub(crate) fn applied_index(&self) -> Option<u64> {
+        self.applied.borrow().log_id.map(|id| id.index)
     }
 
     /// The newest snapshot of this node.
@@ -277,6 +282,23 @@ async fn beside_requests<T: Send + 'static>(
     }
 }
 
+/// Repeats work on a snapshot while it lacks space or file handles and the store is open. An error would end the node.
+fn until_possible<T>(
+    open: &Weak<Published>,
+    verb: &str,
+    work: impl Fn() -> Result<T, SnapshotError>,
+) -> Result<T, SnapshotError> {
+    loop {
+        match work() {
+            Err(error) if error.is_passing() && open.strong_count() > 0 => {
+                tracing::warn!(error = %reason(&error), "no snapshot could be {verb}, it will be tried again");
+                fault::pause(SNAPSHOT_PAUSE);
+            }
+            done => return done,
+        }
+    }
+}
+
 /// openraft's description of a snapshot file.
 pub(crate) fn snapshot_of(file: SnapshotFile) -> Snapshot<TypeConfig> {
     let header = &file.header;
@@ -308,16 +330,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             (self.snapshots.clone(), self.last_applied, self.membership.clone());
         let open = Arc::downgrade(&self.published);
         let file = beside_requests(ErrorVerb::Write, move || {
-            loop {
-                match state_file::store(&snapshots, &state, last_applied, &membership) {
-                    // An error here would end the node, which can do without a snapshot for a long time.
-                    Err(error) if error.is_passing() && open.strong_count() > 0 => {
-                        tracing::warn!(error = %reason(&error), "no snapshot could be made, it will be tried again");
-                        fault::pause(SNAPSHOT_PAUSE);
-                    }
-                    done => return done,
-                }
-            }
+            until_possible(&open, "made", || state_file::store(&snapshots, &state, last_applied, &membership))
         })
         .await?;
         let counters = &self.published.snapshots;
@@ -368,7 +381,9 @@ impl RaftStateMachine<TypeConfig> for StateStore {
         snapshot: Box<SnapshotFile>,
     ) -> Result<(), StorageError> {
         let (snapshots, file, level) = (self.snapshots.clone(), (*snapshot).clone(), self.supported_level);
-        let loaded = blocking(ErrorVerb::Read, move || state_file::load(&snapshots, &file, level)).await?;
+        let open = Arc::downgrade(&self.published);
+        let load = move || until_possible(&open, "read", || state_file::load(&snapshots, &file, level));
+        let loaded = blocking(ErrorVerb::Read, load).await?;
         // The state is replaced completely; nothing of the old one survives.
         let old = std::mem::take(&mut self.state);
         (self.state, self.last_applied, self.membership) = loaded;

@@ -52,8 +52,14 @@ pub struct LocalStatus {
     pub members: BTreeMap<u64, Member>,
     /// Whether a change of members is half done.
     pub joint: bool,
-    /// Whether the node is in touch: as the leader with a majority, otherwise with the leader.
+    /// Whether the node is in touch: as the leader with a majority, otherwise with a leader that has one.
     pub quorum: bool,
+    /// Whether a write to its log has been running for half the commit timeout.
+    pub stalled: bool,
+    /// Whether its state lags half the commit timeout or more behind the leader's, or has not caught up since the start.
+    pub behind: bool,
+    /// Whether it knows the cluster's time.
+    pub knows_time: bool,
     /// Whether a majority is replacing a leader that this node lost less than the commit timeout ago.
     pub electing: bool,
     /// Whether Raft is still running; it stops for good when the disk fails.
@@ -91,6 +97,8 @@ pub struct NodeStatus {
     pub version: String,
     /// Whether it answered within a second.
     pub reachable: bool,
+    /// See [`LocalStatus::stalled`].
+    pub stalled: bool,
     /// The newest digest of its state.
     pub checkpoint: Option<StateCheckpoint>,
     /// Members whose state, it reports, differed from its own at the last comparison. Any entry is an alarm.
@@ -103,6 +111,14 @@ pub struct NodeStatus {
     pub api_url: String,
     /// What it announces about itself, see [`crate::cluster::Store::announce`]; empty when it did not answer.
     pub announcement: String,
+}
+
+impl NodeStatus {
+    /// Whether a majority can count on it: it answers, and its disk works.
+    #[must_use]
+    pub const fn is_live(&self) -> bool {
+        self.reachable && !self.stalled
+    }
 }
 
 /// Numbers for monitoring. Counters count from the start of the node.

@@ -151,7 +151,7 @@ impl Members {
             status.voter && (status.id == node || !matches!(condition, Condition::Leaving(_)))
         };
         let voters = self.nodes.iter().filter(counts).map(|(status, _)| status.id).collect();
-        let live = self.nodes.iter().filter(|(status, _)| status.reachable).map(|(status, _)| status.id);
+        let live = self.nodes.iter().filter(|(status, _)| status.is_live()).map(|(status, _)| status.id);
         plan::removal(&voters, &live.collect(), node)
     }
 }
@@ -214,10 +214,10 @@ impl Node {
     }
 }
 
-/// The voters, and the members that answer.
+/// The voters, and the members that answer and can write.
 fn votes(answers: &[NodeStatus]) -> (BTreeSet<u64>, BTreeSet<u64>) {
     let voters = answers.iter().filter(|status| status.voter).map(|status| status.id).collect();
-    let live = answers.iter().filter(|status| status.reachable).map(|status| status.id).collect();
+    let live = answers.iter().filter(|status| status.is_live()).map(|status| status.id).collect();
     (voters, live)
 }
 

@@ -25,7 +25,7 @@ impl Watch {
         for status in answers {
             let id = status.id;
             let close = self.lag.get(&id).copied().flatten().is_some_and(|lag| lag < PROMOTION_LAG);
-            keep(&mut self.healthy_since, id, now, status.reachable && close);
+            keep(&mut self.healthy_since, id, now, status.is_live() && close);
             keep(&mut self.silent_since, id, now, !status.reachable);
         }
     }
@@ -69,6 +69,7 @@ mod tests {
             lag: 0,
             version: String::new(),
             reachable,
+            stalled: false,
             raft_addr: String::new(),
             api_url: String::new(),
             supported_level: 1,

@@ -66,6 +66,15 @@ pub enum NotReady {
     /// No leader is known or about to be elected, or the leader has lost its majority.
     #[error("no leader with a majority is known")]
     NoLeader,
+    /// A write to its log does not finish.
+    #[error("a write to the node's disk does not finish")]
+    DiskStalled,
+    /// Its state is too far behind the leader's.
+    #[error("the node is catching up with the leader")]
+    Behind,
+    /// It has just started, or the clocks of the nodes contradict each other at a cold start.
+    #[error("the cluster's time is not known yet")]
+    NoTime,
     /// The first start of the cluster is not complete, or the node has not caught up with it.
     #[error("the first start of the cluster is not complete on this node")]
     FirstStart,

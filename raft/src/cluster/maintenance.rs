@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use openraft::{Raft, ServerState};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
-use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
 use super::Inner;
 use crate::{
@@ -35,6 +35,8 @@ const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 const FIRST_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
 /// A state that is less ahead of the cluster's time is left alone: it will be right in that time.
 const AHEAD_MS: u64 = 2000;
+/// Between two attempts to complete a change of members.
+const CHANGE_RETRY: Duration = Duration::from_secs(1);
 /// How often the snapshot policy is looked at.
 const SNAPSHOT_INTERVAL: Duration = Duration::from_secs(1);
 /// Followers wait up to this long, by their node id, so that not all nodes make their snapshot at once.
@@ -279,6 +281,11 @@ async fn complete_changes(parts: Arc<Parts>) {
     while reached(&mut metrics, |metrics| metrics.state == ServerState::Leader).await {
         if let Err(error) = parts.membership.complete_joint_change().await {
             tracing::warn!(error = %error, "cannot complete the change of members");
+            sleep(CHANGE_RETRY).await;
+            if !is_running(&parts.raft) {
+                return;
+            }
+            continue;
         }
         if !reached(&mut metrics, |metrics| metrics.state != ServerState::Leader).await {
             return;

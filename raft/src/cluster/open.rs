@@ -6,7 +6,6 @@ use std::{
     net::SocketAddr,
     path::PathBuf,
     sync::{Arc, Mutex},
-    time::Duration,
 };
 
 use arc_swap::ArcSwap;
@@ -24,6 +23,7 @@ use crate::{
     disk::{DiskSpace, START_BYTES},
     election::{self, ElectionDriver, Heard},
     fault,
+    health::Health,
     history::{History, HistoryError},
     identity::{IdentityError, OwnIdentity},
     job::keep_at,
@@ -37,7 +37,8 @@ use crate::{
     state_store::{HistorySink, Published, StateStore},
     status::Member,
     transport::{
-        client::{Network, Peers},
+        Network,
+        client::Peers,
         forward::Forwarder,
         joining::JoinQueue,
         server::{self, Service},
@@ -203,6 +204,7 @@ struct Foundation {
     raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
     clock: Arc<Clock>,
+    health: Arc<Health>,
     snapshots: SnapshotDir,
     published: Arc<Published>,
     history: Arc<History>,
@@ -224,13 +226,16 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
     let server = server::server(&config).map_err(|error| OpenError::Certificates(error.into()))?;
     let levels = Levels::new(config.format_level, disk.published.clone());
     let clock = Arc::new(Clock::new(config.node_id));
-    let peers = Arc::new(Peers::new(&config, cluster, disk.own.clone(), levels, clock.clone()));
+    let health = Arc::new(Health::new(&config, disk.wal.clone(), disk.published.clone()));
+    let peers =
+        Arc::new(Peers::new(&config, cluster, disk.own.clone(), levels, clock.clone(), health.clone()));
     let sender = peers.clone();
     disk.log.send_ahead_by(Box::new(move |request| sender.send_ahead(request)));
     let network = Network { peers: peers.clone(), log: disk.reader.clone() };
     let raft = Raft::new(config.node_id, raft_config(&config)?, network, disk.log, disk.state)
         .await
         .map_err(|error: Fatal<NodeId>| OpenError::Raft(error.to_string()))?;
+    health.follow(raft.server_metrics());
     let (store, service) = assemble(
         Foundation {
             own: disk.own,
@@ -240,6 +245,7 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
             raft,
             peers,
             clock,
+            health,
             snapshots: disk.snapshots,
             published: disk.published,
             history: disk.history,
@@ -258,11 +264,10 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
 
 /// Puts the parts together and starts their tasks.
 fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
-    let Foundation { own, config, runtime, raft, peers, clock, published, history, log, .. } = base;
+    let Foundation { own, config, runtime, raft, peers, clock, health, published, history, log, .. } = base;
     let (node, timing) = (config.node_id, config.timing);
-    let heard = Arc::new(Heard::new());
-    let quorum_limit = Duration::from_millis(timing.election_max_ms);
-    let batcher = Batcher::start(node, &raft, clock.clone(), quorum_limit);
+    let (heard, announcement) = (Arc::new(Heard::new()), Arc::new(ArcSwap::default()));
+    let batcher = Batcher::start(node, &raft, clock.clone(), health.clone());
     peers.follow(batcher.backlog());
     let forwarder = Arc::new(Forwarder::new(peers.clone(), runtime.handle.clone()));
     let own_reads = ReadIndexes::of_leader(&raft);
@@ -273,7 +278,6 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         Arc::new(Membership::new(node, timing, raft.clone(), batcher.clone(), log.clone(), peers.clone()));
     let (joining, join_requests) = JoinQueue::new();
     let comparison = Comparison::new(node, raft.clone(), peers.clone(), proposer.clone());
-    let announcement = Arc::new(ArcSwap::default());
     let service = Service {
         raft: raft.clone(),
         cluster,
@@ -285,6 +289,8 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         membership: membership.clone(),
         joining,
         heard: heard.clone(),
+        health: health.clone(),
+        wal: base.wal.clone(),
         clock: clock.clone(),
         batcher: batcher.clone(),
         read_indexes: own_reads,
@@ -314,35 +320,39 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         log,
         wal: base.wal,
         heard,
+        health,
         clock,
         batcher,
         read_indexes,
         sessions,
         membership,
         comparison,
-        forwarder: forwarder.clone(),
+        forwarder,
         counters: CommitCounters::default(),
         announcement,
         runtime,
     };
-    start_drivers(&inner);
-    maintenance::start(&inner, &config, &forwarder, &proposer);
+    start_drivers(&inner, &config, &proposer);
     (Store { inner: Arc::new(inner) }, service)
 }
 
-/// Starts what stands for election, and what completes the history.
-fn start_drivers(inner: &Inner) {
+/// Starts elections, the repair of the history and the periodic jobs.
+fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
     let driver = ElectionDriver {
         raft: inner.raft.clone(),
         peers: inner.peers.clone(),
         heard: inner.heard.clone(),
         clock: inner.clock.clone(),
         published: inner.published.clone(),
+        wal: inner.wal.clone(),
         timing: inner.timing,
         node: inner.node,
     };
     vital::spawn(&inner.raft, driver.run());
-    vital::spawn(&inner.raft, election::fall_silent(inner.raft.clone(), inner.peers.clone(), inner.timing));
+    vital::spawn(
+        &inner.raft,
+        election::fall_silent(inner.raft.clone(), inner.peers.clone(), inner.health.clone(), inner.timing),
+    );
     let repair = HistoryRepair {
         node: inner.node,
         raft: inner.raft.clone(),
@@ -351,4 +361,5 @@ fn start_drivers(inner: &Inner) {
         history: inner.history.clone(),
     };
     tokio::spawn(keep_at("repair of the audit trail", move || repair.clone().run()));
+    maintenance::start(inner, config, &inner.forwarder, proposer);
 }

@@ -1,34 +1,22 @@
-//! The client side of the transport: channels to the peers, and openraft's network on top of them.
+//! The client side of the transport: channels to the peers, and the calls on them.
 
 use std::{
     collections::BTreeMap,
-    fs::File,
-    future::Future,
-    io::{self, Read},
     sync::{Arc, Mutex, OnceLock},
-    time::Duration,
 };
 
-use bytes::Bytes;
-use openraft::{
-    AnyError, ErrorSubject, ErrorVerb, OptionalSend, Snapshot, StorageIOError,
-    error::{Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable},
-    network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory},
-    raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse},
-};
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
 use tessera_core::secret::SecretText;
-use tokio::sync::{mpsc, watch};
-use tokio_stream::wrappers::ReceiverStream;
+use tokio::sync::watch;
 use tonic::{
     Code, Status,
     transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity},
 };
 
 use super::{
-    CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, SNAPSHOT_FRAME, convert, header, member_name, node_name,
+    CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, convert, header, member_name, node_name,
     proto::{self, raft_client::RaftClient, store_client::StoreClient},
     replicate::{Line, Lines, Replied},
-    required,
 };
 use crate::lock::locked;
 use crate::{
@@ -36,29 +24,23 @@ use crate::{
     clock::{Clock, counted},
     config::StoreConfig,
     election::reached,
+    health::Health,
     identity::OwnIdentity,
     level::Levels,
-    log_store::LogReader,
-    snapshot::lacks_files,
     status::Member,
-    type_config::{ClusterId, LogId, NodeId, NodeInfo, TypeConfig, Vote},
+    type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote},
 };
 
 /// Flow control window of one stream; a batch must fit into it without waiting for the receiver.
 const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 /// Flow control window of one connection.
 const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
-/// Waits between attempts to reach a node that does not answer.
-const BACKOFF_MIN: Duration = Duration::from_millis(50);
-const BACKOFF_MAX: Duration = Duration::from_secs(1);
-
-type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, NodeInfo, E>;
 
 /// The two connections to a peer: a heartbeat must not wait behind a snapshot frame.
 #[derive(Clone, Debug)]
-struct PeerChannels {
-    raft: RaftClient<Channel>,
-    store: StoreClient<Channel>,
+pub(super) struct PeerChannels {
+    pub(super) raft: RaftClient<Channel>,
+    pub(super) store: StoreClient<Channel>,
 }
 
 /// Opens and keeps the connections to the other nodes.
@@ -74,6 +56,7 @@ pub(crate) struct Peers {
     own: Arc<OwnIdentity>,
     /// Receives the wall clocks of the other nodes.
     clock: Arc<Clock>,
+    health: Arc<Health>,
     /// While this node takes over leadership: the vote of the leader that hands over.
     handed_over_by: Mutex<Option<Vote>>,
     /// While true, this node sends no entries and no heartbeats.
@@ -97,11 +80,13 @@ impl Peers {
         own: Arc<OwnIdentity>,
         levels: Levels,
         clock: Arc<Clock>,
+        health: Arc<Health>,
     ) -> Self {
         Self {
             cluster,
             own,
             clock,
+            health,
             handed_over_by: Mutex::default(),
             silent: watch::Sender::new(false),
             cluster_name: config.cluster_id.clone(),
@@ -125,9 +110,55 @@ impl Peers {
     /// Sends an entry of this leader while its own disk still writes it.
     pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
         if !*self.silent.borrow() {
-            let request = convert::append_to_proto(proto::Header::default(), request);
+            let request = self.append_request(proto::Header::default(), request);
             self.lines.send_ahead(&request, |member| self.header(member));
         }
+    }
+
+    fn append_request(
+        &self,
+        header: proto::Header,
+        rpc: AppendEntriesRequest<TypeConfig>,
+    ) -> proto::AppendRequest {
+        let majority_age_ms = u32::try_from(self.health.majority_age().as_millis()).unwrap_or(u32::MAX);
+        proto::AppendRequest { majority_age_ms, ..convert::append_to_proto(header, rpc) }
+    }
+
+    /// Sends entries or a heartbeat on a member's line.
+    pub(super) async fn append(
+        &self,
+        target: NodeId,
+        line: &Line,
+        mut client: RaftClient<Channel>,
+        rpc: AppendEntriesRequest<TypeConfig>,
+    ) -> Result<AppendEntriesResponse<NodeId>, Status> {
+        let request = self.append_request(self.header(target), rpc);
+        let more_follows = self.backlog.get().is_some_and(Backlog::is_waiting);
+        let reply = line.append(&self.lines, &mut client, request, more_follows).await?;
+        let Some(Replied { reply, asked }) = reply else { return Ok(AppendEntriesResponse::Success) };
+        self.clock.note_wall(target, asked, counted(), reply.wall_clock);
+        let reply = convert::append_reply_from_proto(&reply)?;
+        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
+            self.health.accepted_by(target);
+        }
+        Ok(reply)
+    }
+
+    /// Asks the target for its vote.
+    pub(crate) async fn vote(
+        &self,
+        target: NodeId,
+        address: &str,
+        rpc: &VoteRequest<NodeId>,
+    ) -> Result<VoteResponse<NodeId>, Status> {
+        let mut request = convert::vote_to_proto(self.header(target), rpc);
+        request.hand_over = locked(&self.handed_over_by).map(Into::into);
+        let reply =
+            convert::vote_reply_from_proto(self.raft(target, address)?.vote(request).await?.get_ref())?;
+        if reply.vote_granted {
+            self.health.accepted_by(target);
+        }
+        Ok(reply)
     }
 
     pub(crate) fn header(&self, to: NodeId) -> proto::Header {
@@ -146,17 +177,13 @@ impl Peers {
         self.silent.send_replace(silent);
     }
 
-    async fn silence_ended(&self) {
+    pub(super) async fn silence_ended(&self) {
         // The sender lives as long as `self`.
         let _ = reached(&mut self.silent.subscribe(), |silent| !*silent).await;
     }
 
-    fn handed_over_by(&self) -> Option<Vote> {
-        *locked(&self.handed_over_by)
-    }
-
     /// Logs that a node refuses this one: openraft would only say that it cannot be reached.
-    fn note(&self, target: NodeId, status: &Status) {
+    pub(super) fn note(&self, target: NodeId, status: &Status) {
         if status.code() != Code::FailedPrecondition {
             return;
         }
@@ -168,7 +195,11 @@ impl Peers {
     }
 
     /// The connections to a node, opened with the first message. Must be called on the runtime of Raft.
-    fn channels(&self, target: NodeId, address: &str) -> Result<PeerChannels, tonic::transport::Error> {
+    pub(super) fn channels(
+        &self,
+        target: NodeId,
+        address: &str,
+    ) -> Result<PeerChannels, tonic::transport::Error> {
         let mut channels = locked(&self.channels);
         if let Some((known, peer)) = channels.get(&target)
             && known == address
@@ -290,170 +321,5 @@ impl Peers {
     ) -> Result<tonic::Streaming<proto::HistoryRows>, Status> {
         let request = proto::FetchHistoryRequest { header: Some(self.header(target)), first, last };
         Ok(self.store(target, address)?.fetch_history(request).await?.into_inner())
-    }
-}
-
-/// Hands openraft the connections of [`Peers`].
-#[derive(Clone, Debug)]
-pub(crate) struct Network {
-    pub(crate) peers: Arc<Peers>,
-    pub(crate) log: LogReader,
-}
-
-impl RaftNetworkFactory<TypeConfig> for Network {
-    type Network = Connection;
-
-    async fn new_client(&mut self, target: NodeId, node: &NodeInfo) -> Connection {
-        let channels = self.peers.channels(target, &node.raft_addr);
-        if let Err(error) = &channels {
-            tracing::error!(node = target, address = node.raft_addr, error = %error, "cannot use the address of a member");
-        }
-        let Self { peers, log } = self.clone();
-        Connection { target, peers, log, channels: channels.ok(), line: Line::to(target) }
-    }
-}
-
-/// openraft's connection to one peer.
-pub(crate) struct Connection {
-    target: NodeId,
-    peers: Arc<Peers>,
-    log: LogReader,
-    /// `None` when the address is invalid.
-    channels: Option<PeerChannels>,
-    line: Line,
-}
-
-impl Connection {
-    fn unreachable(&self, status: &Status) -> Unreachable {
-        self.peers.note(self.target, status);
-        Unreachable::new(status)
-    }
-
-    fn peer(&self) -> Result<PeerChannels, Unreachable> {
-        self.channels.clone().ok_or_else(unusable)
-    }
-}
-
-fn unusable() -> Unreachable {
-    Unreachable::new(&io::Error::other("the address of the node cannot be used"))
-}
-
-fn malformed<E: std::error::Error>(status: &Status) -> RpcError<E> {
-    RPCError::Network(NetworkError::new(status))
-}
-
-impl RaftNetwork<TypeConfig> for Connection {
-    async fn append_entries(
-        &mut self,
-        rpc: AppendEntriesRequest<TypeConfig>,
-        _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
-        self.peers.silence_ended().await;
-        // openraft does not stop a deposed leader's tasks. They may have read its successor's entries, and a member that is still
-        // in the old term would put those behind entries that the successor never had. This reply ends the task.
-        if let Some(later) = self.log.vote_after(rpc.vote) {
-            return Ok(AppendEntriesResponse::HigherVote(later));
-        }
-        let request = convert::append_to_proto(self.peers.header(self.target), rpc);
-        let client = &mut self.channels.as_mut().ok_or_else(unusable)?.raft;
-        let more_follows = self.peers.backlog.get().is_some_and(Backlog::is_waiting);
-        let reply = self.line.append(&self.peers.lines, client, request, more_follows).await;
-        let reply = reply.map_err(|status| self.unreachable(&status))?;
-        let Some(Replied { reply, asked }) = reply else { return Ok(AppendEntriesResponse::Success) };
-        self.peers.clock.note_wall(self.target, asked, counted(), reply.wall_clock);
-        convert::append_reply_from_proto(&reply).map_err(|status| malformed(&status))
-    }
-
-    async fn vote(
-        &mut self,
-        rpc: VoteRequest<NodeId>,
-        _option: RPCOption,
-    ) -> Result<VoteResponse<NodeId>, RpcError> {
-        let mut request = convert::vote_to_proto(self.peers.header(self.target), &rpc);
-        request.hand_over = self.peers.handed_over_by().map(Into::into);
-        let reply = self.peer()?.raft.vote(request).await.map_err(|status| self.unreachable(&status))?;
-        convert::vote_reply_from_proto(reply.get_ref()).map_err(|status| malformed(&status))
-    }
-
-    async fn full_snapshot(
-        &mut self,
-        vote: Vote,
-        snapshot: Snapshot<TypeConfig>,
-        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
-        _option: RPCOption,
-    ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
-        let mut client = self.peer()?.store;
-        let file = File::open(&snapshot.snapshot.path).map_err(|error| unread(&error))?;
-        let bytes = file.metadata().map_err(|error| unread(&error))?.len();
-        let start = proto::snapshot_frame::Start {
-            header: Some(self.peers.header(self.target)),
-            vote: Some(vote.into()),
-            bytes,
-        };
-        let (sender, frames) = mpsc::channel(4);
-        // A read error ends the stream early, which the receiver notices.
-        let reader = tokio::task::spawn_blocking(move || send_file(file, start, &sender));
-        let sent = tokio::select! {
-            closed = cancel => return Err(closed.into()),
-            sent = client.snapshot(ReceiverStream::new(frames)) => sent,
-        };
-        if let Ok(Err(error)) = reader.await {
-            return Err(unread(&error));
-        }
-        let reply = sent.map_err(|status| self.unreachable(&status))?.into_inner();
-        let vote = required(reply.vote, "vote").map_err(|status| NetworkError::new(&status))?;
-        Ok(SnapshotResponse::new(vote.into()))
-    }
-
-    fn backoff(&self) -> Backoff {
-        let doubled = |wait: &Duration| Some((*wait * 2).min(BACKOFF_MAX));
-        Backoff::new(std::iter::successors(Some(BACKOFF_MIN), doubled))
-    }
-}
-
-/// What openraft is told about a snapshot that cannot be read. An error of storage ends the node, which is right for a broken
-/// disk. Without a free file handle the leader can still serve, so it tries again as for a member that is away.
-fn unread(error: &io::Error) -> StreamingError<TypeConfig, Fatal<NodeId>> {
-    if lacks_files(error) {
-        tracing::warn!(%error, "the snapshot cannot be opened for a member, it will be tried again");
-        return Unreachable::new(error).into();
-    }
-    let failed = StorageIOError::new(ErrorSubject::Snapshot(None), ErrorVerb::Read, AnyError::new(error));
-    openraft::StorageError::from(failed).into()
-}
-
-/// Sends a file frame by frame. Ends without an error when nobody listens any more.
-fn send_file(
-    mut file: File,
-    start: proto::snapshot_frame::Start,
-    sender: &mpsc::Sender<proto::SnapshotFrame>,
-) -> io::Result<()> {
-    use proto::snapshot_frame::Frame;
-    let mut frame = Frame::Start(start);
-    while sender.blocking_send(proto::SnapshotFrame { frame: Some(frame) }).is_ok() {
-        let mut data = Vec::with_capacity(SNAPSHOT_FRAME);
-        let limit = u64::try_from(SNAPSHOT_FRAME).unwrap_or(u64::MAX);
-        if (&mut file).take(limit).read_to_end(&mut data)? == 0 {
-            break;
-        }
-        frame = Frame::Data(Bytes::from(data));
-    }
-    Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use rustix::io::Errno;
-
-    use super::*;
-
-    #[test]
-    fn a_snapshot_that_cannot_be_read_ends_the_leader_unless_it_only_lacks_file_handles() {
-        for passing in [Errno::MFILE, Errno::NFILE] {
-            assert!(matches!(unread(&passing.into()), StreamingError::Unreachable(_)), "{passing}");
-        }
-        for lasting in [Errno::IO, Errno::NOENT, Errno::ACCESS] {
-            assert!(matches!(unread(&lasting.into()), StreamingError::StorageError(_)), "{lasting}");
-        }
     }
 }

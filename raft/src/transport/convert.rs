@@ -66,7 +66,7 @@ pub(crate) fn append_to_proto(
         previous: request.prev_log_id.map(Into::into),
         committed: request.leader_commit.map(Into::into),
         entries: request.entries.into_iter().map(entry_to_proto).collect(),
-        is_notice: false,
+        ..proto::AppendRequest::default()
     }
 }
 

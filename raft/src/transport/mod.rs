@@ -5,10 +5,12 @@
 //! server accepts only names of this cluster, and takes the sender's id from the certificate, not from the message.
 
 pub(crate) mod client;
+mod connection;
 pub(crate) mod convert;
 pub(crate) mod forward;
 mod forwarding;
 pub(crate) mod joining;
+mod late_reply;
 mod replicate;
 pub(crate) mod server;
 
@@ -16,6 +18,8 @@ use std::time::Duration;
 
 use openraft::CommittedLeaderId;
 use tonic::Status;
+
+pub(crate) use connection::Network;
 
 use crate::{
     identity::Unique,
@@ -36,7 +40,7 @@ pub(crate) mod proto {
     include!("../../proto/tessera.raft.v1.rs");
 }
 
-/// Longest message in either direction, in bytes. An append request holds at most 1 MiB of entries unless a single
+/// Longest message in either direction, in bytes. An append request holds at most 256 KiB of entries unless a single
 /// entry is longer, and a batch ends at 128 KiB unless a single command is longer.
 pub(crate) const MESSAGE_MAX: usize = 16 * 1024 * 1024;
 /// Bytes of a snapshot in one message.

@@ -222,6 +222,7 @@ impl Lines {
 }
 
 /// The leader's side.
+#[derive(Clone)]
 pub(super) struct Line {
     member: NodeId,
     at_rest: Arc<Mutex<AtRest>>,
@@ -235,7 +236,7 @@ impl Line {
     /// Sends a request; `None` for a notice. If this fails or is given up, the stream is closed, so that a late reply is never
     /// taken for that of the next request.
     pub(super) async fn append(
-        &mut self,
+        &self,
         lines: &Lines,
         client: &mut RaftClient<Channel>,
         request: proto::AppendRequest,

@@ -4,6 +4,7 @@ use std::{
     collections::BTreeMap,
     pin::Pin,
     sync::{Arc, Mutex},
+    time::Duration,
 };
 
 use arc_swap::ArcSwap;
@@ -38,7 +39,9 @@ use crate::{
     checkpoint::Checkpoints,
     clock::{Clock, wall_clock},
     config::{StoreConfig, Timing},
+    disk::lacks_files,
     election::{self, Heard, server_metrics},
+    health::Health,
     history::{ChainedRow, HistoryReader},
     identity::OwnIdentity,
     level::Levels,
@@ -47,6 +50,7 @@ use crate::{
     state_store::snapshot_of,
     status,
     type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote},
+    wal::WalMetrics,
 };
 
 /// Flow control windows, same as the client's.
@@ -57,6 +61,8 @@ const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 /// A node that was stopped for seconds finds many. The default of 20 would close the connection for that and only keep
 /// the node from catching up. Peers are authenticated.
 const RESETS_MAX: usize = 4096;
+/// Before the next attempt to accept a connection when no file handle is free; tonic would try again at once.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Rows of the history in one message.
 const HISTORY_ROWS: usize = 256;
 /// Certificates whose names are remembered.
@@ -74,6 +80,8 @@ pub(crate) struct Service {
     pub(crate) membership: Arc<Membership>,
     pub(crate) joining: JoinQueue,
     pub(crate) heard: Arc<Heard>,
+    pub(crate) health: Arc<Health>,
+    pub(crate) wal: Arc<WalMetrics>,
     pub(crate) clock: Arc<Clock>,
     pub(crate) batcher: Batcher,
     pub(crate) read_indexes: ReadIndexes,
@@ -123,7 +131,12 @@ pub(crate) async fn serve(
     let store = StoreServer::from_arc(service)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
-    let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
+    let incoming = TcpIncoming::from(listener).with_nodelay(Some(true)).then(async |accepted| {
+        if accepted.as_ref().is_err_and(lacks_files) {
+            tokio::time::sleep(ACCEPT_PAUSE).await;
+        }
+        accepted
+    });
     server.add_service(raft).add_service(store).serve_with_incoming(incoming).await
 }
 
@@ -223,11 +236,13 @@ impl Service {
         mut request: proto::AppendRequest,
     ) -> Result<proto::AppendReply, Status> {
         self.check(sender, request.header.take())?;
+        let majority_age = Duration::from_millis(request.majority_age_ms.into());
         let request = convert::append_from_proto(request)?;
         self.check_vote(sender, &request.vote)?;
         // Noted before and after: a slow disk delays the answer, but the leader is alive.
         if self.is_current(&request.vote) {
             self.heard.leader();
+            self.health.leader_said(majority_age, request.leader_commit.map(|id| id.index));
         }
         let reply = self.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
@@ -320,9 +335,9 @@ impl proto::raft_server::Raft for Arc<Service> {
     ) -> Result<Response<proto::PreVoteReply>, Status> {
         let sender = self.sender_of(&request)?;
         let mut request = request.into_inner();
-        let candidate = self.check(sender, request.header.take())?;
+        self.check(sender, request.header.take())?;
         let last = request.last_log.map(LogId::from);
-        let granted = election::would_vote(&self.raft, &self.heard, self.timing, candidate, last);
+        let granted = election::would_vote(&self.raft, &self.heard, &self.wal, self.timing, last);
         Ok(Response::new(proto::PreVoteReply { granted, wall_clock: wall_clock() }))
     }
 
@@ -463,6 +478,7 @@ impl proto::store_server::Store for Service {
             diverged_from: self.checkpoints.diverged(),
             level: self.levels.supported(),
             announcement: self.announcement.load().to_string(),
+            stalled: self.health.is_stalled(),
         }))
     }
 }
@@ -498,6 +514,7 @@ impl Service {
             }
             if self.is_current(vote) {
                 self.heard.leader();
+                self.health.leader_said(Duration::ZERO, None);
             }
         }
         drop(chunks);

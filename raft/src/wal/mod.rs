@@ -20,6 +20,7 @@ use std::{
 
 use thiserror::Error;
 
+mod activity;
 mod mark;
 pub mod record;
 mod recovery;
@@ -125,6 +126,7 @@ pub struct WalMetrics {
     bytes_written: AtomicU64,
     segments: AtomicU64,
     sync_times: Histogram,
+    pub(crate) activity: activity::Activity,
 }
 
 impl Default for WalMetrics {
@@ -136,6 +138,7 @@ impl Default for WalMetrics {
             bytes_written: AtomicU64::new(0),
             segments: AtomicU64::new(0),
             sync_times: Histogram::new(&histogram::MICROS),
+            activity: activity::Activity::default(),
         }
     }
 }

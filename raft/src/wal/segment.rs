@@ -115,14 +115,27 @@ pub(super) struct ActiveSegment {
     filled: u64,
 }
 
-impl ActiveSegment {
-    /// Creates a segment so that it is either complete or absent after a crash.
-    pub(super) fn create(dir: &Path, header: &SegmentHeader) -> io::Result<Self> {
-        let path = segment_path(dir, header.number);
+/// The file handles that a new segment needs. Nothing in the log has changed yet.
+#[derive(Debug)]
+pub(super) struct Draft {
+    path: PathBuf,
+    file: File,
+    dir: File,
+}
+
+impl Draft {
+    pub(super) fn open(dir: &Path, number: u64) -> io::Result<Self> {
+        let path = segment_path(dir, number);
         let temporary = path.with_extension("tmp");
-        let file = OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&temporary)?;
+        let file = OpenOptions::new().read(true).write(true).create(true).truncate(true).open(temporary)?;
+        Ok(Self { path, file, dir: File::open(dir)? })
+    }
+
+    /// Creates the segment so that it is either complete or absent after a crash.
+    pub(super) fn complete(self, header: &SegmentHeader) -> io::Result<ActiveSegment> {
+        let Self { path, file, dir } = self;
         file.write_all_at(&header.encode(), 0)?;
-        let mut segment = Self {
+        let mut segment = ActiveSegment {
             path,
             number: header.number,
             last_index: None,
@@ -132,9 +145,15 @@ impl ActiveSegment {
         };
         segment.fill(SEGMENT_HEADER_BYTES)?;
         segment.file.sync_all()?;
-        fs::rename(&temporary, &segment.path)?;
-        sync_dir(dir)?;
+        fs::rename(segment.path.with_extension("tmp"), &segment.path)?;
+        dir.sync_all()?;
         Ok(segment)
+    }
+}
+
+impl ActiveSegment {
+    pub(super) fn create(dir: &Path, header: &SegmentHeader) -> io::Result<Self> {
+        Draft::open(dir, header.number)?.complete(header)
     }
 
     /// Opens the newest segment after recovery and cuts off everything after its last good record.

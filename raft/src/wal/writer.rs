@@ -1,7 +1,7 @@
 //! The thread that writes the log.
 //!
 //! Each pass takes everything that is queued, writes it with one call, makes it durable with one `fdatasync`, moves the
-//! high-water mark and only then calls back. Any error of the operating system is final: after a failed sync the kernel
+//! high-water mark and only then calls back. Any error in writing is final: after a failed sync the kernel
 //! may have dropped the pages and reported them clean, so a second attempt would succeed without having written
 //! anything. From then on the thread answers every request with that first error and touches no file again.
 
@@ -16,9 +16,9 @@ use super::{
     Done, Shared, WalConfig, WalFailure,
     mark::{Mark, MarkFile},
     record::{EntryRecord, LogPosition, Record, RecordTooLong, VoteRecord},
-    segment::{ActiveSegment, SealedSegment, SegmentHeader, sync_dir},
+    segment::{ActiveSegment, Draft, SealedSegment, SegmentHeader},
 };
-use crate::fault;
+use crate::{disk::lacks_files, fault};
 
 /// A pass takes no more requests once it has this many bytes.
 const MAX_PASS: usize = 4 * 1024 * 1024;
@@ -61,9 +61,9 @@ pub(super) struct Writer {
 impl Writer {
     /// Works until the handle is dropped.
     pub(super) fn run(mut self) {
-        let mut waiting = Vec::new();
+        let (mut waiting, metrics) = (Vec::new(), self.shared.metrics.clone());
         while let Ok(request) = self.requests.recv() {
-            let (outcome, close) = self.pass(request, &mut waiting);
+            let (outcome, close) = metrics.activity.track(|| self.pass(request, &mut waiting));
             let outcome = outcome.map_err(|error| WalFailure(Arc::from(error.to_string())));
             let failed = outcome.as_ref().err().cloned();
             for done in waiting.drain(..) {
@@ -190,18 +190,24 @@ impl Writer {
 
     /// Replaces a full segment. The new one begins with everything that must outlive the old ones.
     fn roll_if_full(&mut self) -> io::Result<()> {
-        let Some(active) = self.active.take_if(|active| active.used() >= self.config.segment_bytes) else {
+        let Some(full) = self.active.as_ref().filter(|active| active.used() >= self.config.segment_bytes)
+        else {
             return Ok(());
         };
-        let number = active.number + 1;
-        self.sealed.push_back(active.seal()?);
+        let number = full.number + 1;
+        let draft = match Draft::open(&self.config.segment_dir(), number) {
+            // The full segment grows until a file handle is free.
+            Err(error) if lacks_files(&error) => return Ok(()),
+            draft => draft?,
+        };
+        self.sealed.extend(self.active.take().map(ActiveSegment::seal).transpose()?);
         let header = SegmentHeader {
             cluster: self.config.cluster,
             node: self.config.node,
             number,
             first_sequence: self.position.next_sequence,
         };
-        self.active = Some(ActiveSegment::create(&self.config.segment_dir(), &header)?);
+        self.active = Some(draft.complete(&header)?);
         self.shared.metrics.segments.store(self.segment_count(), Ordering::Relaxed);
         let Position { vote, purged, committed, .. } = self.position;
         let carried = [vote.map(Record::Vote), purged.map(Record::Purge), committed.map(Record::Committed)];
@@ -220,8 +226,13 @@ impl Writer {
         while let Some(oldest) = self.sealed.front()
             && oldest.last_index.is_none_or(|last| last <= purged.index)
         {
+            let dir = match fs::File::open(self.config.segment_dir()) {
+                // A later pass deletes it.
+                Err(error) if lacks_files(&error) => break,
+                dir => dir?,
+            };
             fs::remove_file(&oldest.path)?;
-            sync_dir(&self.config.segment_dir())?;
+            dir.sync_all()?;
             self.sealed.pop_front();
         }
         self.shared.metrics.segments.store(self.segment_count(), Ordering::Relaxed);

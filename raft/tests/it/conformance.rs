@@ -184,7 +184,7 @@ fn a_read_for_a_follower_is_limited_in_bytes_and_never_empty_at_a_leader() {
     use openraft::storage::RaftLogStorageExt;
 
     let dir = tempfile::tempdir().unwrap();
-    let entries: Vec<_> = [400_000, 400_000, 400_000, 3_000_000, 10]
+    let entries: Vec<_> = [100_000, 100_000, 100_000, 3_000_000, 10]
         .iter()
         .zip(0..)
         .map(|(len, index)| normal(index, *len))
@@ -192,7 +192,7 @@ fn a_read_for_a_follower_is_limited_in_bytes_and_never_empty_at_a_leader() {
     with_log(&dir, async |log| {
         log.blocking_append(entries).await.unwrap();
         let mut count = async |start| log.limited_get_log_entries(start, 5).await.unwrap().len();
-        assert_eq!(count(0).await, 2, "two of 400 kB fit into 1 MiB");
+        assert_eq!(count(0).await, 2, "two of 100 kB fit into 256 KiB");
         assert_eq!(count(2).await, 1);
         assert_eq!(count(3).await, 1, "one that is too long is sent alone");
         assert_eq!(count(4).await, 1);

@@ -19,7 +19,11 @@ mod durability;
 #[cfg(test)]
 mod failover;
 #[cfg(test)]
+mod file_handles;
+#[cfg(test)]
 mod frozen;
+#[cfg(test)]
+mod interrupted_change;
 #[cfg(test)]
 mod levels;
 #[cfg(test)]

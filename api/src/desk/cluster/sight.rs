@@ -40,7 +40,7 @@ impl Sight {
 
     /// The members with a vote that do not answer.
     fn silent(&self) -> Vec<u64> {
-        let silent = self.members.nodes.iter().filter(|(node, _)| node.voter && !node.reachable);
+        let silent = self.members.nodes.iter().filter(|(node, _)| node.voter && !node.is_live());
         silent.map(|(node, _)| node.id).collect()
     }
 
@@ -56,7 +56,7 @@ impl Sight {
                 warnings.push(Warning::NoLeader);
             }
             // Without a majority the first sentence of the page names them.
-            let silent = self.members.nodes.iter().filter(|(node, _)| !node.reachable);
+            let silent = self.members.nodes.iter().filter(|(node, _)| !node.is_live());
             warnings.extend(
                 silent.map(|(node, _)| Warning::Silent { node: node.id, may_replace: rights.members }),
             );
@@ -102,7 +102,7 @@ impl Sight {
         let stays = !matches!(condition, Condition::Leaving(_));
         let leads = node.role == Some(Role::Leader);
         Menu {
-            lead: rights.members && stays && node.voter && node.reachable && !leads,
+            lead: rights.members && stays && node.voter && node.is_live() && !leads,
             snapshot: rights.maintenance && node.reachable,
             removal: (rights.members && stays).then(|| self.removal(node.id)),
         }

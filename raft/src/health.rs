@@ -1,0 +1,211 @@
+//! Whether this node can commit a login: it is in touch with a majority, its disk works, and its state is current.
+//!
+//! openraft's metrics cannot tell. They stand still while its core waits for the disk, and a follower's say nothing about
+//! the leader's majority. So this is measured at the connections and at the log.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, OnceLock},
+    time::Duration,
+};
+
+use tokio::{sync::watch, time::Instant};
+
+use crate::{
+    config::StoreConfig,
+    election::ServerMetrics,
+    lock::locked,
+    state_store::Published,
+    type_config::{Membership, NodeId},
+    wal::WalMetrics,
+};
+
+/// What this node knows about its own ability to serve.
+#[derive(Debug)]
+pub(crate) struct Health {
+    node: NodeId,
+    election_timeout: Duration,
+    /// A login may have to wait for two writes, or for its state twice, within the commit timeout.
+    stall_limit: Duration,
+    wal: Arc<WalMetrics>,
+    published: Arc<Published>,
+    /// Known once Raft runs, which needs the connections first.
+    metrics: OnceLock<watch::Receiver<ServerMetrics>>,
+    seen: Mutex<Seen>,
+}
+
+#[derive(Debug, Default)]
+struct Seen {
+    /// When each member last accepted this node as its leader, by a vote or a reply.
+    accepted: BTreeMap<NodeId, Instant>,
+    /// When a leader last had a majority, by its own account.
+    leaders_majority: Option<Instant>,
+    progress: Progress,
+}
+
+/// How fast this node's state follows the leader's commits.
+#[derive(Debug, Default)]
+struct Progress {
+    /// The commit to reach next, and when the leader announced it.
+    goal: Option<(u64, Instant)>,
+    /// Whether the previous goal was reached in time. A node that has just started has yet to show that.
+    keeps_up: bool,
+}
+
+impl Progress {
+    fn announced(&mut self, committed: u64, applied: Option<u64>, limit: Duration) {
+        if let Some((goal, since)) = self.goal {
+            if applied < Some(goal) {
+                return;
+            }
+            self.keeps_up = since.elapsed() < limit;
+        }
+        self.goal = Some((committed, Instant::now()));
+    }
+
+    fn is_behind(&self, applied: Option<u64>, limit: Duration) -> bool {
+        self.goal
+            .is_some_and(|(goal, since)| applied < Some(goal) && (!self.keeps_up || since.elapsed() >= limit))
+    }
+}
+
+/// The time within which a majority of every configuration was heard; `Duration::MAX` if never.
+fn majority_age(members: &Membership, age: impl Fn(NodeId) -> Option<Duration>) -> Duration {
+    let of_config = members.get_joint_config().iter().map(|voters| {
+        let mut ages: Vec<Duration> = voters.iter().filter_map(|voter| age(*voter)).collect();
+        ages.sort_unstable();
+        ages.get(voters.len() / 2).copied().unwrap_or(Duration::MAX)
+    });
+    of_config.max().unwrap_or(Duration::MAX)
+}
+
+impl Health {
+    pub(crate) fn new(config: &StoreConfig, wal: Arc<WalMetrics>, published: Arc<Published>) -> Self {
+        Self {
+            node: config.node_id,
+            election_timeout: Duration::from_millis(config.timing.election_max_ms),
+            stall_limit: config.commit_timeout / 2,
+            wal,
+            published,
+            metrics: OnceLock::new(),
+            seen: Mutex::default(),
+        }
+    }
+
+    /// Follows this node's role and the members from now on.
+    pub(crate) fn follow(&self, metrics: watch::Receiver<ServerMetrics>) {
+        // A node has one Raft.
+        let _ = self.metrics.set(metrics);
+    }
+
+    /// Notes that a member has voted for this node, or answered it as the leader.
+    pub(crate) fn accepted_by(&self, member: NodeId) {
+        let mut seen = locked(&self.seen);
+        seen.accepted.insert(member, Instant::now());
+        seen.progress.keeps_up = true;
+    }
+
+    /// Notes a request of the leader, which last heard a majority `age` ago.
+    pub(crate) fn leader_said(&self, age: Duration, committed: Option<u64>) {
+        let applied = self.published.applied_index();
+        let mut seen = locked(&self.seen);
+        seen.leaders_majority = seen.leaders_majority.max(Instant::now().checked_sub(age));
+        if let Some(committed) = committed {
+            seen.progress.announced(committed, applied, self.stall_limit);
+        }
+    }
+
+    /// How long ago a majority accepted this node as its leader.
+    pub(crate) fn majority_age(&self) -> Duration {
+        let Some(metrics) = self.metrics.get() else { return Duration::MAX };
+        let members = metrics.borrow().membership_config.clone();
+        let (seen, now) = (locked(&self.seen), Instant::now());
+        majority_age(members.membership(), |voter| {
+            if voter == self.node {
+                Some(Duration::ZERO)
+            } else {
+                seen.accepted.get(&voter).map(|at| now - *at)
+            }
+        })
+    }
+
+    fn leads(&self) -> bool {
+        self.metrics.get().is_some_and(|metrics| metrics.borrow().state.is_leader())
+    }
+
+    /// Whether this node leads, and nobody else can have been elected yet.
+    pub(crate) fn may_propose(&self) -> bool {
+        self.leads() && self.majority_age() <= self.election_timeout + self.wal.activity.allowance()
+    }
+
+    /// Whether this node leads and has not heard a majority for so long that it should make way.
+    pub(crate) fn has_lost_majority(&self) -> bool {
+        self.leads() && self.majority_age() > self.contact_limit()
+    }
+
+    /// Whether the leader, this node or another, has had a majority recently.
+    pub(crate) fn has_quorum(&self) -> bool {
+        let told = locked(&self.seen).leaders_majority.map_or(Duration::MAX, |at| at.elapsed());
+        told.min(self.majority_age()) <= self.contact_limit()
+    }
+
+    fn contact_limit(&self) -> Duration {
+        self.election_timeout * 2 + self.wal.activity.allowance()
+    }
+
+    /// Whether a write to the log has been running for too long.
+    pub(crate) fn is_stalled(&self) -> bool {
+        self.wal.activity.unfinished_for() >= self.stall_limit
+    }
+
+    /// Whether this node's state is too old to decide a login in time.
+    pub(crate) fn is_behind(&self) -> bool {
+        let applied = self.published.applied_index();
+        locked(&self.seen).progress.is_behind(applied, self.stall_limit)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::advance;
+
+    use super::*;
+
+    const LIMIT: Duration = Duration::from_secs(2);
+
+    #[test]
+    fn a_majority_is_as_old_as_the_last_member_that_it_needs() {
+        // Node N was heard N seconds ago, nodes above 5 never.
+        let age = |voter| (voter <= 5).then(|| Duration::from_secs(voter));
+        let table: [(&[&[NodeId]], _); 7] = [
+            (&[&[1]], Some(1)),
+            (&[&[1, 2, 3]], Some(2)),
+            (&[&[1, 2, 3, 4]], Some(3)),
+            (&[&[1, 5, 6]], Some(5)),
+            (&[&[1, 6, 7]], None),
+            (&[&[1, 2, 3], &[1, 4, 5]], Some(4)),
+            (&[], None),
+        ];
+        for (configs, seconds) in table {
+            let voters = configs.iter().map(|ids| ids.iter().copied().collect()).collect();
+            let expected = seconds.map_or(Duration::MAX, Duration::from_secs);
+            assert_eq!(majority_age(&Membership::new(voters, None), age), expected, "{configs:?}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_is_behind_until_it_reaches_a_commit_in_time() {
+        let mut progress = Progress::default();
+        progress.announced(100, Some(10), LIMIT);
+        assert!(progress.is_behind(Some(99), LIMIT), "it has just started");
+        advance(LIMIT).await;
+        progress.announced(200, Some(100), LIMIT);
+        assert!(progress.is_behind(Some(199), LIMIT), "the last goal took too long");
+        progress.announced(201, Some(200), LIMIT);
+        assert!(!progress.is_behind(Some(200), LIMIT), "a moment's lag is normal");
+        advance(LIMIT).await;
+        progress.announced(300, Some(200), LIMIT);
+        assert!(progress.is_behind(Some(200), LIMIT));
+        assert!(!progress.is_behind(Some(201), LIMIT));
+    }
+}

@@ -1,0 +1,236 @@
+//! openraft's network, on top of the channels of [`Peers`].
+
+use std::{
+    fs::File,
+    io::{self, Read},
+    sync::Arc,
+    time::Duration,
+};
+
+use bytes::Bytes;
+use futures::FutureExt as _;
+use openraft::{
+    AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, Snapshot, StorageIOError,
+    error::{Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable},
+    network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory},
+    raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse},
+};
+use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::Status;
+
+use super::{
+    SNAPSHOT_FRAME,
+    client::{PeerChannels, Peers},
+    late_reply::LateReplies,
+    proto,
+    replicate::Line,
+    required,
+};
+use crate::{
+    disk::lacks_files,
+    log_store::LogReader,
+    type_config::{Entry, NodeId, NodeInfo, TypeConfig, Vote},
+};
+
+/// Waits between attempts to reach a node that does not answer.
+const BACKOFF_MIN: Duration = Duration::from_millis(50);
+const BACKOFF_MAX: Duration = Duration::from_secs(1);
+/// Between two looks at an entry that is held back; openraft asks again at once.
+const HELD_BACK_PAUSE: Duration = Duration::from_millis(10);
+
+type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, NodeInfo, E>;
+
+/// Hands openraft the connections of [`Peers`].
+#[derive(Clone, Debug)]
+pub(crate) struct Network {
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) log: LogReader,
+}
+
+impl RaftNetworkFactory<TypeConfig> for Network {
+    type Network = Connection;
+
+    async fn new_client(&mut self, target: NodeId, node: &NodeInfo) -> Connection {
+        let channels = self.peers.channels(target, &node.raft_addr);
+        if let Err(error) = &channels {
+            tracing::error!(node = target, address = node.raft_addr, error = %error, "cannot use the address of a member");
+        }
+        let Self { peers, log } = self.clone();
+        let (address, channels) = (node.raft_addr.clone(), channels.ok());
+        Connection {
+            target,
+            address,
+            peers,
+            log,
+            channels,
+            line: Line::to(target),
+            late: LateReplies::default(),
+        }
+    }
+}
+
+/// openraft's connection to one peer.
+pub(crate) struct Connection {
+    target: NodeId,
+    address: String,
+    peers: Arc<Peers>,
+    log: LogReader,
+    /// `None` when the address is invalid.
+    channels: Option<PeerChannels>,
+    line: Line,
+    late: LateReplies,
+}
+
+impl Connection {
+    fn unreachable(&self, status: &Status) -> Unreachable {
+        self.peers.note(self.target, status);
+        Unreachable::new(status)
+    }
+
+    fn peer(&self) -> Result<PeerChannels, Unreachable> {
+        self.channels.clone().ok_or_else(unusable)
+    }
+
+    /// The position of an uncommitted change of members that leaves the target without a vote.
+    ///
+    /// If the change reached only a voter that it removes, that node would have the longest log and refuse its vote, which the
+    /// others still need; and openraft would not let it stand itself (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2).
+    /// The commit does not need the target, so it gets the entry afterwards.
+    fn first_held_back(&self, rpc: &AppendEntriesRequest<TypeConfig>) -> Option<usize> {
+        let is_held_back = |entry: &Entry| match &entry.payload {
+            EntryPayload::Membership(members) => {
+                Some(entry.log_id) > rpc.leader_commit
+                    && !members.voter_ids().any(|id| id == self.target)
+                    // A change follows only on a committed one, though a new leader may not know yet.
+                    && !self.log.changes_members_after(entry.log_id.index)
+            }
+            EntryPayload::Blank | EntryPayload::Normal(_) => false,
+        };
+        rpc.entries.iter().position(is_held_back)
+    }
+}
+
+fn unusable() -> Unreachable {
+    Unreachable::new(&io::Error::other("the address of the node cannot be used"))
+}
+
+impl RaftNetwork<TypeConfig> for Connection {
+    async fn append_entries(
+        &mut self,
+        mut rpc: AppendEntriesRequest<TypeConfig>,
+        _option: RPCOption,
+    ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
+        let held_back = self.first_held_back(&rpc);
+        if held_back == Some(0) {
+            tokio::time::sleep(HELD_BACK_PAUSE).await;
+        }
+        self.peers.silence_ended().await;
+        // openraft does not stop a deposed leader's tasks. They may have read its successor's entries, and a member that is still
+        // in the old term would put those behind entries that the successor never had. This reply ends the task.
+        if let Some(later) = self.log.vote_after(rpc.vote) {
+            return Ok(AppendEntriesResponse::HigherVote(later));
+        }
+        rpc.entries.truncate(held_back.unwrap_or(usize::MAX));
+        let last = rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id);
+        let client = self.channels.as_ref().ok_or_else(unusable)?.raft.clone();
+        let (peers, line, target) = (self.peers.clone(), self.line.clone(), self.target);
+        let send = move |rpc| async move { peers.append(target, &line, client, rpc).await }.boxed();
+        let reply = self.late.append(rpc, send).await.map_err(|status| self.unreachable(&status))?;
+        let is_partial = held_back.is_some() && reply == AppendEntriesResponse::Success;
+        Ok(if is_partial { AppendEntriesResponse::PartialSuccess(last) } else { reply })
+    }
+
+    async fn vote(
+        &mut self,
+        rpc: VoteRequest<NodeId>,
+        _option: RPCOption,
+    ) -> Result<VoteResponse<NodeId>, RpcError> {
+        let reply = self.peers.vote(self.target, &self.address, &rpc).await;
+        Ok(reply.map_err(|status| self.unreachable(&status))?)
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot<TypeConfig>,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        _option: RPCOption,
+    ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
+        // What the member said about its log no longer holds afterwards.
+        self.late = LateReplies::default();
+        let mut client = self.peer()?.store;
+        let file = File::open(&snapshot.snapshot.path).map_err(|error| unread(&error))?;
+        let bytes = file.metadata().map_err(|error| unread(&error))?.len();
+        let start = proto::snapshot_frame::Start {
+            header: Some(self.peers.header(self.target)),
+            vote: Some(vote.into()),
+            bytes,
+        };
+        let (sender, frames) = mpsc::channel(4);
+        // A read error ends the stream early, which the receiver notices.
+        let reader = tokio::task::spawn_blocking(move || send_file(file, start, &sender));
+        let sent = tokio::select! {
+            closed = cancel => return Err(closed.into()),
+            sent = client.snapshot(ReceiverStream::new(frames)) => sent,
+        };
+        if let Ok(Err(error)) = reader.await {
+            return Err(unread(&error));
+        }
+        let reply = sent.map_err(|status| self.unreachable(&status))?.into_inner();
+        let vote = required(reply.vote, "vote").map_err(|status| NetworkError::new(&status))?;
+        Ok(SnapshotResponse::new(vote.into()))
+    }
+
+    fn backoff(&self) -> Backoff {
+        let doubled = |wait: &Duration| Some((*wait * 2).min(BACKOFF_MAX));
+        Backoff::new(std::iter::successors(Some(BACKOFF_MIN), doubled))
+    }
+}
+
+/// What openraft is told about a snapshot that cannot be read. An error of storage ends the node, which is right for a broken
+/// disk. Without a free file handle the leader can still serve, so it tries again as for a member that is away.
+fn unread(error: &io::Error) -> StreamingError<TypeConfig, Fatal<NodeId>> {
+    if lacks_files(error) {
+        tracing::warn!(%error, "the snapshot cannot be opened for a member, it will be tried again");
+        return Unreachable::new(error).into();
+    }
+    let failed = StorageIOError::new(ErrorSubject::Snapshot(None), ErrorVerb::Read, AnyError::new(error));
+    openraft::StorageError::from(failed).into()
+}
+
+/// Sends a file frame by frame. Ends without an error when nobody listens any more.
+fn send_file(
+    mut file: File,
+    start: proto::snapshot_frame::Start,
+    sender: &mpsc::Sender<proto::SnapshotFrame>,
+) -> io::Result<()> {
+    use proto::snapshot_frame::Frame;
+    let mut frame = Frame::Start(start);
+    while sender.blocking_send(proto::SnapshotFrame { frame: Some(frame) }).is_ok() {
+        let mut data = Vec::with_capacity(SNAPSHOT_FRAME);
+        let limit = u64::try_from(SNAPSHOT_FRAME).unwrap_or(u64::MAX);
+        if (&mut file).take(limit).read_to_end(&mut data)? == 0 {
+            break;
+        }
+        frame = Frame::Data(Bytes::from(data));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::io::Errno;
+
+    use super::*;
+
+    #[test]
+    fn a_snapshot_that_cannot_be_read_ends_the_leader_unless_it_only_lacks_file_handles() {
+        for passing in [Errno::MFILE, Errno::NFILE] {
+            assert!(matches!(unread(&passing.into()), StreamingError::Unreachable(_)), "{passing}");
+        }
+        for lasting in [Errno::IO, Errno::NOENT, Errno::ACCESS] {
+            assert!(matches!(unread(&lasting.into()), StreamingError::StorageError(_)), "{lasting}");
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! The process runs out of file handles.
+
+use std::{env, fs::File, process::Command, sync::mpsc::channel};
+
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tessera_raft::{
+    type_config::ClusterId,
+    wal::{Done, EntryKind, EntryRecord, LogPosition, Wal, WalConfig},
+};
+
+use crate::support::LONG;
+
+const IN_CHILD: &str = "TESSERA_TEST_WITHOUT_FILE_HANDLES";
+
+fn durable(request: impl FnOnce(Done)) {
+    let (sender, receiver) = channel();
+    request(Box::new(move |outcome| sender.send(outcome).unwrap()));
+    receiver.recv_timeout(LONG).unwrap().unwrap();
+}
+
+const fn position(index: u64) -> LogPosition {
+    LogPosition { term: 1, node: 1, index }
+}
+
+/// Each entry fills a segment.
+fn append(wal: &Wal, index: u64) {
+    let entry =
+        EntryRecord { position: position(index), kind: EntryKind::Normal, body: vec![7; 4096].into() };
+    durable(|done| wal.append(vec![entry], done));
+}
+
+#[test]
+fn the_log_is_written_while_no_file_can_be_opened() {
+    // The limit holds for the whole process, which other tests may share.
+    if env::var_os(IN_CHILD).is_none() {
+        let name = "file_handles::the_log_is_written_while_no_file_can_be_opened";
+        let child =
+            Command::new(env::current_exe().unwrap()).args(["--exact", name]).env(IN_CHILD, "1").output();
+        let said = String::from_utf8(child.unwrap().stdout).unwrap();
+        assert!(said.contains("ok. 1 passed"), "{said}");
+        return;
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let config = WalConfig { segment_bytes: 4096, ..WalConfig::new(dir.path(), ClusterId(9), 1) };
+    let (wal, _) = Wal::open(config.clone()).unwrap();
+    (0..3).for_each(|index| append(&wal, index));
+
+    let limit = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: Some(0), ..limit }).unwrap();
+    assert!(File::open(dir.path()).is_err());
+    durable(|done| wal.purge(position(1), done));
+    (3..6).for_each(|index| append(&wal, index));
+    assert_eq!(wal.metrics().segments(), 3, "none was added or deleted");
+    setrlimit(Resource::Nofile, limit).unwrap();
+
+    append(&wal, 6);
+    drop(wal);
+    let (wal, contents) = Wal::open(config).unwrap();
+    assert!(contents.entries.iter().map(|entry| entry.position.index).eq(2..=6));
+    assert_eq!(wal.metrics().segments(), 2, "both were made up for");
+}
