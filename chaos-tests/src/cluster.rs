@@ -41,7 +41,7 @@ pub struct Options {
     /// Keeps the product's commit timeout of 5 s. Otherwise it is the longest possible, so that a slow machine causes no 503.
     pub default_commit_timeout: bool,
     /// Uses the timing `wan`, for scenarios that an unplanned election would spoil and for those of `./test`. With
-    /// `lan`, nodes that need more than 100 ms for a heartbeat make no progress.
+    /// `lan`, a busy machine causes elections.
     pub wan_timing: bool,
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Each node listens at its own address (127.0.0.N) and advertises another one, where this harness listens. All traffic
 //! between nodes passes through here, in both directions of each connection, so a link can be cut in one or both
-//! directions, delayed, or made to stall as TCP does when packets are lost, without any privilege. Bytes that meet a
+//! directions, delayed, throttled, or made to stall as TCP does when packets are lost, without any privilege. Bytes that meet a
 //! cut are held back, not refused, as on a network that drops packets; so is the end of a connection.
 //!
 //! The operating system tells which node a connection comes from: the process that owns its other end.
@@ -49,6 +49,8 @@ pub struct Link {
     pub delay: Duration,
     /// How many of a thousand chunks are lost at first and sent again later.
     pub lost_of_thousand: u64,
+    /// The bandwidth of each connection; `None` for no limit.
+    pub bytes_per_second: Option<u32>,
 }
 
 /// From one node to another.
@@ -287,7 +289,10 @@ async fn write(
     mut state: watch::Receiver<State>,
 ) {
     while let Some((due, chunk)) = receiver.recv().await {
-        sleep_until(due).await;
+        let length = u32::try_from(chunk.as_ref().map_or(0, Vec::len)).unwrap_or(u32::MAX);
+        let bandwidth = state.borrow().link(way).bytes_per_second;
+        let on_the_line = bandwidth.and_then(|rate| Duration::from_secs(length.into()).checked_div(rate));
+        sleep_until(on_the_line.map_or(due, |time| due.max(Instant::now() + time))).await;
         if state.wait_for(|state| !state.link(way).cut).await.is_err() {
             return;
         }

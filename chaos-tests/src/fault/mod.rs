@@ -22,6 +22,9 @@ const HELD_BACK: Duration = Duration::from_millis(250);
 /// A node with a full disk stops at its next write, if there is one within this time.
 const DISK_FULL_LIMIT: Duration = Duration::from_secs(3);
 
+/// 4 Mbit/s, in bytes per second.
+pub const THIN_LINE: u32 = 500_000;
+
 /// What can break.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
@@ -61,6 +64,10 @@ pub enum Fault {
     ClockStep,
     /// A node's disk is slow.
     SlowDisk,
+    /// All disks are too slow for a vote to come within its usual time limit.
+    SlowDisks,
+    /// All links have little bandwidth.
+    ThinLines,
     /// All nodes make a snapshot.
     Snapshot,
     /// A node joins while other things break, and is removed once all is healed.
@@ -87,8 +94,16 @@ impl Fault {
     ];
 
     /// Faults that degrade something while all nodes keep running.
-    pub const SOFT: [Self; 6] =
-        [Self::Delay, Self::Loss, Self::ClockStep, Self::SlowDisk, Self::Snapshot, Self::NodeJoins];
+    pub const SOFT: [Self; 8] = [
+        Self::Delay,
+        Self::Loss,
+        Self::ClockStep,
+        Self::SlowDisk,
+        Self::SlowDisks,
+        Self::ThinLines,
+        Self::Snapshot,
+        Self::NodeJoins,
+    ];
 
     /// Its name in reports.
     pub const fn name(self) -> &'static str {
@@ -111,6 +126,8 @@ impl Fault {
             Self::Loss => "packet loss",
             Self::ClockStep => "clock step",
             Self::SlowDisk => "slow disk",
+            Self::SlowDisks => "slow disks everywhere",
+            Self::ThinLines => "limited bandwidth",
             Self::Snapshot => "snapshot",
             Self::NodeJoins => "node joins and leaves",
         }
@@ -154,7 +171,7 @@ impl Fault {
             Self::DiskFull => disk_full(cluster, choices, wounds, *follower).await?,
             Self::RollingRestart => rolling_restart(cluster).await?,
             Self::Delay => {
-                // A round trip stays within the time limit of a replication request, 100 ms.
+                // A round trip stays within the time limit for confirming a read, 100 ms.
                 let delay = Duration::from_millis(choices.between(3, 30));
                 cluster.network().change_all(|link| link.delay = delay);
             }
@@ -172,6 +189,11 @@ impl Fault {
                 let delay = format!("sync-delay-ms {}", choices.between(20, 300));
                 wounds.switch(cluster, roles.either(choices), &delay)?;
             }
+            Self::SlowDisks => {
+                let delay = format!("sync-delay-ms {}", choices.between(300, 450));
+                cluster.ids().into_iter().try_for_each(|id| wounds.switch(cluster, id, &delay))?;
+            }
+            Self::ThinLines => cluster.network().change_all(|link| link.bytes_per_second = Some(THIN_LINE)),
             Self::Snapshot => {
                 let number = format!("snapshot {}", choices.between(1, 1 << 40));
                 cluster.ids().into_iter().try_for_each(|id| cluster.set_fault(id, &number))?;

@@ -12,6 +12,7 @@ pub mod no_replay;
 pub mod no_wrong_no;
 pub mod nothing_lost;
 pub mod one_order;
+pub mod ready_serves;
 
 use anyhow::{Result, bail};
 

@@ -17,11 +17,13 @@ pub mod no_majority;
 pub mod panicked;
 pub mod phones;
 pub mod planted;
+pub mod readiness;
 pub mod rolled_back;
 pub mod rolling_restart;
 pub mod sent_ahead;
 pub mod simultaneous;
 pub mod slow_election;
+pub mod slow_links;
 pub mod wrong_clocks;
 
 use std::fmt;

@@ -1,4 +1,4 @@
-//! The leader dies, and the disks of the others are too slow for votes to come in time.
+//! The leader dies, and the disks of the others need longer for a vote than a candidate usually waits.
 //!
 //! While a login can wait for the election, a load balancer must find a node that is ready. When it takes longer, the nodes
 //! say that they are not.
@@ -15,15 +15,17 @@ use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
 use crate::{http, load, wait};
 
-/// Longer than a candidate waits for a vote.
+/// Twice as long as a candidate usually waits for a vote.
 const SLOW_DISK: &str = "sync-delay-ms 600";
+/// An election takes several writes in a row, and with these more than the commit timeout.
+const VERY_SLOW_DISK: &str = "sync-delay-ms 2000";
 /// Longer than a node that is cut off stays ready.
 const WATCHED: Duration = Duration::from_millis(1_500);
 
 /// How long the election lasts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Election {
-    /// A login can wait for its end.
+    /// A login can wait for its end, and the disks stay slow.
     WithinCommitTimeout,
     /// A login cannot.
     BeyondCommitTimeout,
@@ -57,7 +59,10 @@ async fn scenario(
     let urls: Vec<String> =
         others.iter().map(|id| Ok(cluster.url(*id)?.to_owned())).collect::<Result<_>>()?;
     for id in &others {
-        cluster.set_fault(*id, SLOW_DISK)?;
+        cluster.set_fault(
+            *id,
+            if election == Election::WithinCommitTimeout { SLOW_DISK } else { VERY_SLOW_DISK },
+        )?;
     }
     let begun = Instant::now();
     cluster.kill(&[leader]).await?;
@@ -71,16 +76,15 @@ async fn scenario(
             })
             .await?;
             figures.add("ready without a leader", format!("{} ms", begun.elapsed().as_millis()));
+            others.iter().try_for_each(|id| cluster.clear_fault(*id, "sync-delay-ms"))?;
         }
     }
 
-    for id in &others {
-        cluster.clear_fault(*id, "sync-delay-ms")?;
-    }
     cluster.wait_ready(&others).await?;
     let site = cluster.site_of(&others).await?;
     let outcome = site.login(tokens.first().context("there is no token")?, 0).await;
     ensure!(outcome == Outcome::Accepted, "after the election a login was answered {outcome:?}");
+    figures.add("first login after", format!("{} ms", begun.elapsed().as_millis()));
     cluster.restart(&[leader]).await
 }
 

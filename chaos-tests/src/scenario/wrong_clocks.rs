@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 use crate::cluster::Cluster;
 use crate::environment::Choices;
 use crate::history::Outcome;
+use crate::http;
 use crate::invariant;
 use crate::load;
 use crate::oracle::{self, Kind, Token};
@@ -88,6 +89,45 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     figures.add("right again after all clocks were a day ahead", format!("{:.1} s", took.as_secs_f64()));
     wait::pause(SETTLED).await;
     users.log_in(&sites, "after all clocks were wrong").await
+}
+
+/// All nodes start again a day later. Of the first two, one has a clock that is an hour behind.
+///
+/// # Errors
+/// If a right OTP is refused once the nodes are ready.
+pub async fn cold_start() -> Result<Figures> {
+    const STEPS_A_DAY: u64 = 2880;
+    scenario::run("cold_start", 3, async |cluster, choices, _| {
+        let sites = cluster.sites().await?;
+        let tokens = Token::several("COLD", sites.len(), Kind::Totp, choices);
+        load::enrol_all(&sites, &tokens).await?;
+        cluster.kill(&[1, 2, 3]).await?;
+        for (node, step) in [(1, DAY - HOUR), (2, DAY), (3, DAY)] {
+            step_clock(cluster, node, step)?;
+        }
+        cluster.launch(1)?;
+        cluster.launch(2)?;
+        let url = cluster.url(1)?.to_owned();
+        wait::until("the first two to have a leader", || async {
+            let answer = http::request(&url, "/readyz", None).await.ok()?;
+            (answer.status == 200 || String::from_utf8_lossy(&answer.body).contains("time is not known"))
+                .then_some(())
+        })
+        .await?;
+        cluster.launch(3)?;
+        cluster.wait_ready(&[3, 2, 1]).await?;
+        wait::pause(SETTLED).await;
+        for (site, token) in sites.iter().zip(&tokens) {
+            let outcome = site.login(token, oracle::time_step() + STEPS_A_DAY).await;
+            ensure!(
+                outcome == Outcome::Accepted,
+                "node {:?} answered a right OTP with {outcome:?}",
+                site.node
+            );
+        }
+        Ok(())
+    })
+    .await
 }
 
 fn step_clock(cluster: &mut Cluster, node: u64, step_ms: i64) -> Result<()> {

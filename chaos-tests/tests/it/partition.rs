@@ -1,7 +1,7 @@
-//! The network is divided.
+//! The network is divided, or slow.
 
 use tessera_chaos_tests::cluster::Options;
-use tessera_chaos_tests::scenario::cut_off;
+use tessera_chaos_tests::scenario::{cut_off, readiness, slow_links};
 
 #[test]
 fn a_majority_without_its_leader_serves_again() -> Result<(), crate::Failure> {
@@ -13,4 +13,16 @@ fn a_majority_without_its_leader_serves_again() -> Result<(), crate::Failure> {
 #[ignore = "chaos: partitions with the default timing"]
 fn a_majority_serves_again_with_the_default_timing() -> Result<(), crate::Failure> {
     crate::check(cut_off::run(&Options { default_commit_timeout: true, ..Options::default() }))
+}
+
+#[test]
+#[ignore = "chaos: partitions five nodes"]
+fn nobody_in_a_minority_stays_ready() -> Result<(), crate::Failure> {
+    crate::check(readiness::minority())
+}
+
+#[test]
+#[ignore = "chaos: throttles and delays real nodes"]
+fn thin_and_long_lines_only_slow_replication_down() -> Result<(), crate::Failure> {
+    crate::check(slow_links::run())
 }

@@ -1,0 +1,59 @@
+//! Links on which a replication request takes longer than a heartbeat interval.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+
+use crate::cluster::Cluster;
+use crate::environment::Choices;
+use crate::fault::THIN_LINE;
+use crate::history::Outcome;
+use crate::invariant::ready_serves;
+use crate::load;
+use crate::oracle::{Kind, Token};
+use crate::scenario::{self, Figures};
+
+/// Their entries take several heartbeat intervals on a thin line.
+const MISSED_TOKENS: usize = 400;
+/// In each direction: between sites, and more than a heartbeat interval there and back.
+const DELAYS_MS: [u64; 2] = [20, 60];
+
+/// A follower catches up over a thin line; then all nodes are far apart.
+///
+/// # Errors
+/// If the follower is ready too early or never, or a node does not serve.
+pub async fn run() -> Result<Figures> {
+    scenario::run("slow_links", 3, scenario).await
+}
+
+async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
+    let sites = cluster.sites().await?;
+    let leader = cluster.wait_leader().await?;
+    let (away, others): (Vec<_>, Vec<_>) = {
+        let follower = cluster.ids().into_iter().find(|id| *id != leader);
+        sites.iter().cloned().partition(|site| site.node == follower)
+    };
+    let away = away.first().context("there is no follower")?;
+    let follower = away.node.context("the site has several nodes")?;
+    cluster.kill(&[follower]).await?;
+    let mut tokens = Token::several("THIN", MISSED_TOKENS, Kind::Hotp, choices);
+    load::enrol_all(&others, &tokens).await?;
+
+    cluster.network().change_all(|link| link.bytes_per_second = Some(THIN_LINE));
+    let begun = Instant::now();
+    cluster.restart(&[follower]).await?;
+    figures.add("ready over 4 Mbit/s after", format!("{} ms", begun.elapsed().as_millis()));
+    let newest = tokens.pop().context("there is no token")?;
+    let outcome = away.login(&newest, 0).await;
+    ensure!(outcome == Outcome::Accepted, "the ready follower answered the newest token with {outcome:?}");
+
+    cluster.network().heal();
+    let mut tokens = tokens.into_iter();
+    for delay in DELAYS_MS {
+        cluster.network().change_all(|link| link.delay = Duration::from_millis(delay));
+        for site in &sites {
+            ready_serves::serves(cluster, site, &mut tokens).await?;
+        }
+    }
+    Ok(())
+}
