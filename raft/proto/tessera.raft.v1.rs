@@ -104,6 +104,9 @@ pub struct AppendRequest {
     /// How long ago a majority last answered the sender; 0 when it does not tell.
     #[prost(uint32, tag = "7")]
     pub majority_age_ms: u32,
+    /// The round trip to the receiver, as the sender has measured it; 0 when it does not tell.
+    #[prost(uint32, tag = "8")]
+    pub round_trip_ms: u32,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AppendReply {
@@ -119,6 +122,9 @@ pub struct AppendReply {
     /// Whether the receiver has `Replicate`.
     #[prost(bool, tag = "5")]
     pub takes_streams: bool,
+    /// How long the receiver's last write to its log took, in microseconds; 0 when it does not tell.
+    #[prost(uint32, tag = "6")]
+    pub sync_us: u32,
 }
 /// Nested message and enum types in `AppendReply`.
 pub mod append_reply {

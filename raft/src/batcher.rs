@@ -1,10 +1,10 @@
 //! The leader's queue: turns many commands into one log entry.
 //!
-//! There is no linger. While a batch is in flight the next one fills up, so batches are small on an idle system and large under
-//! load. The order matters: wait for the turn first, then take what is queued.
+//! While a batch is in flight the next one fills up, so batches are small on an idle system and large under load. The order
+//! matters: wait for the turn first, then take what is queued.
 //!
-//! A second batch in flight would gain little, because openraft sends a member one request at a time, and it would halve the
-//! batches: each costs every node a sync and several messages.
+//! Within one site a second batch in flight would gain little, and halve the batches: each costs every node a sync and several
+//! messages. Between sites the round trip dominates, so batches follow each other at a short interval (`latency.rs`).
 
 use std::{
     sync::{
@@ -15,10 +15,11 @@ use std::{
 };
 
 use bytes::Bytes;
+use futures::{StreamExt as _, stream::FuturesUnordered};
 use openraft::{Raft, ServerState};
 use tokio::{
-    sync::{Mutex, MutexGuard, mpsc, oneshot},
-    time::timeout,
+    sync::{Semaphore, SemaphorePermit, mpsc, oneshot},
+    time::{sleep, timeout},
 };
 
 use crate::{
@@ -37,6 +38,8 @@ use crate::{
 
 /// Commands that may wait. Beyond this they are refused: this is where an overloaded cluster pushes back.
 pub(crate) const QUEUE: usize = 4096;
+/// Batches that may be in flight between sites.
+pub(crate) const IN_FLIGHT_MAX: u8 = 32;
 /// Commands in a batch.
 const BATCH_COMMANDS: usize = 1000;
 /// Bytes in a batch, unless a single command is longer.
@@ -146,8 +149,8 @@ impl BatchCounters {
 #[derive(Clone, Debug)]
 pub(crate) struct Batcher {
     queue: Arc<Writer<Proposal>>,
-    /// Held while a batch is in flight.
-    turn: Arc<Mutex<()>>,
+    /// Each batch in flight holds a permit.
+    turn: Arc<Semaphore>,
     counters: Arc<BatchCounters>,
 }
 
@@ -171,7 +174,7 @@ impl Batcher {
         health: Arc<Health>,
     ) -> Self {
         let (queue, proposals) = queue(QUEUE);
-        let turn = Arc::new(Mutex::default());
+        let turn = Arc::new(Semaphore::new(IN_FLIGHT_MAX.into()));
         let counters = Arc::new(BatchCounters::default());
         let worker = Worker {
             node,
@@ -211,8 +214,8 @@ impl Batcher {
 
     /// Waits until no batch is in flight, and holds back new ones until the result is dropped. The queue fills
     /// meanwhile.
-    pub(crate) async fn pause(&self) -> MutexGuard<'_, ()> {
-        self.turn.lock().await
+    pub(crate) async fn pause(&self) -> Option<SemaphorePermit<'_>> {
+        self.turn.acquire_many(IN_FLIGHT_MAX.into()).await.ok()
     }
 
     /// Number of commands waiting.
@@ -235,26 +238,43 @@ struct Worker {
     clock: Arc<Clock>,
     health: Arc<Health>,
     proposals: Reader<Proposal>,
-    turn: Arc<Mutex<()>>,
+    turn: Arc<Semaphore>,
     counters: Arc<BatchCounters>,
 }
 
 impl Worker {
     async fn run(self) {
-        while self.proposals.filled().await {
-            let _turn = self.turn.lock().await;
-            // A node that leads right after its start may have a wrong clock.
-            self.clock.agreed().await;
-            let taken = self.take();
-            if !self.health.may_propose() {
-                let leader = server_metrics(&self.raft).current_leader.filter(|leader| *leader != self.node);
-                for proposal in taken {
-                    proposal.answer.send(Proposed::NotLeader(leader));
+        let mut in_flight = FuturesUnordered::new();
+        let mut last_began = Instant::now();
+        loop {
+            let interval =
+                if in_flight.is_empty() { Some(Duration::ZERO) } else { self.health.entry_interval() };
+            tokio::select! {
+                biased;
+                Some(()) = in_flight.next() => {}
+                turn = self.next_turn(last_began + interval.unwrap_or_default()), if interval.is_some() => {
+                    let Some(turn) = turn else { break };
+                    last_began = Instant::now();
+                    in_flight.push(self.propose(self.take(), turn));
                 }
-                continue;
             }
-            self.propose(taken).await;
         }
+        in_flight.count().await;
+    }
+
+    /// Waits until there are commands and a batch may be made; `None` if the node is stopping.
+    async fn next_turn(&self, not_before: Instant) -> Option<SemaphorePermit<'_>> {
+        if !self.proposals.filled().await {
+            return None;
+        }
+        let pause = not_before.saturating_duration_since(Instant::now());
+        if !pause.is_zero() {
+            sleep(pause).await;
+        }
+        let turn = self.turn.acquire().await.ok()?;
+        // A node that leads right after its start may have a wrong clock.
+        self.clock.agreed().await;
+        Some(turn)
     }
 
     /// Takes what is queued, up to the limits of a batch. Commands nobody waits for any more are dropped.
@@ -264,8 +284,15 @@ impl Worker {
         taken
     }
 
-    async fn propose(&self, taken: Vec<Proposal>) {
+    async fn propose(&self, taken: Vec<Proposal>, _turn: SemaphorePermit<'_>) {
         if taken.is_empty() {
+            return;
+        }
+        if !self.health.may_propose() {
+            let leader = server_metrics(&self.raft).current_leader.filter(|leader| *leader != self.node);
+            for proposal in taken {
+                proposal.answer.send(Proposed::NotLeader(leader));
+            }
             return;
         }
         fault::take(Step::Batch);

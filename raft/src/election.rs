@@ -8,6 +8,9 @@
 //! A node that is writing its log follows a leader or takes part in an election, so silence counts from the end of that write,
 //! plus an allowance for the other side's disk.
 
+#[cfg(test)]
+mod simulation;
+
 use std::{
     collections::BTreeSet,
     sync::{
@@ -18,7 +21,11 @@ use std::{
 };
 
 use futures::{StreamExt, stream::FuturesUnordered};
-use openraft::{Raft, ServerState, metrics::RaftServerMetrics, raft::VoteRequest};
+use openraft::{
+    Raft, ServerState,
+    metrics::RaftServerMetrics,
+    raft::{VoteRequest, VoteResponse},
+};
 use tessera_core::state::StateRead;
 use tokio::{
     sync::watch,
@@ -33,7 +40,6 @@ use crate::{
     state_store::Published,
     transport::client::Peers,
     type_config::{LogId, Membership, NodeId, NodeInfo, TypeConfig, Vote},
-    wal::WalMetrics,
 };
 
 /// Random extra wait after `election_max`, so that nodes rarely stand at the same time.
@@ -147,37 +153,77 @@ pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> boo
 pub(crate) fn would_vote(
     raft: &Raft<TypeConfig>,
     heard: &Heard,
-    wal: &WalMetrics,
-    timing: Timing,
+    health: &Health,
     last: Option<LogId>,
 ) -> bool {
     server_metrics(raft).state != ServerState::Leader
-        && heard.silent_for(Duration::from_millis(timing.election_max_ms))
-        && wal.activity.busy_until() <= Some(Instant::now())
+        && heard.silent_for(health.election_timeout())
+        && health.disk().busy_until() <= Some(Instant::now())
         && last_log(raft) <= last
 }
 
+/// How a candidate reaches the other voters.
+pub(crate) trait Voters {
+    /// Asks whether the target would vote for this node, whose log ends at `last`.
+    fn pre_vote(
+        &self,
+        target: NodeId,
+        address: &str,
+        last: Option<LogId>,
+    ) -> impl Future<Output = Result<bool, Status>> + Send;
+
+    /// Asks the target for its vote.
+    fn vote(
+        &self,
+        target: NodeId,
+        address: &str,
+        request: &VoteRequest<NodeId>,
+    ) -> impl Future<Output = Result<VoteResponse<NodeId>, Status>> + Send;
+}
+
+impl Voters for Peers {
+    async fn pre_vote(&self, target: NodeId, address: &str, last: Option<LogId>) -> Result<bool, Status> {
+        Self::pre_vote(self, target, address, last).await
+    }
+
+    async fn vote(
+        &self,
+        target: NodeId,
+        address: &str,
+        request: &VoteRequest<NodeId>,
+    ) -> Result<VoteResponse<NodeId>, Status> {
+        Self::vote(self, target, address, request).await
+    }
+}
+
 /// Stands for leader when there is none.
-pub(crate) struct ElectionDriver {
+pub(crate) struct ElectionDriver<V> {
     pub(crate) raft: Raft<TypeConfig>,
-    pub(crate) peers: Arc<Peers>,
+    pub(crate) peers: Arc<V>,
     pub(crate) heard: Arc<Heard>,
     pub(crate) clock: Arc<Clock>,
     pub(crate) published: Arc<Published>,
-    pub(crate) wal: Arc<WalMetrics>,
+    pub(crate) health: Arc<Health>,
     pub(crate) timing: Timing,
     pub(crate) node: NodeId,
+    /// Draws a random extra wait.
+    pub(crate) jitter: Box<dyn Fn() -> Duration + Send + Sync>,
 }
 
-impl ElectionDriver {
+impl<V: Voters> ElectionDriver<V> {
     pub(crate) async fn run(self) {
-        let election_max = Duration::from_millis(self.timing.election_max_ms);
         let mut not_before = Instant::now();
-        let mut wait = if self.votes_alone().await { Duration::ZERO } else { election_max + jitter() };
+        let alone = self.votes_alone().await;
+        // The timeout is read anew each time, because it follows the measured round trip.
+        let (mut full_timeout, mut extra) =
+            if alone { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
         let mut lost_rounds = 0;
         loop {
             let quiet_since = self.heard.last_event().max(not_before);
-            let due = self.wal.activity.busy_until().map_or(quiet_since, |busy| busy.max(quiet_since)) + wait;
+            let election_max = self.health.election_timeout();
+            let wait = if full_timeout { election_max + extra } else { extra };
+            let due =
+                self.health.disk().busy_until().map_or(quiet_since, |busy| busy.max(quiet_since)) + wait;
             if due > Instant::now() {
                 sleep_until(due).await;
                 continue;
@@ -188,19 +234,20 @@ impl ElectionDriver {
             }
             // Leaders, learners and removed nodes just look again later.
             not_before = Instant::now();
-            wait = election_max + jitter();
+            (full_timeout, extra) = (true, (self.jitter)());
             let members = metrics.membership_config.membership();
             if metrics.state == ServerState::Leader || !members.voter_ids().any(|id| id == self.node) {
                 continue;
             }
             if !self.would_win(members).await {
                 // Asking costs little, so ask again soon.
-                wait = jitter();
+                full_timeout = false;
                 continue;
             }
             tracing::info!(node = self.node, "no leader was heard of, standing for election");
             self.heard.election();
-            if let Some(limit) = time_for_early_votes(self.timing, lost_rounds, self.wal.activity.allowance())
+            if let Some(limit) =
+                time_for_early_votes(self.timing, lost_rounds, self.health.disk().allowance())
             {
                 self.ask_for_votes_early(&metrics, limit).await;
                 if !self.heard.silent_for(election_max) {
@@ -305,34 +352,31 @@ pub(crate) async fn take_over(
     peers.set_handed_over_by(None);
 }
 
-/// Silences a leader that hears from no majority.
+/// Sends the leader's heartbeats, and silences a leader that hears from no majority.
 ///
 /// If its messages reach the followers but their answers are lost, its heartbeats would keep them from electing a
 /// leader that can commit. So it sends nothing for as long as they need to elect one, then tries again.
-pub(crate) async fn fall_silent(
-    raft: Raft<TypeConfig>,
-    peers: Arc<Peers>,
-    health: Arc<Health>,
-    timing: Timing,
-) {
-    let election_max = Duration::from_millis(timing.election_max_ms);
+pub(crate) async fn lead(raft: Raft<TypeConfig>, peers: Arc<Peers>, health: Arc<Health>, timing: Timing) {
     let tries = Duration::from_millis(timing.election_min_ms);
-    let silence = election_max + tries + Duration::from_millis(JITTER_MS.end);
-    let mut said = false;
+    let (mut logged, mut tries_until) = (false, Instant::now());
     while is_running(&raft) {
         sleep(Duration::from_millis(timing.heartbeat_ms)).await;
         if !health.has_lost_majority() {
-            said = false;
-            continue;
+            logged = false;
+        } else if Instant::now() > tries_until {
+            if !std::mem::replace(&mut logged, true) {
+                tracing::warn!(
+                    "the leader has lost its quorum; pausing heartbeats so that another node can lead"
+                );
+            }
+            peers.set_silent(true);
+            sleep(health.followers_election_timeout() + tries + Duration::from_millis(JITTER_MS.end)).await;
+            peers.set_silent(false);
+            tries_until = Instant::now() + tries;
         }
-        if !said {
-            tracing::warn!("no majority answers this leader; it falls silent so that another node can lead");
-            said = true;
+        if health.leads() && raft.trigger().heartbeat().await.is_err() {
+            return;
         }
-        peers.set_silent(true);
-        sleep(silence).await;
-        peers.set_silent(false);
-        sleep(tries).await;
     }
 }
 
@@ -342,7 +386,7 @@ pub(crate) fn is_running(raft: &Raft<TypeConfig>) -> bool {
     metrics.has_changed().is_ok() && metrics.borrow().running_state.is_ok()
 }
 
-fn jitter() -> Duration {
+pub(crate) fn jitter() -> Duration {
     let mut random = [0; 8];
     // Without randomness, nodes may stand at the same time and one of them has to try again.
     let _ = getrandom::fill(&mut random);

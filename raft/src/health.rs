@@ -14,16 +14,18 @@ use tokio::{sync::watch, time::Instant};
 use crate::{
     config::StoreConfig,
     election::ServerMetrics,
+    latency::{self, RoundTrip},
     lock::locked,
     state_store::Published,
     type_config::{Membership, NodeId},
-    wal::WalMetrics,
+    wal::{Activity, WalMetrics, allowance_for},
 };
 
 /// What this node knows about its own ability to serve.
 #[derive(Debug)]
 pub(crate) struct Health {
     node: NodeId,
+    /// The configured lower bound.
     election_timeout: Duration,
     /// A login may have to wait for two writes, or for its state twice, within the commit timeout.
     stall_limit: Duration,
@@ -36,11 +38,33 @@ pub(crate) struct Health {
 
 #[derive(Debug, Default)]
 struct Seen {
-    /// When each member last accepted this node as its leader, by a vote or a reply.
-    accepted: BTreeMap<NodeId, Instant>,
+    /// The members that have accepted this node as their leader, by a vote or a reply.
+    accepted: BTreeMap<NodeId, Contact>,
+    /// As the leader has measured it.
+    round_trip_to_leader: Duration,
     /// When a leader last had a majority, by its own account.
     leaders_majority: Option<Instant>,
     progress: Progress,
+}
+
+/// What the leader knows about one member.
+#[derive(Debug)]
+struct Contact {
+    at: Instant,
+    round_trip: RoundTrip,
+    /// How long the member's last write took.
+    sync: Duration,
+}
+
+impl Seen {
+    fn touch(&mut self, member: NodeId) -> &mut Contact {
+        self.progress.keeps_up = true;
+        let at = Instant::now();
+        let new = || Contact { at, round_trip: RoundTrip::default(), sync: Duration::ZERO };
+        let contact = self.accepted.entry(member).or_insert_with(new);
+        contact.at = at;
+        contact
+    }
 }
 
 /// How fast this node's state follows the leader's commits.
@@ -98,11 +122,50 @@ impl Health {
         let _ = self.metrics.set(metrics);
     }
 
-    /// Notes that a member has voted for this node, or answered it as the leader.
+    /// Notes that a member has voted for this node.
     pub(crate) fn accepted_by(&self, member: NodeId) {
+        locked(&self.seen).touch(member);
+    }
+
+    /// Notes that a member has answered this node as the leader, and how long its last write took.
+    pub(crate) fn replied(&self, member: NodeId, round_trip: Duration, sync: Duration) {
         let mut seen = locked(&self.seen);
-        seen.accepted.insert(member, Instant::now());
-        seen.progress.keeps_up = true;
+        let contact = seen.touch(member);
+        contact.round_trip.add(round_trip);
+        contact.sync = sync;
+    }
+
+    /// Zero if it has not been measured.
+    pub(crate) fn round_trip_to(&self, member: NodeId) -> Duration {
+        locked(&self.seen).accepted.get(&member).map_or(Duration::ZERO, |contact| contact.round_trip.get())
+    }
+
+    pub(crate) fn set_round_trip_to_leader(&self, round_trip: Duration) {
+        locked(&self.seen).round_trip_to_leader = round_trip;
+    }
+
+    /// How long the leader may be silent before this node supports an election.
+    pub(crate) fn election_timeout(&self) -> Duration {
+        latency::election_timeout(self.election_timeout, locked(&self.seen).round_trip_to_leader)
+    }
+
+    /// The election timeout within which a majority of this leader's followers would support an election.
+    pub(crate) fn followers_election_timeout(&self) -> Duration {
+        let round_trip = self.of_majority(|contact| contact.round_trip.get());
+        latency::election_timeout(self.election_timeout, round_trip.unwrap_or_default())
+    }
+
+    /// The time between two entries if several may be in flight; `None` if the next one waits for the commit.
+    pub(crate) fn entry_interval(&self) -> Option<Duration> {
+        let round_trip = self.of_majority(|contact| contact.round_trip.get())?;
+        latency::entry_interval(round_trip, || {
+            self.of_majority(|contact| contact.sync).unwrap_or_default().max(self.disk().last_took())
+        })
+    }
+
+    /// The writes to this node's log.
+    pub(crate) fn disk(&self) -> &Activity {
+        &self.wal.activity
     }
 
     /// Notes a request of the leader, which last heard a majority `age` ago.
@@ -115,27 +178,32 @@ impl Health {
         }
     }
 
-    /// How long ago a majority accepted this node as its leader.
-    pub(crate) fn majority_age(&self) -> Duration {
-        let Some(metrics) = self.metrics.get() else { return Duration::MAX };
-        let members = metrics.borrow().membership_config.clone();
-        let (seen, now) = (locked(&self.seen), Instant::now());
-        majority_age(members.membership(), |voter| {
-            if voter == self.node {
-                Some(Duration::ZERO)
-            } else {
-                seen.accepted.get(&voter).map(|at| now - *at)
-            }
-        })
+    /// The lowest value of `measure` that a majority reaches; `None` if no majority has accepted this node as its leader.
+    fn of_majority(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
+        let members = self.metrics.get()?.borrow().membership_config.clone();
+        let seen = locked(&self.seen);
+        let value = majority_age(members.membership(), |voter| {
+            if voter == self.node { Some(Duration::ZERO) } else { seen.accepted.get(&voter).map(&measure) }
+        });
+        (value < Duration::MAX).then_some(value)
     }
 
-    fn leads(&self) -> bool {
+    /// How long ago a majority accepted this node as its leader, less the time that their disks excuse.
+    pub(crate) fn majority_age(&self) -> Duration {
+        let (now, own) = (Instant::now(), self.disk().allowance());
+        // The limits allow for this node's own disk already.
+        let excused = |contact: &Contact| allowance_for(contact.sync).saturating_sub(own);
+        self.of_majority(|contact| (now - contact.at).saturating_sub(excused(contact)))
+            .unwrap_or(Duration::MAX)
+    }
+
+    pub(crate) fn leads(&self) -> bool {
         self.metrics.get().is_some_and(|metrics| metrics.borrow().state.is_leader())
     }
 
     /// Whether this node leads, and nobody else can have been elected yet.
     pub(crate) fn may_propose(&self) -> bool {
-        self.leads() && self.majority_age() <= self.election_timeout + self.wal.activity.allowance()
+        self.leads() && self.majority_age() <= self.followers_election_timeout() + self.disk().allowance()
     }
 
     /// Whether this node leads and has not heard a majority for so long that it should make way.
@@ -149,8 +217,10 @@ impl Health {
         told.min(self.majority_age()) <= self.contact_limit()
     }
 
-    fn contact_limit(&self) -> Duration {
-        self.election_timeout * 2 + self.wal.activity.allowance()
+    /// For how long a majority may be silent before this node counts as cut off.
+    pub(crate) fn contact_limit(&self) -> Duration {
+        let timeout = if self.leads() { self.followers_election_timeout() } else { self.election_timeout() };
+        timeout * 2 + self.disk().allowance()
     }
 
     /// Whether a write to the log has been running for too long.

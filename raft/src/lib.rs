@@ -21,6 +21,7 @@ mod histogram;
 pub mod history;
 mod identity;
 pub mod job;
+mod latency;
 pub mod level;
 mod lock;
 #[doc(hidden)]

@@ -7,6 +7,9 @@
 //! in its term, as openraft does after a restart, it would give that entry's id to another one. So the disk never says that this
 //! node has won an election: whichever version opens it has to stand again.
 
+#[cfg(test)]
+pub(crate) mod memory;
+
 use std::{
     collections::VecDeque,
     fmt::Debug,
@@ -37,7 +40,7 @@ use crate::{
 
 /// Bytes of entries sent to a follower in one message. The connection's keep-alive ping waits behind it, so a line must carry
 /// that much within two seconds.
-const READ_BUDGET: usize = 256 * 1024;
+pub(crate) const READ_BUDGET: usize = 256 * 1024;
 /// What an entry occupies in a message besides its payload, roughly.
 const ENTRY_OVERHEAD: usize = 64;
 /// What a membership entry occupies, roughly.

@@ -54,6 +54,8 @@ pub enum Fault {
     AnswersLost,
     /// A node's disk is full.
     DiskFull,
+    /// A write to the disk of one node does not return.
+    DiskHangs,
     /// The nodes are stopped (SIGTERM) and restarted one by one.
     RollingRestart,
     /// All traffic between nodes is delayed.
@@ -76,7 +78,7 @@ pub enum Fault {
 
 impl Fault {
     /// Faults that take something away from the cluster.
-    pub const HARD: [Self; 14] = [
+    pub const HARD: [Self; 15] = [
         Self::LeaderKilled,
         Self::FollowerKilled,
         Self::AllKilled,
@@ -90,6 +92,7 @@ impl Fault {
         Self::Bridge,
         Self::AnswersLost,
         Self::DiskFull,
+        Self::DiskHangs,
         Self::RollingRestart,
     ];
 
@@ -121,6 +124,7 @@ impl Fault {
             Self::Bridge => "bridge partition",
             Self::AnswersLost => "answers lost",
             Self::DiskFull => "disk full",
+            Self::DiskHangs => "disk hangs",
             Self::RollingRestart => "rolling restart",
             Self::Delay => "delay",
             Self::Loss => "packet loss",
@@ -169,10 +173,11 @@ impl Fault {
             }
             Self::AnswersLost => lose_answers(cluster, &roles).await,
             Self::DiskFull => disk_full(cluster, choices, wounds, *follower).await?,
+            Self::DiskHangs => wounds.switch(cluster, roles.either(choices), "disk-hangs")?,
             Self::RollingRestart => rolling_restart(cluster).await?,
             Self::Delay => {
-                // A round trip stays within the time limit for confirming a read, 100 ms.
-                let delay = Duration::from_millis(choices.between(3, 30));
+                // In each direction: from within a city to between continents.
+                let delay = Duration::from_millis(choices.between(3, 80));
                 cluster.network().change_all(|link| link.delay = delay);
             }
             Self::Loss => {

@@ -20,7 +20,7 @@ use crate::site::Site;
 use crate::wait;
 
 /// The rounds of a run without `TESSERA_CHAOS_SECONDS`. The faults of a round begin in this order and are healed together.
-const SEQUENCE: [&[Fault]; 14] = [
+const SEQUENCE: [&[Fault]; 15] = [
     &[Fault::LeaderKilled],
     &[Fault::FollowerKilled, Fault::Snapshot],
     &[Fault::ClockStep, Fault::LeaderFrozen],
@@ -31,6 +31,7 @@ const SEQUENCE: [&[Fault]; 14] = [
     &[Fault::AnswersLost],
     &[Fault::ThinLines, Fault::OneWay],
     &[Fault::DiskFull],
+    &[Fault::DiskHangs],
     &[Fault::LeaderDeaf],
     &[Fault::MinorityCutOff, Fault::LeaderKilled],
     &[Fault::Loss, Fault::Bridge],

@@ -15,10 +15,10 @@ use crate::scenario::{self, Figures};
 
 /// Their entries take several heartbeat intervals on a thin line.
 const MISSED_TOKENS: usize = 400;
-/// In each direction: between sites, and more than a heartbeat interval there and back.
-const DELAYS_MS: [u64; 2] = [20, 60];
+/// In each direction: between sites, and between continents.
+const DELAYS_MS: [u64; 2] = [20, 100];
 
-/// A follower catches up over a thin line; then all nodes are far apart.
+/// A follower catches up over a thin line; then all nodes are far apart, and lose their leader.
 ///
 /// # Errors
 /// If the follower is ready too early or never, or a node does not serve.
@@ -54,6 +54,14 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         for site in &sites {
             ready_serves::serves(cluster, site, &mut tokens).await?;
         }
+    }
+    // Administrative calls confirm the leadership first, and an election needs several round trips.
+    let leader = cluster.wait_leader().await?;
+    cluster.kill(&[leader]).await?;
+    let others: Vec<_> = sites.into_iter().filter(|site| site.node != Some(leader)).collect();
+    load::enrol_all(&others, &Token::several("FAR", 2, Kind::Hotp, choices)).await?;
+    for site in &others {
+        ready_serves::serves(cluster, site, &mut tokens).await?;
     }
     Ok(())
 }

@@ -37,7 +37,7 @@ use crate::{
     state_store::{HistorySink, Published, StateStore},
     status::Member,
     transport::{
-        Network,
+        APPEND_TIMEOUT, Network,
         client::Peers,
         forward::Forwarder,
         joining::JoinQueue,
@@ -172,9 +172,14 @@ fn raft_config(config: &StoreConfig) -> Result<Arc<Config>, OpenError> {
         replication_lag_threshold: config.snapshot.keep_entries.max(1),
         // Our own election driver asks around first.
         enable_elect: false,
+        enable_heartbeat: false,
         ..Config::default()
     };
-    raft.validate().map(Arc::new).map_err(|error| OpenError::Raft(error.to_string()))
+    let raft = raft.validate().map_err(|error| OpenError::Raft(error.to_string()))?;
+    // openraft also uses the heartbeat interval as the timeout of every append request, which a thin or long line cannot meet.
+    // So `election::lead` sends the heartbeats, and the interval is only that timeout.
+    let heartbeat_interval = u64::try_from(APPEND_TIMEOUT.as_millis()).unwrap_or(u64::MAX);
+    Ok(Arc::new(Config { heartbeat_interval, ..raft }))
 }
 
 pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
@@ -344,14 +349,15 @@ fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
         heard: inner.heard.clone(),
         clock: inner.clock.clone(),
         published: inner.published.clone(),
-        wal: inner.wal.clone(),
+        health: inner.health.clone(),
         timing: inner.timing,
         node: inner.node,
+        jitter: Box::new(election::jitter),
     };
     vital::spawn(&inner.raft, driver.run());
     vital::spawn(
         &inner.raft,
-        election::fall_silent(inner.raft.clone(), inner.peers.clone(), inner.health.clone(), inner.timing),
+        election::lead(inner.raft.clone(), inner.peers.clone(), inner.health.clone(), inner.timing),
     );
     let repair = HistoryRepair {
         node: inner.node,

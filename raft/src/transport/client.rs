@@ -3,9 +3,11 @@
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, OnceLock},
+    time::Duration,
 };
 
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
+use futures::TryFutureExt as _;
+use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
 use tessera_core::secret::SecretText;
 use tokio::sync::watch;
 use tonic::{
@@ -15,8 +17,8 @@ use tonic::{
 
 use super::{
     CONNECT_TIMEOUT, KEEP_ALIVE, MESSAGE_MAX, convert, header, member_name, node_name,
+    pipeline::{Pipeline, Pipelines, Requests, Sent},
     proto::{self, raft_client::RaftClient, store_client::StoreClient},
-    replicate::{Line, Lines, Replied},
 };
 use crate::lock::locked;
 use crate::{
@@ -63,7 +65,7 @@ pub(crate) struct Peers {
     silent: watch::Sender<bool>,
     /// Known once Raft runs, which needs these connections first.
     backlog: OnceLock<Backlog>,
-    lines: Lines,
+    pipelines: Pipelines,
     channels: Mutex<BTreeMap<NodeId, (String, PeerChannels)>>,
 }
 
@@ -96,7 +98,7 @@ impl Peers {
             authority: Certificate::from_pem(&config.tls.ca_pem),
             identity: Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem),
             backlog: OnceLock::new(),
-            lines: Lines::default(),
+            pipelines: Pipelines::default(),
             channels: Mutex::default(),
         }
     }
@@ -107,41 +109,62 @@ impl Peers {
         let _ = self.backlog.set(backlog);
     }
 
+    /// Whether commands are waiting for the next entry.
+    pub(super) fn more_follows(&self) -> bool {
+        self.backlog.get().is_some_and(Backlog::is_waiting)
+    }
+
     /// Sends an entry of this leader while its own disk still writes it.
     pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
         if !*self.silent.borrow() {
-            let request = self.append_request(proto::Header::default(), request);
-            self.lines.send_ahead(&request, |member| self.header(member));
+            let request = convert::append_to_proto(proto::Header::default(), request);
+            self.pipelines.send_ahead(&request, |member, request| self.addressed(member, request));
         }
     }
 
-    fn append_request(
-        &self,
-        header: proto::Header,
-        rpc: AppendEntriesRequest<TypeConfig>,
-    ) -> proto::AppendRequest {
-        let majority_age_ms = u32::try_from(self.health.majority_age().as_millis()).unwrap_or(u32::MAX);
-        proto::AppendRequest { majority_age_ms, ..convert::append_to_proto(header, rpc) }
+    /// Adds the header, and what the leader has measured.
+    pub(super) fn addressed(&self, target: NodeId, request: proto::AppendRequest) -> proto::AppendRequest {
+        let millis = |time: Duration| u32::try_from(time.as_millis()).unwrap_or(u32::MAX);
+        proto::AppendRequest {
+            header: Some(self.header(target)),
+            majority_age_ms: millis(self.health.majority_age()),
+            round_trip_ms: millis(self.health.round_trip_to(target)),
+            ..request
+        }
     }
 
-    /// Sends entries or a heartbeat on a member's line.
-    pub(super) async fn append(
-        &self,
+    /// Records a member's reply to this node as the leader.
+    pub(super) fn observe(&self, target: NodeId, sent: Sent, reply: &proto::AppendReply) {
+        self.clock.note_wall(target, sent.counted, counted(), reply.wall_clock);
+        if reply.result() != proto::append_reply::Result::HigherVote {
+            let sync = Duration::from_micros(reply.sync_us.into());
+            let on_disk = if sent.has_entries { sync } else { Duration::ZERO };
+            self.health.replied(target, sent.at.elapsed().saturating_sub(on_disk), sync);
+        }
+    }
+
+    /// Opens a pipeline to a member that has accepted a request under this vote.
+    pub(super) fn pipeline(
+        self: &Arc<Self>,
         target: NodeId,
-        line: &Line,
         mut client: RaftClient<Channel>,
-        rpc: AppendEntriesRequest<TypeConfig>,
-    ) -> Result<AppendEntriesResponse<NodeId>, Status> {
-        let request = self.append_request(self.header(target), rpc);
-        let more_follows = self.backlog.get().is_some_and(Backlog::is_waiting);
-        let reply = line.append(&self.lines, &mut client, request, more_follows).await?;
-        let Some(Replied { reply, asked }) = reply else { return Ok(AppendEntriesResponse::Success) };
-        self.clock.note_wall(target, asked, counted(), reply.wall_clock);
-        let reply = convert::append_reply_from_proto(&reply)?;
-        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
-            self.health.accepted_by(target);
-        }
-        Ok(reply)
+        vote: Vote,
+        accepted: Sent,
+    ) -> Pipeline {
+        let open = |requests: Requests| {
+            async move { client.replicate(requests).await.map(tonic::Response::into_inner) }
+                .try_flatten_stream()
+        };
+        let peers = self.clone();
+        let observe = move |sent, reply: &_| peers.observe(target, sent, reply);
+        let pipeline = Pipeline::start(Some(vote.into()), accepted, open, observe);
+        self.pipelines.add(target, &pipeline);
+        pipeline
+    }
+
+    /// How long a heartbeat or the confirmation of a read may take.
+    pub(super) fn heartbeat_timeout(&self) -> Duration {
+        self.health.contact_limit()
     }
 
     /// Asks the target for its vote.

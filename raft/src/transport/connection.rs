@@ -8,24 +8,22 @@ use std::{
 };
 
 use bytes::Bytes;
-use futures::FutureExt as _;
 use openraft::{
     AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, Snapshot, StorageIOError,
     error::{Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable},
     network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory},
     raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse},
 };
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, time::timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::{
     SNAPSHOT_FRAME,
     client::{PeerChannels, Peers},
-    late_reply::LateReplies,
-    proto,
-    replicate::Line,
-    required,
+    convert,
+    pipeline::{Confirmed, Pipeline, Sent},
+    proto, required,
 };
 use crate::{
     disk::lacks_files,
@@ -38,7 +36,10 @@ const BACKOFF_MIN: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// Between two looks at an entry that is held back; openraft asks again at once.
 const HELD_BACK_PAUSE: Duration = Duration::from_millis(10);
+/// How long openraft waits for entries to be confirmed before it asks again.
+pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
 
+type AppendReply = AppendEntriesResponse<NodeId>;
 type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, NodeInfo, E>;
 
 /// Hands openraft the connections of [`Peers`].
@@ -58,15 +59,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         }
         let Self { peers, log } = self.clone();
         let (address, channels) = (node.raft_addr.clone(), channels.ok());
-        Connection {
-            target,
-            address,
-            peers,
-            log,
-            channels,
-            line: Line::to(target),
-            late: LateReplies::default(),
-        }
+        Connection { target, address, peers, log, channels, mode: Mode::Call }
     }
 }
 
@@ -78,8 +71,15 @@ pub(crate) struct Connection {
     log: LogReader,
     /// `None` when the address is invalid.
     channels: Option<PeerChannels>,
-    line: Line,
-    late: LateReplies,
+    mode: Mode,
+}
+
+/// How the next append request gets to the member.
+enum Mode {
+    Call,
+    /// The member has accepted this call and supports streams. Connections that confirm a read end here.
+    Accepted(Sent),
+    Pipelined(Pipeline),
 }
 
 impl Connection {
@@ -92,23 +92,54 @@ impl Connection {
         self.channels.clone().ok_or_else(unusable)
     }
 
-    /// The position of an uncommitted change of members that leaves the target without a vote.
-    ///
-    /// If the change reached only a voter that it removes, that node would have the longest log and refuse its vote, which the
-    /// others still need; and openraft would not let it stand itself (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2).
-    /// The commit does not need the target, so it gets the entry afterwards.
-    fn first_held_back(&self, rpc: &AppendEntriesRequest<TypeConfig>) -> Option<usize> {
-        let is_held_back = |entry: &Entry| match &entry.payload {
-            EntryPayload::Membership(members) => {
-                Some(entry.log_id) > rpc.leader_commit
-                    && !members.voter_ids().any(|id| id == self.target)
-                    // A change follows only on a committed one, though a new leader may not know yet.
-                    && !self.log.changes_members_after(entry.log_id.index)
+    /// Sends a request on the pipeline if that is possible, or else as a call.
+    async fn append(&mut self, rpc: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, RpcError> {
+        let (target, vote) = (self.target, rpc.vote);
+        let request = self.peers.addressed(target, convert::append_to_proto(proto::Header::default(), rpc));
+        if let Mode::Accepted(accepted) = self.mode {
+            self.mode = Mode::Pipelined(self.peers.pipeline(target, self.peer()?.raft, vote, accepted));
+        }
+        if let Mode::Pipelined(pipeline) = &mut self.mode {
+            match pipeline.append(request.clone(), self.peers.more_follows()).await {
+                Some(Confirmed::All) => return Ok(AppendReply::Success),
+                Some(Confirmed::UpTo(last)) => return Ok(AppendReply::PartialSuccess(last.map(Into::into))),
+                None => self.mode = Mode::Call,
             }
-            EntryPayload::Blank | EntryPayload::Normal(_) => false,
-        };
-        rpc.entries.iter().position(is_held_back)
+        }
+        let (sent, mut client) = (Sent::now(&request), self.peer()?.raft);
+        // Entries may take long over a thin line. Reads must not pile up requests at a member that is stuck.
+        let limit = if sent.has_entries { APPEND_TIMEOUT } else { self.peers.heartbeat_timeout() };
+        let reply = timeout(limit, client.append(request)).await.map_err(|late| NetworkError::new(&late))?;
+        let reply = reply.map_err(|status| self.unreachable(&status))?.into_inner();
+        let result = convert::append_reply_from_proto(&reply).map_err(|status| self.unreachable(&status))?;
+        self.peers.observe(target, sent, &reply);
+        if result == AppendReply::Success && reply.takes_streams {
+            self.mode = Mode::Accepted(sent);
+        }
+        Ok(result)
     }
+}
+
+/// The position of an uncommitted change of members that leaves the target without a vote.
+///
+/// If the change reached only a voter that it removes, that node would have the longest log and refuse its vote, which the
+/// others still need; and openraft would not let it stand itself (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2).
+/// The commit does not need the target, so it gets the entry afterwards.
+pub(crate) fn first_held_back(
+    log: &LogReader,
+    target: NodeId,
+    rpc: &AppendEntriesRequest<TypeConfig>,
+) -> Option<usize> {
+    let is_held_back = |entry: &Entry| match &entry.payload {
+        EntryPayload::Membership(members) => {
+            Some(entry.log_id) > rpc.leader_commit
+                && !members.voter_ids().any(|id| id == target)
+                // A change follows only on a committed one, though a new leader may not know yet.
+                && !log.changes_members_after(entry.log_id.index)
+        }
+        EntryPayload::Blank | EntryPayload::Normal(_) => false,
+    };
+    rpc.entries.iter().position(is_held_back)
 }
 
 fn unusable() -> Unreachable {
@@ -121,7 +152,7 @@ impl RaftNetwork<TypeConfig> for Connection {
         mut rpc: AppendEntriesRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
-        let held_back = self.first_held_back(&rpc);
+        let held_back = first_held_back(&self.log, self.target, &rpc);
         if held_back == Some(0) {
             tokio::time::sleep(HELD_BACK_PAUSE).await;
         }
@@ -133,10 +164,7 @@ impl RaftNetwork<TypeConfig> for Connection {
         }
         rpc.entries.truncate(held_back.unwrap_or(usize::MAX));
         let last = rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id);
-        let client = self.channels.as_ref().ok_or_else(unusable)?.raft.clone();
-        let (peers, line, target) = (self.peers.clone(), self.line.clone(), self.target);
-        let send = move |rpc| async move { peers.append(target, &line, client, rpc).await }.boxed();
-        let reply = self.late.append(rpc, send).await.map_err(|status| self.unreachable(&status))?;
+        let reply = self.append(rpc).await?;
         let is_partial = held_back.is_some() && reply == AppendEntriesResponse::Success;
         Ok(if is_partial { AppendEntriesResponse::PartialSuccess(last) } else { reply })
     }
@@ -158,7 +186,7 @@ impl RaftNetwork<TypeConfig> for Connection {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
         // What the member said about its log no longer holds afterwards.
-        self.late = LateReplies::default();
+        self.mode = Mode::Call;
         let mut client = self.peer()?.store;
         let file = File::open(&snapshot.snapshot.path).map_err(|error| unread(&error))?;
         let bytes = file.metadata().map_err(|error| unread(&error))?.len();

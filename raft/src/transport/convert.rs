@@ -104,6 +104,7 @@ pub(crate) fn append_reply_to_proto(reply: &AppendEntriesResponse<NodeId>) -> pr
         vote: vote.map(Into::into),
         wall_clock: 0,
         takes_streams: true,
+        sync_us: 0,
     }
 }
 

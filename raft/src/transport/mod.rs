@@ -10,8 +10,7 @@ pub(crate) mod convert;
 pub(crate) mod forward;
 mod forwarding;
 pub(crate) mod joining;
-mod late_reply;
-mod replicate;
+mod pipeline;
 pub(crate) mod server;
 
 use std::time::Duration;
@@ -19,7 +18,9 @@ use std::time::Duration;
 use openraft::CommittedLeaderId;
 use tonic::Status;
 
-pub(crate) use connection::Network;
+#[cfg(test)]
+pub(crate) use connection::first_held_back;
+pub(crate) use connection::{APPEND_TIMEOUT, Network};
 
 use crate::{
     identity::Unique,

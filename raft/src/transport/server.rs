@@ -8,7 +8,7 @@ use std::{
 };
 
 use arc_swap::ArcSwap;
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, TryStreamExt as _};
 use openraft::{
     CommittedLeaderId, Raft, ServerState,
     raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest},
@@ -30,7 +30,7 @@ use super::{
     proto::{
         self, order_request::Order, raft_server::RaftServer, snapshot_frame::Frame, store_server::StoreServer,
     },
-    replicate, required,
+    required,
 };
 use crate::lock::locked;
 use crate::{
@@ -230,26 +230,29 @@ impl Service {
     }
 
     /// Hands a leader's request to Raft.
-    pub(super) async fn append_from(
+    async fn append_from(
         &self,
         sender: NodeId,
         mut request: proto::AppendRequest,
     ) -> Result<proto::AppendReply, Status> {
         self.check(sender, request.header.take())?;
         let majority_age = Duration::from_millis(request.majority_age_ms.into());
+        let round_trip = Duration::from_millis(request.round_trip_ms.into());
         let request = convert::append_from_proto(request)?;
         self.check_vote(sender, &request.vote)?;
         // Noted before and after: a slow disk delays the answer, but the leader is alive.
         if self.is_current(&request.vote) {
             self.heard.leader();
             self.health.leader_said(majority_age, request.leader_commit.map(|id| id.index));
+            self.health.set_round_trip_to_leader(round_trip);
         }
         let reply = self.raft.append_entries(request).await.map_err(|error| stopped(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
             self.heard.leader();
         }
         let reply = convert::append_reply_to_proto(&reply);
-        Ok(proto::AppendReply { wall_clock: wall_clock(), ..reply })
+        let sync_us = u32::try_from(self.wal.activity.last_took().as_micros()).unwrap_or(u32::MAX);
+        Ok(proto::AppendReply { wall_clock: wall_clock(), sync_us, ..reply })
     }
 
     /// Logs that a node is refused, once per reason.
@@ -307,7 +310,12 @@ impl proto::raft_server::Raft for Arc<Service> {
         request: Request<Streaming<proto::AppendRequest>>,
     ) -> Result<Response<Self::ReplicateStream>, Status> {
         let sender = self.sender_of(&request)?;
-        Ok(Response::new(Box::pin(replicate::replies(self.clone(), sender, request.into_inner()))))
+        let service = self.clone();
+        let answer = move |request: proto::AppendRequest| {
+            let (service, wants_reply) = (service.clone(), !request.is_notice);
+            async move { Ok(Some(service.append_from(sender, request).await?).filter(|_| wants_reply)) }
+        };
+        Ok(Response::new(Box::pin(request.into_inner().try_filter_map(answer))))
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> Result<Response<proto::VoteReply>, Status> {
@@ -337,7 +345,7 @@ impl proto::raft_server::Raft for Arc<Service> {
         let mut request = request.into_inner();
         self.check(sender, request.header.take())?;
         let last = request.last_log.map(LogId::from);
-        let granted = election::would_vote(&self.raft, &self.heard, &self.wal, self.timing, last);
+        let granted = election::would_vote(&self.raft, &self.heard, &self.health, last);
         Ok(Response::new(proto::PreVoteReply { granted, wall_clock: wall_clock() }))
     }
 

@@ -39,9 +39,14 @@ impl Activity {
         locked(&self.0).running_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
+    /// How long the last write took.
+    pub(crate) fn last_took(&self) -> Duration {
+        locked(&self.0).last_took
+    }
+
     /// What to add to a timeout for disks as slow as this one. The other nodes are likely to have the same kind.
     pub(crate) fn allowance(&self) -> Duration {
-        locked(&self.0).allowance()
+        allowance_for(self.last_took())
     }
 
     /// Until when the leader or candidate that caused the last write may be busy with its own disk.
@@ -49,13 +54,12 @@ impl Activity {
         let writes = *locked(&self.0);
         match writes.running_since {
             Some(_) => Some(Instant::now() + Duration::from_millis(1)),
-            None => writes.last_ended.map(|ended| ended + writes.allowance()),
+            None => writes.last_ended.map(|ended| ended + allowance_for(writes.last_took)),
         }
     }
 }
 
-impl Writes {
-    fn allowance(&self) -> Duration {
-        self.last_took.saturating_mul(WRITES_PER_STEP).min(ALLOWANCE_MAX)
-    }
+/// What to add to a timeout for a node whose writes take this long.
+pub(crate) fn allowance_for(write: Duration) -> Duration {
+    write.saturating_mul(WRITES_PER_STEP).min(ALLOWANCE_MAX)
 }

@@ -43,6 +43,7 @@ pub use self::{
 use crate::histogram::{self, Distribution, Histogram};
 use crate::lock::locked;
 use crate::type_config::{ClusterId, NodeId};
+pub(crate) use activity::{Activity, allowance_for};
 
 /// Size at which a segment is full, in bytes.
 pub const SEGMENT_BYTES: u64 = 16 * 1024 * 1024;
@@ -126,7 +127,7 @@ pub struct WalMetrics {
     bytes_written: AtomicU64,
     segments: AtomicU64,
     sync_times: Histogram,
-    pub(crate) activity: activity::Activity,
+    pub(crate) activity: Activity,
 }
 
 impl Default for WalMetrics {
@@ -138,7 +139,7 @@ impl Default for WalMetrics {
             bytes_written: AtomicU64::new(0),
             segments: AtomicU64::new(0),
             sync_times: Histogram::new(&histogram::MICROS),
-            activity: activity::Activity::default(),
+            activity: Activity::default(),
         }
     }
 }

@@ -1,0 +1,240 @@
+//! Random schedules of membership changes, crashes and partitions on a paused clock. After each, a connected majority must elect a
+//! leader that commits, whatever the other nodes know.
+//!
+//! openraft, the election driver and the rules for votes and held-back entries are the real ones. Disks and network are not.
+
+mod network;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use openraft::{ChangeMembers, Config, SnapshotPolicy};
+use proptest::prelude::*;
+use proptest::sample::subsequence;
+use tokio::task::JoinSet;
+
+use super::*;
+use crate::batch::Batch;
+use crate::config::{NodeTls, StoreConfig};
+use crate::level::FORMAT_LEVEL;
+use crate::log_store::memory::MemoryLog;
+use crate::snapshot::SnapshotDir;
+use crate::state_store::StateStore;
+use crate::type_config::ClusterId;
+use network::{Endpoint, Network, Running};
+
+const NODES: [NodeId; 5] = [1, 2, 3, 4, 5];
+/// In simulated time; an election takes about a second.
+const ELECTION_LIMIT: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Copy, Debug)]
+enum Target {
+    Leader,
+    Node(NodeId),
+}
+
+#[derive(Clone, Debug)]
+enum Step {
+    Crash(Target),
+    Start(NodeId),
+    /// Drops the messages from the first node to the second.
+    Cut(Target, NodeId),
+    Isolate(Target),
+    Heal,
+    Write,
+    /// Makes these nodes and the leader the voters.
+    ChangeVoters(Vec<NodeId>),
+}
+
+/// A step and the milliseconds until the next: mostly so few that it interrupts the step.
+fn step() -> impl Strategy<Value = (Step, u64)> {
+    let node = || 1..=5_u64;
+    let target = || prop_oneof![Just(Target::Leader), node().prop_map(Target::Node)];
+    let step = prop_oneof![
+        2 => target().prop_map(Step::Crash),
+        2 => node().prop_map(Step::Start),
+        2 => (target(), node()).prop_map(|(from, to)| Step::Cut(from, to)),
+        1 => target().prop_map(Step::Isolate),
+        1 => Just(Step::Heal),
+        1 => Just(Step::Write),
+        5 => subsequence(NODES.to_vec(), 1..=4).prop_map(Step::ChangeVoters),
+    ];
+    (step, prop_oneof![3 => 0..60_u64, 1 => Just(1500)])
+}
+
+struct Cluster {
+    network: Arc<Network>,
+    logs: BTreeMap<NodeId, MemoryLog>,
+    tasks: BTreeMap<NodeId, JoinSet<()>>,
+    snapshots: SnapshotDir,
+}
+
+impl Cluster {
+    /// Voters 1 to 3 with a leader. Nodes 4 and 5 run, but are no members.
+    async fn new(seed: u64, dir: &Path) -> Self {
+        let mut cluster = Self {
+            network: Arc::new(Network::new(seed)),
+            logs: NODES.map(|id| (id, MemoryLog::new(id))).into(),
+            tasks: BTreeMap::new(),
+            snapshots: SnapshotDir::open(dir, ClusterId(1)).unwrap(),
+        };
+        for id in NODES {
+            cluster.start(id).await;
+        }
+        cluster.network.running(1).unwrap().raft.initialize(BTreeSet::from([1, 2, 3])).await.unwrap();
+        assert!(cluster.commits(&NODES.into()).await);
+        cluster
+    }
+
+    async fn start(&mut self, node: NodeId) {
+        if self.tasks.contains_key(&node) {
+            return;
+        }
+        let tls = NodeTls { ca_pem: vec![], cert_pem: vec![], key_pem: vec![] };
+        let config = StoreConfig::new("".into(), String::new(), node, ([127, 0, 0, 1], 0).into(), tls);
+        let timing = config.timing;
+        let raft_config = Config {
+            heartbeat_interval: timing.heartbeat_ms,
+            election_timeout_min: timing.election_min_ms,
+            election_timeout_max: timing.election_max_ms,
+            snapshot_policy: SnapshotPolicy::Never,
+            enable_elect: false,
+            ..Config::default()
+        };
+        let state = StateStore::open(self.snapshots.clone(), Box::new(drop), FORMAT_LEVEL).unwrap();
+        let (published, log) = (state.published(), self.logs[&node].reopened());
+        let endpoint = Endpoint::new(&self.network, node, log.reader.clone());
+        let raft = Raft::new(node, Arc::new(raft_config), endpoint.clone(), log, state).await.unwrap();
+        let health = Arc::new(Health::new(&config, Arc::default(), published.clone()));
+        let (heard, network) = (Arc::new(Heard::new()), self.network.clone());
+        self.network
+            .attach(node, Running { raft: raft.clone(), heard: heard.clone(), health: health.clone() });
+        let driver = ElectionDriver {
+            raft,
+            peers: Arc::new(endpoint),
+            heard,
+            clock: Arc::new(Clock::new(node)),
+            published,
+            health,
+            timing,
+            node,
+            jitter: Box::new(move || network.millis(JITTER_MS)),
+        };
+        self.tasks.entry(node).or_default().spawn(driver.run());
+    }
+
+    async fn crash(&mut self, node: NodeId) {
+        self.tasks.remove(&node);
+        if let Some(running) = self.network.detach(node) {
+            assert!(is_running(&running.raft), "node {node} has stopped by itself");
+            running.raft.shutdown().await.unwrap();
+        }
+    }
+
+    /// The node among these that leads with the highest vote.
+    fn leader(&self, among: &BTreeSet<NodeId>) -> Option<(NodeId, Raft<TypeConfig>)> {
+        let rafts = among.iter().filter_map(|id| Some((*id, self.network.running(*id)?.raft)));
+        let leaders = rafts.filter(|(_, raft)| server_metrics(raft).state.is_leader());
+        leaders.max_by_key(|(_, raft)| server_metrics(raft).vote.leader_id)
+    }
+
+    async fn take(&mut self, step: Step) {
+        let leader = self.leader(&NODES.into());
+        let node = |target| match target {
+            Target::Leader => leader.as_ref().map_or(1, |(id, _)| *id),
+            Target::Node(id) => id,
+        };
+        match (step, leader.clone()) {
+            (Step::Crash(target), _) => self.crash(node(target)).await,
+            (Step::Start(id), _) => self.start(id).await,
+            (Step::Cut(from, to), _) => self.network.cut(node(from), to),
+            (Step::Isolate(target), _) => self.network.separate(&[node(target)].into(), &NODES),
+            (Step::Heal, _) => self.network.heal(),
+            (Step::Write, Some((_, raft))) => drop(raft.client_write_ff(empty_batch()).await),
+            (Step::ChangeVoters(voters), Some((id, raft))) => {
+                self.tasks.entry(id).or_default().spawn(change_voters(id, raft, voters));
+            }
+            (Step::Write | Step::ChangeVoters(_), None) => {}
+        }
+    }
+
+    /// The first nodes of `order` that are a quorum of the committed members, and of all later members that one of them knows.
+    fn majority(&self, order: &[NodeId]) -> BTreeSet<NodeId> {
+        let committed =
+            |log: &MemoryLog| log.memberships().into_iter().rfind(|(id, _)| Some(*id) <= log.committed());
+        let (since, members) = self.logs.values().filter_map(committed).max_by_key(|(id, _)| *id).unwrap();
+        let mut prefixes = (1..=order.len()).map(|length| order[..length].iter().copied().collect());
+        let is_majority = |nodes: &BTreeSet<NodeId>| {
+            let mut known = nodes.iter().flat_map(|id| self.logs[id].memberships());
+            is_quorum(&members, nodes) && known.all(|(id, later)| id <= since || is_quorum(&later, nodes))
+        };
+        prefixes.find(is_majority).unwrap()
+    }
+
+    /// Whether one of these nodes commits an entry within the limit.
+    async fn commits(&self, nodes: &BTreeSet<NodeId>) -> bool {
+        let deadline = Instant::now() + ELECTION_LIMIT;
+        while Instant::now() < deadline {
+            if let Some((_, raft)) = self.leader(nodes)
+                && let Ok(Ok(_)) = timeout(Duration::from_secs(1), raft.client_write(empty_batch())).await
+            {
+                return true;
+            }
+            sleep(Duration::from_millis(100)).await;
+        }
+        false
+    }
+}
+
+fn empty_batch() -> crate::type_config::Payload {
+    Batch::default().encode().unwrap()
+}
+
+/// The steps of `membership.rs`: a leader first completes a change that it finds, and never removes itself.
+async fn change_voters(leader: NodeId, raft: Raft<TypeConfig>, voters: Vec<NodeId>) {
+    let members = server_metrics(&raft).membership_config.membership().clone();
+    let voters: BTreeSet<NodeId> = match members.get_joint_config().as_slice() {
+        [_, target] if target.contains(&leader) => target.clone(),
+        [_, _] => return,
+        _ => voters.into_iter().chain([leader]).collect(),
+    };
+    for new in voters.iter().filter(|id| members.get_node(id).is_none()) {
+        let _ = raft.add_learner(*new, NodeInfo::default(), false).await;
+    }
+    // It may fail in many ways; the invariant is checked afterwards.
+    let _ = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), true).await;
+}
+
+async fn run(seed: u64, steps: Vec<(Step, u64)>, order: &[NodeId], dir: &Path) -> Result<(), TestCaseError> {
+    let mut cluster = Cluster::new(seed, dir).await;
+    for (step, pause) in steps {
+        cluster.take(step).await;
+        sleep(Duration::from_millis(pause)).await;
+    }
+    // The logs must stand still while the majority is chosen.
+    for id in NODES {
+        cluster.crash(id).await;
+    }
+    let majority = cluster.majority(order);
+    cluster.network.heal();
+    cluster.network.separate(&majority, &NODES);
+    for id in NODES {
+        cluster.start(id).await;
+    }
+    let logs = || cluster.logs.iter().map(|(id, log)| (id, log.memberships())).collect::<Vec<_>>();
+    prop_assert!(cluster.commits(&majority).await, "nodes {majority:?} elect no leader: {:?}", logs());
+    Ok(())
+}
+
+proptest! {
+    #[test]
+    fn a_connected_majority_always_elects_a_leader(
+        seed: u64,
+        steps in prop::collection::vec(step(), 1..16),
+        order in Just(NODES.to_vec()).prop_shuffle(),
+    ) {
+        let dir = tempfile::tempdir().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+        runtime.unwrap().block_on(run(seed, steps, &order, dir.path()))?;
+    }
+}

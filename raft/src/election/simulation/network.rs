@@ -1,0 +1,188 @@
+//! The simulated network: every message takes a few milliseconds, and is lost if its link is cut or its receiver is down.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+};
+use openraft::{OptionalSend, Raft, Snapshot};
+use tokio::time::sleep;
+use tonic::Status;
+
+use crate::election::{Heard, Voters, would_vote};
+use crate::health::Health;
+use crate::lock::locked;
+use crate::log_store::LogReader;
+use crate::transport::first_held_back;
+use crate::type_config::{LogId, NodeId, NodeInfo, TypeConfig, Vote};
+
+const DELAY_MS: Range<u64> = 1..10;
+
+/// The parts of a node that answer messages.
+#[derive(Clone)]
+pub(super) struct Running {
+    pub(super) raft: Raft<TypeConfig>,
+    pub(super) heard: Arc<Heard>,
+    pub(super) health: Arc<Health>,
+}
+
+pub(super) struct Network {
+    random: Mutex<u64>,
+    nodes: Mutex<BTreeMap<NodeId, Running>>,
+    cuts: Mutex<BTreeSet<(NodeId, NodeId)>>,
+}
+
+impl Network {
+    pub(super) fn new(seed: u64) -> Self {
+        Self { random: Mutex::new(seed), nodes: Mutex::default(), cuts: Mutex::default() }
+    }
+
+    /// A random time, from a linear congruential generator with Knuth's constants.
+    pub(super) fn millis(&self, range: Range<u64>) -> Duration {
+        let mut state = locked(&self.random);
+        *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        Duration::from_millis(range.start + (*state >> 32) % (range.end - range.start))
+    }
+
+    pub(super) fn attach(&self, id: NodeId, node: Running) {
+        locked(&self.nodes).insert(id, node);
+    }
+
+    pub(super) fn detach(&self, id: NodeId) -> Option<Running> {
+        locked(&self.nodes).remove(&id)
+    }
+
+    pub(super) fn running(&self, id: NodeId) -> Option<Running> {
+        locked(&self.nodes).get(&id).cloned()
+    }
+
+    pub(super) fn cut(&self, from: NodeId, to: NodeId) {
+        locked(&self.cuts).insert((from, to));
+    }
+
+    /// Cuts both directions between `some` and the rest of `all`.
+    pub(super) fn separate(&self, some: &BTreeSet<NodeId>, all: &[NodeId]) {
+        for other in all.iter().filter(|id| !some.contains(id)) {
+            locked(&self.cuts).extend(some.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
+        }
+    }
+
+    pub(super) fn heal(&self) {
+        locked(&self.cuts).clear();
+    }
+
+    /// Carries one message, and returns its receiver.
+    async fn carry(&self, from: NodeId, to: NodeId) -> Result<Running, Status> {
+        sleep(self.millis(DELAY_MS)).await;
+        let is_open = !locked(&self.cuts).contains(&(from, to)) && self.running(from).is_some();
+        self.running(to).filter(|_| is_open).ok_or_else(|| Status::unavailable("the message is lost"))
+    }
+}
+
+/// One node's access to the network. As openraft's connection it also has a target.
+#[derive(Clone)]
+pub(super) struct Endpoint {
+    network: Arc<Network>,
+    node: NodeId,
+    log: LogReader,
+    target: NodeId,
+}
+
+impl Endpoint {
+    pub(super) fn new(network: &Arc<Network>, node: NodeId, log: LogReader) -> Self {
+        Self { network: network.clone(), node, log, target: node }
+    }
+
+    async fn append(
+        &self,
+        rpc: AppendEntriesRequest<TypeConfig>,
+    ) -> Result<AppendEntriesResponse<NodeId>, Status> {
+        let member = self.network.carry(self.node, self.target).await?;
+        let reply = member.raft.append_entries(rpc).await.map_err(|error| stopped(&error))?;
+        if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
+            member.heard.leader();
+        }
+        self.network.carry(self.target, self.node).await.map(|_| reply)
+    }
+}
+
+fn stopped(error: &RaftError<NodeId>) -> Status {
+    Status::unavailable(error.to_string())
+}
+
+impl Voters for Endpoint {
+    async fn pre_vote(&self, target: NodeId, _: &str, last: Option<LogId>) -> Result<bool, Status> {
+        let voter = self.network.carry(self.node, target).await?;
+        let granted = would_vote(&voter.raft, &voter.heard, &voter.health, last);
+        self.network.carry(target, self.node).await.map(|_| granted)
+    }
+
+    async fn vote(
+        &self,
+        target: NodeId,
+        _: &str,
+        request: &VoteRequest<NodeId>,
+    ) -> Result<VoteResponse<NodeId>, Status> {
+        let voter = self.network.carry(self.node, target).await?;
+        let reply = voter.raft.vote(request.clone()).await.map_err(|error| stopped(&error))?;
+        if reply.vote_granted {
+            voter.heard.voted();
+        }
+        self.network.carry(target, self.node).await.map(|_| reply)
+    }
+}
+
+impl RaftNetworkFactory<TypeConfig> for Endpoint {
+    type Network = Self;
+
+    async fn new_client(&mut self, target: NodeId, _: &NodeInfo) -> Self {
+        Self { target, ..self.clone() }
+    }
+}
+
+type RpcError = RPCError<NodeId, NodeInfo, RaftError<NodeId>>;
+
+impl RaftNetwork<TypeConfig> for Endpoint {
+    async fn append_entries(
+        &mut self,
+        mut rpc: AppendEntriesRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
+        if let Some(later) = self.log.vote_after(rpc.vote) {
+            return Ok(AppendEntriesResponse::HigherVote(later));
+        }
+        let held_back = first_held_back(&self.log, self.target, &rpc);
+        rpc.entries.truncate(held_back.unwrap_or(usize::MAX));
+        let last = rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id);
+        let reply = self.append(rpc).await.map_err(|lost| Unreachable::new(&lost))?;
+        let is_partial = held_back.is_some() && reply == AppendEntriesResponse::Success;
+        Ok(if is_partial { AppendEntriesResponse::PartialSuccess(last) } else { reply })
+    }
+
+    async fn vote(
+        &mut self,
+        rpc: VoteRequest<NodeId>,
+        _: RPCOption,
+    ) -> Result<VoteResponse<NodeId>, RpcError> {
+        Ok(Voters::vote(self, self.target, "", &rpc).await.map_err(|lost| Unreachable::new(&lost))?)
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        _: Vote,
+        _: Snapshot<TypeConfig>,
+        _: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
+        unreachable!("no snapshot is made")
+    }
+
+    fn backoff(&self) -> Backoff {
+        Backoff::new(std::iter::repeat(Duration::from_millis(100)))
+    }
+}

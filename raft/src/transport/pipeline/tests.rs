@@ -1,0 +1,158 @@
+use futures::FutureExt as _;
+use tokio::task::yield_now;
+use tokio::time::advance;
+
+use super::*;
+use append_reply::Result::{Conflict, HigherVote, Success};
+
+fn id(index: u64) -> Option<proto::LogId> {
+    (index > 0).then(|| proto::LogId { index, ..proto::LogId::default() })
+}
+
+/// A request with `entries` entries after `previous`.
+fn request(previous: u64, entries: u64, committed: u64) -> proto::AppendRequest {
+    let entry = |index| proto::Entry { log_id: id(index), payload: None };
+    proto::AppendRequest {
+        previous: id(previous),
+        entries: (previous + 1..=previous + entries).map(entry).collect(),
+        committed: id(committed),
+        ..proto::AppendRequest::default()
+    }
+}
+
+fn notice(previous: u64, committed: u64) -> proto::AppendRequest {
+    proto::AppendRequest { is_notice: true, ..request(previous, 0, committed) }
+}
+
+/// A pipeline with the member's end of its stream.
+struct Fixture {
+    pipeline: Pipeline,
+    all: Pipelines,
+    sent: mpsc::UnboundedReceiver<proto::AppendRequest>,
+    replies: mpsc::UnboundedSender<Result<proto::AppendReply, Status>>,
+}
+
+impl Fixture {
+    /// The member has just accepted entry 7.
+    fn new() -> Self {
+        let (replies, answered) = mpsc::unbounded_channel();
+        let mut sent = None;
+        let open = |requests: Requests| {
+            sent = Some(requests.into_inner());
+            UnboundedReceiverStream::new(answered)
+        };
+        let pipeline = Pipeline::start(None, Sent::now(&request(6, 1, 0)), open, |_, _| ());
+        let all = Pipelines::default();
+        all.add(2, &pipeline);
+        Self { pipeline, all, sent: sent.unwrap(), replies }
+    }
+
+    async fn reply(&self, result: append_reply::Result) {
+        self.replies.send(Ok(proto::AppendReply { result: result.into(), ..Default::default() })).unwrap();
+        yield_now().await;
+    }
+
+    fn sent(&mut self) -> Vec<proto::AppendRequest> {
+        std::iter::from_fn(|| self.sent.try_recv().ok()).collect()
+    }
+
+    fn ahead(&self, request: &proto::AppendRequest) {
+        self.all.send_ahead(request, |_, request| request);
+    }
+
+    fn append(&mut self, request: proto::AppendRequest) -> Outcome {
+        match self.pipeline.append(request, false).now_or_never() {
+            None => Outcome::Waits,
+            Some(None) => Outcome::NeedsCall,
+            Some(Some(Confirmed::All)) => Outcome::All,
+            Some(Some(Confirmed::UpTo(last))) => Outcome::UpTo(last.unwrap().index),
+        }
+    }
+}
+
+#[derive(Debug, PartialEq)]
+enum Outcome {
+    Waits,
+    NeedsCall,
+    All,
+    UpTo(u64),
+}
+
+#[tokio::test(start_paused = true)]
+async fn entries_are_sent_once_without_waiting_and_confirmed_one_reply_at_a_time() {
+    let mut member = Fixture::new();
+    member.ahead(&request(7, 1, 7));
+    member.ahead(&request(8, 1, 7));
+    assert_eq!(member.append(request(7, 4, 7)), Outcome::Waits);
+    assert_eq!(member.append(request(7, 4, 7)), Outcome::Waits);
+    assert_eq!(member.sent(), [request(7, 1, 7), request(8, 1, 7), request(9, 2, 7)]);
+    member.reply(Success).await;
+    assert_eq!(member.append(request(7, 4, 7)), Outcome::UpTo(8));
+    assert_eq!(member.append(request(8, 3, 7)), Outcome::Waits);
+    member.reply(Success).await;
+    member.reply(Success).await;
+    assert_eq!(member.append(request(8, 2, 7)), Outcome::All);
+    assert_eq!(member.sent(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_reply_to_a_heartbeat_confirms_no_later_entry() {
+    let mut member = Fixture::new();
+    advance(RECENT).await;
+    assert_eq!(member.append(request(7, 0, 7)), Outcome::All);
+    member.ahead(&request(7, 1, 7));
+    assert_eq!(member.sent(), [request(7, 0, 7), request(7, 1, 7)]);
+    member.reply(Success).await;
+    assert_eq!(member.append(request(7, 1, 7)), Outcome::Waits);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_commit_is_announced_once_and_left_to_the_next_entry_if_one_follows() {
+    let mut member = Fixture::new();
+    assert_eq!(member.pipeline.append(request(7, 0, 7), true).await, Some(Confirmed::All));
+    assert_eq!(member.sent(), []);
+    member.append(request(7, 0, 7));
+    member.append(request(7, 0, 7));
+    assert_eq!(member.sent(), [notice(7, 7)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn any_reply_but_success_ends_the_pipeline() {
+    for result in [Conflict, HigherVote] {
+        let mut member = Fixture::new();
+        member.ahead(&request(7, 1, 7));
+        member.reply(result).await;
+        assert_eq!(member.append(request(7, 1, 7)), Outcome::NeedsCall);
+        assert_eq!(member.append(request(7, 0, 7)), Outcome::NeedsCall);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_gap_or_another_vote_is_not_sent() {
+    let mut member = Fixture::new();
+    let other_vote = proto::AppendRequest { vote: Some(proto::VoteValue::default()), ..request(7, 1, 7) };
+    for unfit in [request(8, 1, 7), other_vote] {
+        member.ahead(&unfit);
+        assert_eq!(member.append(unfit), Outcome::NeedsCall);
+    }
+    assert_eq!(member.sent(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unresponsive_member_is_sent_a_limited_number_of_requests_and_bytes() {
+    let mut member = Fixture::new();
+    for previous in 7..1000 {
+        member.ahead(&request(previous, 1, 7));
+        advance(RECENT).await;
+        member.append(request(7, 0, 7));
+    }
+    assert_eq!(member.sent().len(), WINDOW);
+
+    let mut member = Fixture::new();
+    for previous in 7..20 {
+        let mut large = request(previous, 1, 7);
+        large.entries[0].payload = Some(proto::entry::Payload::Batch(vec![0; READ_BUDGET / 2].into()));
+        member.ahead(&large);
+    }
+    assert_eq!(member.sent().len(), 2);
+}
