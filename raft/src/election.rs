@@ -181,21 +181,6 @@ pub(crate) trait Voters {
     ) -> impl Future<Output = Result<VoteResponse<NodeId>, Status>> + Send;
 }
 
-impl Voters for Peers {
-    async fn pre_vote(&self, target: NodeId, address: &str, last: Option<LogId>) -> Result<bool, Status> {
-        Self::pre_vote(self, target, address, last).await
-    }
-
-    async fn vote(
-        &self,
-        target: NodeId,
-        address: &str,
-        request: &VoteRequest<NodeId>,
-    ) -> Result<VoteResponse<NodeId>, Status> {
-        Self::vote(self, target, address, request).await
-    }
-}
-
 /// Stands for leader when there is none.
 pub(crate) struct ElectionDriver<V> {
     pub(crate) raft: Raft<TypeConfig>,

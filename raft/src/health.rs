@@ -93,14 +93,15 @@ impl Progress {
     }
 }
 
-/// The time within which a majority of every configuration was heard; `Duration::MAX` if never.
-fn majority_age(members: &Membership, age: impl Fn(NodeId) -> Option<Duration>) -> Duration {
-    let of_config = members.get_joint_config().iter().map(|voters| {
-        let mut ages: Vec<Duration> = voters.iter().filter_map(|voter| age(*voter)).collect();
-        ages.sort_unstable();
-        ages.get(voters.len() / 2).copied().unwrap_or(Duration::MAX)
-    });
-    of_config.max().unwrap_or(Duration::MAX)
+/// The lowest bound that the values of a majority of every configuration stay within; `None` if no majority has values.
+fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duration>) -> Option<Duration> {
+    let mut bound = None;
+    for voters in members.get_joint_config() {
+        let mut values: Vec<Duration> = voters.iter().filter_map(|voter| value(*voter)).collect();
+        values.sort_unstable();
+        bound = bound.max(Some(*values.get(voters.len() / 2)?));
+    }
+    bound
 }
 
 impl Health {
@@ -182,10 +183,9 @@ impl Health {
     fn of_majority(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
         let seen = locked(&self.seen);
-        let value = majority_age(members.membership(), |voter| {
+        majority_bound(members.membership(), |voter| {
             if voter == self.node { Some(Duration::ZERO) } else { seen.accepted.get(&voter).map(&measure) }
-        });
-        (value < Duration::MAX).then_some(value)
+        })
     }
 
     /// How long ago a majority accepted this node as its leader, less the time that their disks excuse.
@@ -258,8 +258,8 @@ mod tests {
         ];
         for (configs, seconds) in table {
             let voters = configs.iter().map(|ids| ids.iter().copied().collect()).collect();
-            let expected = seconds.map_or(Duration::MAX, Duration::from_secs);
-            assert_eq!(majority_age(&Membership::new(voters, None), age), expected, "{configs:?}");
+            let expected = seconds.map(Duration::from_secs);
+            assert_eq!(majority_bound(&Membership::new(voters, None), age), expected, "{configs:?}");
         }
     }
 

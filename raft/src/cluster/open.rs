@@ -295,7 +295,6 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         joining,
         heard: heard.clone(),
         health: health.clone(),
-        wal: base.wal.clone(),
         clock: clock.clone(),
         batcher: batcher.clone(),
         read_indexes: own_reads,

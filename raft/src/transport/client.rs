@@ -25,7 +25,7 @@ use crate::{
     batcher::Backlog,
     clock::{Clock, counted},
     config::StoreConfig,
-    election::reached,
+    election::{Voters, reached},
     health::Health,
     identity::OwnIdentity,
     level::Levels,
@@ -167,23 +167,6 @@ impl Peers {
         self.health.contact_limit()
     }
 
-    /// Asks the target for its vote.
-    pub(crate) async fn vote(
-        &self,
-        target: NodeId,
-        address: &str,
-        rpc: &VoteRequest<NodeId>,
-    ) -> Result<VoteResponse<NodeId>, Status> {
-        let mut request = convert::vote_to_proto(self.header(target), rpc);
-        request.hand_over = locked(&self.handed_over_by).map(Into::into);
-        let reply =
-            convert::vote_reply_from_proto(self.raft(target, address)?.vote(request).await?.get_ref())?;
-        if reply.vote_granted {
-            self.health.accepted_by(target);
-        }
-        Ok(reply)
-    }
-
     pub(crate) fn header(&self, to: NodeId) -> proto::Header {
         let mut header = header(self.cluster, self.own.genesis(), self.node, to);
         self.levels.announce(&mut header);
@@ -271,22 +254,6 @@ impl Peers {
             .map_err(|error| Status::from_error(error.into()))
     }
 
-    /// Asks whether the target would vote for this node.
-    pub(crate) async fn pre_vote(
-        &self,
-        target: NodeId,
-        address: &str,
-        last: Option<LogId>,
-    ) -> Result<bool, Status> {
-        let request =
-            proto::PreVoteRequest { header: Some(self.header(target)), last_log: last.map(Into::into) };
-        let asked = counted();
-        let reply = self.raft(target, address)?.pre_vote(request).await;
-        let reply = reply.inspect_err(|status| self.note(target, status))?.into_inner();
-        self.clock.note_wall(target, asked, counted(), reply.wall_clock);
-        Ok(reply.granted)
-    }
-
     /// Asks the target to start an election.
     pub(crate) async fn timeout_now(&self, target: NodeId, address: &str) -> Result<(), Status> {
         let clock = if self.clock.is_agreed() { self.clock.now().0 } else { 0 };
@@ -344,5 +311,33 @@ impl Peers {
     ) -> Result<tonic::Streaming<proto::HistoryRows>, Status> {
         let request = proto::FetchHistoryRequest { header: Some(self.header(target)), first, last };
         Ok(self.store(target, address)?.fetch_history(request).await?.into_inner())
+    }
+}
+
+impl Voters for Peers {
+    async fn pre_vote(&self, target: NodeId, address: &str, last: Option<LogId>) -> Result<bool, Status> {
+        let request =
+            proto::PreVoteRequest { header: Some(self.header(target)), last_log: last.map(Into::into) };
+        let asked = counted();
+        let reply = self.raft(target, address)?.pre_vote(request).await;
+        let reply = reply.inspect_err(|status| self.note(target, status))?.into_inner();
+        self.clock.note_wall(target, asked, counted(), reply.wall_clock);
+        Ok(reply.granted)
+    }
+
+    async fn vote(
+        &self,
+        target: NodeId,
+        address: &str,
+        rpc: &VoteRequest<NodeId>,
+    ) -> Result<VoteResponse<NodeId>, Status> {
+        let mut request = convert::vote_to_proto(self.header(target), rpc);
+        request.hand_over = locked(&self.handed_over_by).map(Into::into);
+        let reply =
+            convert::vote_reply_from_proto(self.raft(target, address)?.vote(request).await?.get_ref())?;
+        if reply.vote_granted {
+            self.health.accepted_by(target);
+        }
+        Ok(reply)
     }
 }

@@ -27,6 +27,7 @@ use super::{
 };
 use crate::{
     disk::lacks_files,
+    election::Voters as _,
     log_store::LogReader,
     type_config::{Entry, NodeId, NodeInfo, TypeConfig, Vote},
 };
@@ -120,16 +121,17 @@ impl Connection {
     }
 }
 
-/// The position of an uncommitted change of members that leaves the target without a vote.
+/// Cuts the request off before an uncommitted change of members that leaves the target without a vote. If it does, returns the
+/// reply that openraft gets in place of a success.
 ///
 /// If the change reached only a voter that it removes, that node would have the longest log and refuse its vote, which the
 /// others still need; and openraft would not let it stand itself (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2).
 /// The commit does not need the target, so it gets the entry afterwards.
-pub(crate) fn first_held_back(
+pub(crate) fn hold_back(
     log: &LogReader,
     target: NodeId,
-    rpc: &AppendEntriesRequest<TypeConfig>,
-) -> Option<usize> {
+    rpc: &mut AppendEntriesRequest<TypeConfig>,
+) -> Option<AppendReply> {
     let is_held_back = |entry: &Entry| match &entry.payload {
         EntryPayload::Membership(members) => {
             Some(entry.log_id) > rpc.leader_commit
@@ -139,7 +141,9 @@ pub(crate) fn first_held_back(
         }
         EntryPayload::Blank | EntryPayload::Normal(_) => false,
     };
-    rpc.entries.iter().position(is_held_back)
+    let first = rpc.entries.iter().position(is_held_back)?;
+    rpc.entries.truncate(first);
+    Some(AppendReply::PartialSuccess(rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id)))
 }
 
 fn unusable() -> Unreachable {
@@ -152,8 +156,8 @@ impl RaftNetwork<TypeConfig> for Connection {
         mut rpc: AppendEntriesRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RpcError> {
-        let held_back = first_held_back(&self.log, self.target, &rpc);
-        if held_back == Some(0) {
+        let partial = hold_back(&self.log, self.target, &mut rpc);
+        if partial.is_some() && rpc.entries.is_empty() {
             tokio::time::sleep(HELD_BACK_PAUSE).await;
         }
         self.peers.silence_ended().await;
@@ -162,11 +166,8 @@ impl RaftNetwork<TypeConfig> for Connection {
         if let Some(later) = self.log.vote_after(rpc.vote) {
             return Ok(AppendEntriesResponse::HigherVote(later));
         }
-        rpc.entries.truncate(held_back.unwrap_or(usize::MAX));
-        let last = rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id);
         let reply = self.append(rpc).await?;
-        let is_partial = held_back.is_some() && reply == AppendEntriesResponse::Success;
-        Ok(if is_partial { AppendEntriesResponse::PartialSuccess(last) } else { reply })
+        Ok(partial.filter(|_| reply == AppendReply::Success).unwrap_or(reply))
     }
 
     async fn vote(

@@ -19,7 +19,7 @@ use openraft::CommittedLeaderId;
 use tonic::Status;
 
 #[cfg(test)]
-pub(crate) use connection::first_held_back;
+pub(crate) use connection::hold_back;
 pub(crate) use connection::{APPEND_TIMEOUT, Network};
 
 use crate::{

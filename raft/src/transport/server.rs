@@ -50,7 +50,6 @@ use crate::{
     state_store::snapshot_of,
     status,
     type_config::{ClusterId, LogId, NodeId, TypeConfig, Vote},
-    wal::WalMetrics,
 };
 
 /// Flow control windows, same as the client's.
@@ -81,7 +80,6 @@ pub(crate) struct Service {
     pub(crate) joining: JoinQueue,
     pub(crate) heard: Arc<Heard>,
     pub(crate) health: Arc<Health>,
-    pub(crate) wal: Arc<WalMetrics>,
     pub(crate) clock: Arc<Clock>,
     pub(crate) batcher: Batcher,
     pub(crate) read_indexes: ReadIndexes,
@@ -251,7 +249,7 @@ impl Service {
             self.heard.leader();
         }
         let reply = convert::append_reply_to_proto(&reply);
-        let sync_us = u32::try_from(self.wal.activity.last_took().as_micros()).unwrap_or(u32::MAX);
+        let sync_us = u32::try_from(self.health.disk().last_took().as_micros()).unwrap_or(u32::MAX);
         Ok(proto::AppendReply { wall_clock: wall_clock(), sync_us, ..reply })
     }
 

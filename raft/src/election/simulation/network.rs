@@ -18,7 +18,7 @@ use crate::election::{Heard, Voters, would_vote};
 use crate::health::Health;
 use crate::lock::locked;
 use crate::log_store::LogReader;
-use crate::transport::first_held_back;
+use crate::transport::hold_back;
 use crate::type_config::{LogId, NodeId, NodeInfo, TypeConfig, Vote};
 
 const DELAY_MS: Range<u64> = 1..10;
@@ -156,12 +156,9 @@ impl RaftNetwork<TypeConfig> for Endpoint {
         if let Some(later) = self.log.vote_after(rpc.vote) {
             return Ok(AppendEntriesResponse::HigherVote(later));
         }
-        let held_back = first_held_back(&self.log, self.target, &rpc);
-        rpc.entries.truncate(held_back.unwrap_or(usize::MAX));
-        let last = rpc.entries.last().map(|entry| entry.log_id).or(rpc.prev_log_id);
+        let partial = hold_back(&self.log, self.target, &mut rpc);
         let reply = self.append(rpc).await.map_err(|lost| Unreachable::new(&lost))?;
-        let is_partial = held_back.is_some() && reply == AppendEntriesResponse::Success;
-        Ok(if is_partial { AppendEntriesResponse::PartialSuccess(last) } else { reply })
+        Ok(partial.filter(|_| reply == AppendEntriesResponse::Success).unwrap_or(reply))
     }
 
     async fn vote(

@@ -131,9 +131,9 @@ async fn any_reply_but_success_ends_the_pipeline() {
 async fn a_gap_or_another_vote_is_not_sent() {
     let mut member = Fixture::new();
     let other_vote = proto::AppendRequest { vote: Some(proto::VoteValue::default()), ..request(7, 1, 7) };
-    for unfit in [request(8, 1, 7), other_vote] {
-        member.ahead(&unfit);
-        assert_eq!(member.append(unfit), Outcome::NeedsCall);
+    for rejected in [request(8, 1, 7), other_vote] {
+        member.ahead(&rejected);
+        assert_eq!(member.append(rejected), Outcome::NeedsCall);
     }
     assert_eq!(member.sent(), []);
 }
