@@ -1,4 +1,4 @@
-//! `/admins`: local administrators and API keys. An original LinOTP server does not have it.
+//! `/admins`: local administrators and API keys (Tessera only).
 
 use serde::Deserialize;
 
@@ -11,28 +11,28 @@ struct Administrator {
     username: String,
 }
 
-/// An API key as the server lists it.
+/// The metadata of an API key.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct ApiKey {
-    /// Its name.
+    /// The unique name of the key.
     pub name: String,
-    /// What it may be used for.
+    /// The scopes that the key grants.
     pub scopes: Vec<String>,
-    /// When it was made, in seconds since 1970.
+    /// Creation time, in Unix seconds.
     pub created: u64,
-    /// The administrator who made it.
+    /// The administrator who created the key.
     pub created_by: String,
-    /// From when on it is refused, in seconds since 1970; `None` for never.
+    /// Expiry time in Unix seconds, or `None` if the key never expires.
     pub expires: Option<u64>,
 }
 
-/// A new API key. The server shows it only once.
+/// A newly created API key. The server returns the key only once.
 #[derive(Debug, Clone)]
 pub struct NewApiKey {
-    /// The key.
+    /// The secret to send as a bearer token.
     pub key: Secret,
-    /// From when on it is refused, in seconds since 1970; `None` for never.
+    /// Expiry time in Unix seconds, or `None` if the key never expires.
     pub expires: Option<u64>,
 }
 
@@ -43,7 +43,7 @@ struct Created {
 }
 
 impl Client {
-    /// The logins of the local administrators (`/admins/list`).
+    /// Lists the login names of the local administrators (`/admins/list`).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -78,7 +78,7 @@ impl Client {
         self.post("/admins/remove", &[("username", login)]).await.map(|_| ())
     }
 
-    /// The API keys (`/admins/keys`).
+    /// Lists the API keys (`/admins/keys`).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -86,7 +86,7 @@ impl Client {
         self.get("/admins/keys", &[]).await?.into_value()
     }
 
-    /// Creates an API key with these scopes, valid for the given seconds or forever (`/admins/keys/create`).
+    /// Creates an API key (`/admins/keys/create`). It expires after `lifetime` seconds, or never if `None`.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -103,7 +103,7 @@ impl Client {
         Ok(NewApiKey { key: Secret::new(key), expires })
     }
 
-    /// Revokes an API key (`/admins/keys/revoke`); false if there is none with this name.
+    /// Revokes an API key (`/admins/keys/revoke`). Returns false if no key has this name.
     ///
     /// # Errors
     /// Transport and API errors.

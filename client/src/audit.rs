@@ -1,4 +1,4 @@
-//! The audit trail: `/api/v2/auditlog/`, and the exports of `/audit`.
+//! The audit log: queries (`/api/v2/auditlog/`) and exports (`/audit`).
 
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
@@ -7,9 +7,9 @@ use crate::backup::Download;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::transport::{Access, Payload, Repeat, Request};
+use crate::transport::{Access, Payload, Request, Retry};
 
-/// Filter, order and page of an audit trail listing.
+/// Filters, sort order and pagination for an audit log query.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AuditQuery {
     /// Columns (`user`, `serial`, `actionDetail` …) and the values they must match; `*` matches any text.
@@ -18,66 +18,66 @@ pub struct AuditQuery {
     pub sort_by: Option<String>,
     /// Sort oldest first.
     pub ascending: bool,
-    /// Page from 0.
+    /// Zero-based page number.
     pub page: u64,
     /// Rows per page.
     pub page_size: u64,
 }
 
-/// A row of the audit trail.
+/// A row of the audit log.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AuditRecord {
-    /// Its number.
+    /// The row's sequence number.
     pub id: u64,
-    /// Time, in UTC.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Time of the request, in UTC.
+    #[serde(deserialize_with = "lenient::string")]
     pub timestamp: String,
     /// Path of the request without the leading slash.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub action: String,
-    /// Whether it succeeded.
+    /// Whether the request succeeded.
     #[serde(deserialize_with = "lenient::flag")]
     pub success: bool,
-    /// Affected tokens.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Serials of the affected tokens.
+    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
-    /// Their types.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Types of the affected tokens.
+    #[serde(deserialize_with = "lenient::string")]
     pub token_type: String,
-    /// Login of the user concerned.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Login name of the affected user.
+    #[serde(deserialize_with = "lenient::string")]
     pub user: String,
     /// The user's realm.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub realm: String,
-    /// The administrator who did it.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The administrator who made the request.
+    #[serde(deserialize_with = "lenient::string")]
     pub administrator: String,
     /// Reason codes and changed fields.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub action_detail: String,
-    /// Free text.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Additional free-form information.
+    #[serde(deserialize_with = "lenient::string")]
     pub info: String,
-    /// The node.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The node that handled the request.
+    #[serde(deserialize_with = "lenient::string")]
     pub linotp_server: String,
     /// The client's address.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub client: String,
-    /// Whether the row is unaltered.
+    /// Whether the row passed the integrity check.
     #[serde(deserialize_with = "lenient::flag")]
     pub signature_check: bool,
 }
 
-/// A page of the audit trail.
+/// A page of the audit log.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AuditPage {
     /// Number of matching rows on all pages.
     pub total_records: u64,
-    /// The rows.
+    /// The rows on this page.
     pub page_records: Vec<AuditRecord>,
 }
 
@@ -87,7 +87,7 @@ struct Key {
 }
 
 impl Client {
-    /// Lists the audit trail (`/api/v2/auditlog/`).
+    /// Queries the audit log (`/api/v2/auditlog/`).
     ///
     /// # Errors
     /// Transport errors, missing session or permission.
@@ -100,7 +100,7 @@ impl Client {
         self.get("/api/v2/auditlog/", &parameters).await?.into_value()
     }
 
-    /// The public key (PEM) that verifies the signatures of the audit trail (`/audit/key`, Tessera only).
+    /// Returns the PEM public key that verifies audit log signatures (`/audit/key`, Tessera only).
     ///
     /// # Errors
     /// Same as [`Self::audit_log`].
@@ -109,7 +109,8 @@ impl Client {
         Ok(key.public_key)
     }
 
-    /// The audit trail from a row on with hashes and signatures, one JSON object per line (`/audit/trail`, Tessera only).
+    /// Exports the audit log from row `from` onwards, including hashes and signatures, as one JSON object per
+    /// line (`/audit/trail`, Tessera only).
     ///
     /// # Errors
     /// Same as [`Self::audit_log`].
@@ -118,7 +119,7 @@ impl Client {
         self.export("/audit/trail", &[("from", &from)], "application/x-ndjson").await
     }
 
-    /// The audit trail as CSV with a header line (`/audit/search`). In patterns, `%` matches any text.
+    /// Exports the audit log as CSV with a header line (`/audit/search`). In filters, `%` is a wildcard.
     ///
     /// # Errors
     /// Same as [`Self::audit_log`].
@@ -131,16 +132,16 @@ impl Client {
         &self,
         path: &str,
         parameters: &[(&str, &str)],
-        content: &str,
+        content_type: &str,
     ) -> Result<Download, ClientError> {
         let request = Request {
             method: Method::GET,
             path,
             payload: Payload::Parameters(parameters),
             access: Access::Session,
-            repeat: Repeat::Harmless,
+            retry: Retry::Safe,
             idempotency_key: None,
         };
-        self.download(&request, content).await
+        self.download(&request, content_type).await
     }
 }

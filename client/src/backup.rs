@@ -1,11 +1,11 @@
-//! Streamed replies, and backups: Tessera's own endpoint, unknown to an original LinOTP server.
+//! Streaming downloads, including cluster backups (Tessera only).
 
 use reqwest::{Method, Response};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::reply;
-use crate::transport::{self, Access, Payload, RawReply, Repeat, Request};
+use crate::reply::{self, RawReply};
+use crate::transport::{self, Access, Payload, Request, Retry};
 
 const PATH: &str = "/cluster/backup";
 
@@ -17,57 +17,57 @@ pub struct Download {
 }
 
 impl Download {
-    /// The base URL of the node that sends it.
+    /// Returns the base URL of the node serving the download.
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    /// The next chunk; `None` at the end. Only the content shows whether it is complete.
+    /// Returns the next chunk, or `None` at the end. The caller must check the content for truncation.
     ///
     /// # Errors
-    /// If the connection breaks, or nothing arrives for a minute.
+    /// Fails if the connection is lost or no data arrives for a minute.
     pub async fn next(&mut self) -> Result<Option<Vec<u8>>, ClientError> {
-        transport::next_piece(&self.url, &mut self.response).await
+        transport::next_chunk(&self.url, &mut self.response).await
     }
 }
 
 impl Client {
-    /// Downloads the whole state of the cluster from one node (`/cluster/backup`); needs an administrator's session.
+    /// Downloads the whole state of the cluster from one node (`/cluster/backup`); needs an administrator session.
     ///
     /// # Errors
-    /// Transport errors, missing session, and the node's refusal.
+    /// Transport errors, a missing session, or rejection by the node.
     pub async fn backup(&self) -> Result<Download, ClientError> {
         let request = Request {
             method: Method::POST,
             path: PATH,
             payload: Payload::Parameters(&[]),
             access: Access::Session,
-            repeat: Repeat::OnlyIfUnsent,
+            retry: Retry::OnlyIfUnsent,
             idempotency_key: None,
         };
         self.download(&request, "application/vnd.tessera.archive").await
     }
 
-    /// Sends a request whose reply is long and has this content type.
+    /// Starts a streaming download, and checks that the reply has the expected content type.
     pub(crate) async fn download(
         &self,
         request: &Request<'_>,
-        content: &str,
+        content_type: &str,
     ) -> Result<Download, ClientError> {
-        let (url, response) = self.transport().begin(request).await?;
+        let (url, response) = self.transport().start_stream(request).await?;
         let headers = response.headers().clone();
-        let is_wanted = headers
+        let has_expected_type = headers
             .get(reqwest::header::CONTENT_TYPE)
             .and_then(|value| value.to_str().ok())
-            .is_some_and(|value| value.starts_with(content));
+            .is_some_and(|value| value.starts_with(content_type));
         let status = response.status().as_u16();
-        if status == 200 && is_wanted {
+        if status == 200 && has_expected_type {
             return Ok(Download { url, response });
         }
-        // Any other reply is short: an error envelope, or nothing.
+        // Any other reply is short: either an error envelope or empty.
         let body = transport::read_body(&url, request.path, response).await?;
         let raw = RawReply { url, status, headers, body };
         reply::any_json(request.path, &raw)?;
-        Err(ClientError::bad_reply(request.path, "content of another type than asked for"))
+        Err(ClientError::bad_reply(request.path, "unexpected content type"))
     }
 }

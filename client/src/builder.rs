@@ -1,4 +1,4 @@
-//! Settings of a client.
+//! Client configuration.
 
 use std::time::Duration;
 
@@ -11,25 +11,21 @@ use crate::error::ClientError;
 use crate::secret::Secret;
 use crate::session::Session;
 use crate::tls;
-use crate::transport::Transport;
+use crate::transport::{Transport, UrlChoice};
 
-/// Limit for a connection attempt, so that a dead node costs little time.
+/// Default connect timeout. It is short so that failover from a dead node is fast.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-/// Limit for a request. It is longer than a cluster needs to elect a leader.
+/// Default request timeout. It exceeds the time a cluster needs to elect a leader.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-/// Idle connections are closed before the server does so (Apache: after 5 seconds). A request sent at that moment would
-/// fail, and a check with an unknown outcome is not repeated.
+/// Close idle connections before the server does (Apache: after 5 seconds). A request that races with the
+/// server's close would fail, and a check with an unknown outcome is not retried.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// How the next base URL is chosen.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum UrlChoice {
-    /// Every request goes to the next base URL.
-    #[default]
-    RoundRobin,
-    /// Requests stay with one base URL until it cannot be reached. For servers that do not share their sessions, such
-    /// as several original LinOTP servers.
-    Pinned,
+impl Client {
+    /// Returns a builder with the default settings.
+    pub fn builder() -> ClientBuilder {
+        ClientBuilder::default()
+    }
 }
 
 /// Builds a [`Client`].
@@ -68,42 +64,42 @@ impl ClientBuilder {
         self
     }
 
-    /// Sets the time limit for one request to one node, including the reply; the default is 10 seconds.
+    /// Sets the timeout for one request to one node, including reading the reply. The default is 10 seconds.
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
         self
     }
 
-    /// Sets the time limit for connecting; the default is 500 milliseconds.
+    /// Sets the connect timeout. The default is 500 milliseconds.
     #[must_use]
     pub fn connect_timeout(mut self, timeout: Duration) -> Self {
         self.connect_timeout = Some(timeout);
         self
     }
 
-    /// Trusts these certification authorities (PEM text) *instead of* the public ones.
+    /// Trusts these PEM-encoded CA certificates *instead of* the public roots.
     #[must_use]
     pub fn ca_certificate_pem(mut self, pem: impl Into<Vec<u8>>) -> Self {
         self.ca_pem = Some(pem.into());
         self
     }
 
-    /// Accepts every server certificate. Anyone in between can then read passwords and OTPs.
+    /// Disables certificate verification. An attacker on the network path can then read passwords and OTPs.
     #[must_use]
     pub fn insecure(mut self, insecure: bool) -> Self {
         self.insecure = insecure;
         self
     }
 
-    /// Accepts a certificate of a trusted authority for whatever name. Safe only with an authority of one's own.
+    /// Disables host name verification. This is safe only with a private CA.
     #[must_use]
     pub fn any_host_name(mut self, any: bool) -> Self {
         self.any_host_name = any;
         self
     }
 
-    /// Continues a session saved by an earlier run.
+    /// Resumes a previously saved session.
     #[must_use]
     pub fn session(mut self, session: Session) -> Self {
         self.session = Some(session);
@@ -117,7 +113,7 @@ impl ClientBuilder {
         self
     }
 
-    /// Builds the client. Nothing is sent yet.
+    /// Builds the client without connecting.
     ///
     /// Proxy environment variables are ignored and redirects are not followed, so OTPs go to the given URLs and nowhere
     /// else.
@@ -143,7 +139,7 @@ impl ClientBuilder {
             headers.insert(AUTHORIZATION, value);
         }
         let tls = match self.any_host_name && !self.insecure {
-            true => tls::for_any_name(self.ca_pem.as_deref())?,
+            true => tls::config_without_host_name_check(self.ca_pem.as_deref())?,
             false => tls::tls_config(self.ca_pem.as_deref(), self.insecure)?,
         };
         let http = reqwest::Client::builder()
@@ -162,18 +158,18 @@ impl ClientBuilder {
     }
 }
 
-/// A base URL without a trailing slash.
+/// Validates a base URL and strips any trailing slash.
 fn base_url(position: usize, text: &str) -> Result<String, ClientError> {
     let invalid = |reason| ClientError::InvalidUrl { position, reason };
     let url = Url::parse(text.trim()).map_err(|_| invalid("not an absolute URL"))?;
     if !matches!(url.scheme(), "http" | "https") {
-        return Err(invalid("neither http nor https"));
+        return Err(invalid("the scheme must be http or https"));
     }
     if !url.username().is_empty() || url.password().is_some() {
         return Err(invalid("a URL must not contain a user name or password"));
     }
     if url.query().is_some() || url.fragment().is_some() {
-        return Err(invalid("a base URL has neither query nor fragment"));
+        return Err(invalid("a base URL must not have a query or fragment"));
     }
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }
@@ -183,13 +179,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_client_needs_usable_urls() {
+    fn missing_and_invalid_urls_are_rejected() {
         assert!(matches!(ClientBuilder::default().build(), Err(ClientError::NoUrls)));
-        let bad = ["", "otp.example.com", "ftp://a", "http://u:geheim@a", "http://a/?x=1", "http://a/#f"];
-        for url in bad {
+        let invalid_urls =
+            ["", "otp.example.com", "ftp://a", "http://u:hunter2@a", "http://a/?x=1", "http://a/#f"];
+        for url in invalid_urls {
             let error = ClientBuilder::default().url("http://ok").url(url).build().map(|_| ()).unwrap_err();
             assert!(matches!(error, ClientError::InvalidUrl { position: 1, .. }), "{url:?}: {error}");
-            assert!(!format!("{error} {error:?}").contains("geheim"), "{error:?}");
+            assert!(!format!("{error} {error:?}").contains("hunter2"), "{error:?}");
         }
     }
 

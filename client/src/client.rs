@@ -1,16 +1,14 @@
-//! The client: login, logout and the generic call. Each part of the API has its own file for the other calls.
+//! The [`Client`] type: login, logout and untyped calls. Typed calls live in one module per API area.
 
 use std::fmt;
 use std::sync::Arc;
 
-use serde_json::Value;
-
-use crate::builder::ClientBuilder;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::reply::{self, Reply};
+use crate::reply::{self, RawReply, Reply};
 use crate::session::Session;
-use crate::transport::{Access, Parameters, Payload, RawReply, Repeat, Request, Transport, read_body};
+use crate::transport::{Access, Parameters, Payload, Request, Retry, Transport, read_body};
+use serde_json::Value;
 
 /// The HTTP method of a generic call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,8 +19,8 @@ pub enum Method {
     Post,
 }
 
-/// GET calls below these paths are read-only; elsewhere a GET may change something (`/validate/check`).
-const READING_PREFIXES: [&str; 9] = [
+/// GET requests under these prefixes are read-only. Elsewhere a GET may change state (`/validate/check`).
+const READ_ONLY_PREFIXES: [&str; 9] = [
     "/admin/",
     "/admins/",
     "/system/",
@@ -34,7 +32,7 @@ const READING_PREFIXES: [&str; 9] = [
     "/manage/",
 ];
 
-/// A client of one server or of a cluster. Clones are cheap and share connections and session.
+/// A client for a single server or a cluster. Clones are cheap and share their connections and session.
 #[derive(Clone)]
 pub struct Client {
     transport: Arc<Transport>,
@@ -52,48 +50,44 @@ impl Client {
         Self { transport: Arc::new(transport) }
     }
 
-    /// Starts building a client.
-    pub fn builder() -> ClientBuilder {
-        ClientBuilder::default()
-    }
-
     /// Logs in as an administrator (`/admin/login`). All later calls use the session.
     ///
     /// # Errors
-    /// [`ClientError::NotAuthenticated`] if the server refuses; it does not say why.
+    /// [`ClientError::NotAuthenticated`] if the server rejects the login; the server gives no reason.
     pub async fn login(&self, user: &str, password: &str) -> Result<Session, ClientError> {
-        self.log_in(user, &[("username", user), ("password", password)]).await
+        self.send_login(user, &[("username", user), ("password", password)]).await
     }
 
-    /// Logs in as an administrator whose token is needed as well: `otp` is what it shows, with its PIN in front if it has one.
+    /// Logs in as an administrator who needs a second factor. `otp` is the token's PIN, if any, followed by
+    /// the OTP.
     ///
     /// # Errors
-    /// As [`Self::login`].
+    /// Same as [`Self::login`].
     pub async fn login_with_otp(
         &self,
         user: &str,
         password: &str,
         otp: &str,
     ) -> Result<Session, ClientError> {
-        self.log_in(user, &[("username", user), ("password", password), ("otp", otp)]).await
+        self.send_login(user, &[("username", user), ("password", password), ("otp", otp)]).await
     }
 
-    async fn log_in(&self, user: &str, parameters: &[(&str, &str)]) -> Result<Session, ClientError> {
+    async fn send_login(&self, user: &str, parameters: &[(&str, &str)]) -> Result<Session, ClientError> {
         let path = "/admin/login";
         let raw = self.raw(path, parameters, Access::Public, reqwest::Method::POST).await?;
         let reply = Reply::parse(path, &raw)?.checked()?;
         if !reply.flag()? {
             let message =
-                reply.detail.as_ref().and_then(|detail| detail.get("message")).map(lenient::text_of);
+                reply.detail.as_ref().and_then(|detail| detail.get("message")).map(lenient::to_string);
             return Err(ClientError::NotAuthenticated { message: message.unwrap_or_default() });
         }
         let session = Session::from_login(user, &raw.url, &raw.headers)
-            .ok_or_else(|| reply.bad("the login reply has no session cookies"))?;
+            .ok_or_else(|| reply.invalid("the login reply has no session cookies"))?;
         *self.transport.session() = Some(session.clone());
         Ok(session)
     }
 
-    /// Logs out (`/admin/logout`) and forgets the session, even if the server cannot be reached.
+    /// Logs out (`/admin/logout`) and discards the session, even if the server is unreachable.
     ///
     /// # Errors
     /// [`ClientError::NotAuthenticated`] if the session was no longer valid; transport errors.
@@ -103,7 +97,7 @@ impl Client {
         outcome.map(|_| ())
     }
 
-    /// The current session with its latest cookies, for example to save it for a later run.
+    /// Returns the current session with its latest cookies, for example to save it for a later run.
     pub fn session(&self) -> Option<Session> {
         self.transport.session().clone()
     }
@@ -115,17 +109,17 @@ impl Client {
 
     /// Makes any API call and returns the whole JSON reply, whatever its shape.
     ///
-    /// The session is sent if there is one. On 503, only a GET below a read-only path is repeated at another node.
+    /// Sends the session if there is one. On 503, only a GET to a read-only path is retried on another node.
     ///
     /// # Errors
-    /// Transport errors, and the error the reply reports.
+    /// Transport and API errors.
     pub async fn call(
         &self,
         method: Method,
         path: &str,
         parameters: &[(&str, &str)],
     ) -> Result<Value, ClientError> {
-        let path = normal_path(path);
+        let path = absolute_path(path);
         let method = match method {
             Method::Get => reqwest::Method::GET,
             Method::Post => reqwest::Method::POST,
@@ -139,14 +133,14 @@ impl Client {
     /// # Errors
     /// Same as [`Client::call`].
     pub async fn fetch_text(&self, path: &str, parameters: &[(&str, &str)]) -> Result<String, ClientError> {
-        let path = normal_path(path);
+        let path = absolute_path(path);
         let raw = self.raw(&path, parameters, Access::Session, reqwest::Method::GET).await?;
         into_text(&path, raw)
     }
 
     /// Uploads a file and parameters as multipart form data (`/admin/loadtokens`, `/system/importPolicy`).
     ///
-    /// Returns the raw reply: XML, or JSON if the call was refused.
+    /// Returns the raw reply: XML, or JSON if the request was rejected.
     ///
     /// # Errors
     /// Transport errors and HTTP statuses other than 200.
@@ -157,44 +151,44 @@ impl Client {
         file_name: &str,
         content: &[u8],
     ) -> Result<String, ClientError> {
-        let path = normal_path(path);
+        let path = absolute_path(path);
         let (content_type, bytes) = upload_body(parameters, file_name, content)?;
         let request = Request {
             method: reqwest::Method::POST,
             path: &path,
             payload: Payload::Body { content_type: &content_type, bytes: &bytes },
             access: Access::Session,
-            repeat: Repeat::OnlyIfUnsent,
+            retry: Retry::OnlyIfUnsent,
             idempotency_key: None,
         };
         let raw = self.transport.send(&request).await?;
         into_text(&path, raw)
     }
 
-    /// A read-only call.
+    /// Sends a read-only request.
     pub(crate) async fn get(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
         let raw = self.raw(path, parameters, Access::Session, reqwest::Method::GET).await?;
         Reply::parse(path, &raw)?.checked()
     }
 
-    /// A call that changes something.
+    /// Sends a request that changes state.
     pub(crate) async fn post(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
         let raw = self.raw(path, parameters, Access::Session, reqwest::Method::POST).await?;
         Reply::parse(path, &raw)?.checked()
     }
 
-    /// A call that may make user stores list all their users, so it gets more time than others. It is sent to another node
-    /// only if no connection could be made.
-    pub(crate) async fn patient(
+    /// Sends a request with an extended timeout, for calls that may make a resolver list all its users. Fails
+    /// over only if the connection cannot be established.
+    pub(crate) async fn slow_call(
         &self,
         method: reqwest::Method,
         path: &str,
         parameters: &Parameters<'_>,
     ) -> Result<Reply, ClientError> {
-        self.patiently(method, path, Payload::Parameters(parameters)).await
+        self.slow_call_with_payload(method, path, Payload::Parameters(parameters)).await
     }
 
-    pub(crate) async fn patiently(
+    pub(crate) async fn slow_call_with_payload(
         &self,
         method: reqwest::Method,
         path: &str,
@@ -205,10 +199,10 @@ impl Client {
             path,
             payload,
             access: Access::Session,
-            repeat: Repeat::OnlyIfUnsent,
+            retry: Retry::OnlyIfUnsent,
             idempotency_key: None,
         };
-        let (url, response) = self.transport.begin(&request).await?;
+        let (url, response) = self.transport.start_stream(&request).await?;
         let (status, headers) = (response.status().as_u16(), response.headers().clone());
         let body = read_body(&url, path, response).await?;
         Reply::parse(path, &RawReply { url, status, headers, body })?.checked()
@@ -221,12 +215,12 @@ impl Client {
         access: Access,
         method: reqwest::Method,
     ) -> Result<RawReply, ClientError> {
-        let reads = method == reqwest::Method::GET
-            && READING_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
+        let is_read_only = method == reqwest::Method::GET
+            && READ_ONLY_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
             && path != "/admin/logout";
-        let repeat = if reads { Repeat::Harmless } else { Repeat::OnlyIfUnsent };
+        let retry = if is_read_only { Retry::Safe } else { Retry::OnlyIfUnsent };
         let payload = Payload::Parameters(parameters);
-        let request = Request { method, path, payload, access, repeat, idempotency_key: None };
+        let request = Request { method, path, payload, access, retry, idempotency_key: None };
         self.transport.send(&request).await
     }
 
@@ -235,16 +229,16 @@ impl Client {
     }
 }
 
-fn normal_path(path: &str) -> String {
+fn absolute_path(path: &str) -> String {
     if path.starts_with('/') { path.to_owned() } else { format!("/{path}") }
 }
 
 fn into_text(path: &str, raw: RawReply) -> Result<String, ClientError> {
     reply::check_status(&raw)?;
-    String::from_utf8(raw.body).map_err(|_| ClientError::bad_reply(path, "not UTF-8"))
+    String::from_utf8(raw.body).map_err(|_| ClientError::bad_reply(path, "invalid UTF-8"))
 }
 
-/// Content type and bytes of a body with a file.
+/// Builds a multipart file upload, and returns its content type and body.
 pub(crate) fn upload_body(
     parameters: &Parameters<'_>,
     file_name: &str,

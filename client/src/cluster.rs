@@ -1,4 +1,4 @@
-//! Health, status and members of a cluster: Tessera's own endpoints, unknown to an original LinOTP server.
+//! Cluster health, status and membership (Tessera only).
 
 use std::collections::BTreeMap;
 
@@ -10,33 +10,33 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::reply;
 use crate::secret::{Secret, plain};
-use crate::transport::{Access, Payload, Repeat, Request};
+use crate::transport::{Access, Payload, Request, Retry};
 
 const STATUS: &str = "/cluster/status";
 
-/// How one node answered `/healthz` or `/readyz`.
+/// One node's response to `/healthz` or `/readyz`.
 #[derive(Debug)]
 pub struct NodeHealth {
-    /// The base URL asked.
+    /// The base URL of the node.
     pub url: String,
-    /// True if the answer was 200.
+    /// True if the node returned status 200.
     pub healthy: bool,
-    /// The text of the answer, if there was one.
+    /// The response body, or empty if there was no response.
     pub message: String,
-    /// Why there was no answer.
+    /// The error, if there was no response.
     pub error: Option<ClientError>,
 }
 
 /// The reply to `/cluster/status`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct ClusterStatus {
-    /// The node that answered.
+    /// The id of the responding node.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub node: Option<i64>,
-    /// The leader, if known.
+    /// The id of the leader, if known.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub leader: Option<i64>,
-    /// How many more voting nodes may fail; `None` if the majority is already lost.
+    /// How many more voters can fail without losing quorum; `None` if quorum is already lost.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub tolerates: Option<i64>,
     /// Initial nodes of the cluster that have not joined yet.
@@ -45,7 +45,7 @@ pub struct ClusterStatus {
     /// Nodes that have a join token and have not joined yet.
     #[serde(default)]
     pub invited: Vec<u64>,
-    /// All nodes the answering node knows.
+    /// All nodes known to the responding node.
     #[serde(default)]
     pub nodes: Vec<NodeStatus>,
     /// The format level the cluster writes.
@@ -53,29 +53,29 @@ pub struct ClusterStatus {
     pub format_level: Option<i64>,
 }
 
-/// One node of the cluster, as seen by the node that answered.
+/// One cluster node, as seen by the responding node.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct NodeStatus {
     /// Node id.
-    #[serde(default, deserialize_with = "lenient::text")]
+    #[serde(default, deserialize_with = "lenient::string")]
     pub id: String,
     /// `leader`, `follower`, `learner`, ...
-    #[serde(default, deserialize_with = "lenient::text")]
+    #[serde(default, deserialize_with = "lenient::string")]
     pub role: String,
-    /// Whether it has a vote.
+    /// Whether the node is a voter.
     #[serde(default, deserialize_with = "lenient::flag")]
     pub voter: bool,
     /// `settled`, `joining` or `leaving`.
-    #[serde(default, deserialize_with = "lenient::text")]
+    #[serde(default, deserialize_with = "lenient::string")]
     pub condition: String,
     /// What a leaving node is waiting for.
-    #[serde(default, deserialize_with = "lenient::text")]
+    #[serde(default, deserialize_with = "lenient::string")]
     pub hindrance: String,
-    /// `host:port` where the other nodes reach it.
-    #[serde(default, deserialize_with = "lenient::text")]
+    /// The `host:port` at which other nodes reach this node.
+    #[serde(default, deserialize_with = "lenient::string")]
     pub raft_addr: String,
-    /// Base URL of its web API.
-    #[serde(default, deserialize_with = "lenient::text")]
+    /// Base URL of the node's web API.
+    #[serde(default, deserialize_with = "lenient::string")]
     pub api_url: String,
     /// Raft term.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
@@ -89,69 +89,70 @@ pub struct NodeStatus {
     /// Index of the last snapshot.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub snapshot: Option<i64>,
-    /// Log entries the node is behind the leader.
+    /// Number of log entries by which the node trails the leader.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub lag: Option<i64>,
-    /// Version of the program.
-    #[serde(default, deserialize_with = "lenient::text")]
+    /// The node's software version.
+    #[serde(default, deserialize_with = "lenient::string")]
     pub version: String,
-    /// True if the node answers.
+    /// True if the node responds.
     #[serde(default, deserialize_with = "lenient::flag")]
     pub reachable: bool,
-    /// The highest format level its program supports.
+    /// The highest format level that the node supports.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub supported_level: Option<i64>,
-    /// Log index of the newest checkpoint it has the digest of.
+    /// Log index of the latest checkpoint for which the node has a digest.
     #[serde(default, deserialize_with = "lenient::optional_integer")]
     pub checkpoint: Option<i64>,
-    /// Nodes whose state differed from its own in the last comparison. Any entry is an alarm.
+    /// Nodes whose state differed from this node's in the last comparison. Any entry indicates a serious
+    /// problem.
     #[serde(default)]
     pub diverged_from: Vec<u64>,
-    /// Members this version does not know.
+    /// Fields unknown to this client version.
     #[serde(flatten)]
     pub extra: BTreeMap<String, serde_json::Value>,
 }
 
-/// An id and a one-time token for a node that is to join.
+/// The node id and single-use token with which a new node joins the cluster.
 #[derive(Debug, Clone, Deserialize)]
 pub struct JoinToken {
     /// The id of the new node.
     pub node: u64,
-    /// The token.
+    /// The secret that the new node presents when joining.
     #[serde(deserialize_with = "plain::deserialize")]
     pub token: Secret,
-    /// When it expires, in seconds since 1970.
+    /// Expiry time, in Unix seconds.
     pub expires: u64,
-    /// The member whose place the new node takes.
+    /// The member that the new node replaces.
     pub replaces: Option<u64>,
 }
 
-/// One member's answer to a snapshot request.
+/// One member's response to a snapshot request.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct SnapshotBegun {
-    /// The member.
+    /// The member's node id.
     pub node: u64,
-    /// Why it did not start.
+    /// The error, if the snapshot did not start.
     pub problem: Option<String>,
 }
 
 #[derive(Deserialize)]
-struct Transferred {
+struct TransferReply {
     milliseconds: u64,
 }
 
 #[derive(Deserialize)]
-struct Leaving {
+struct LeaveReply {
     node: u64,
 }
 
-/// Calls that change the members. They need an administrator's session and return once the change has started;
-/// [`Client::cluster_status`] shows its progress.
+/// Membership changes. These calls need an administrator session and return once the change has started; use
+/// [`Client::cluster_status`] to follow its progress.
 impl Client {
     /// Creates an id and a token for a node that is to join or replace a member (`/cluster/token`).
     ///
     /// # Errors
-    /// Transport errors, and the refusal by the server.
+    /// Transport errors, or rejection by the server.
     pub async fn cluster_token(
         &self,
         replaces: Option<u64>,
@@ -159,16 +160,16 @@ impl Client {
     ) -> Result<JoinToken, ClientError> {
         let (replaces, lifetime) =
             (replaces.map(|id| id.to_string()), lifetime_seconds.map(|seconds| seconds.to_string()));
-        let given = [("replaces", replaces.as_deref()), ("lifetime", lifetime.as_deref())];
+        let optional = [("replaces", replaces.as_deref()), ("lifetime", lifetime.as_deref())];
         let parameters: Vec<(&str, &str)> =
-            given.iter().filter_map(|(name, value)| Some((*name, (*value)?))).collect();
+            optional.iter().filter_map(|(name, value)| Some((*name, (*value)?))).collect();
         self.post("/cluster/token", &parameters).await?.into_value()
     }
 
     /// Removes a member permanently (`/cluster/remove`).
     ///
     /// # Errors
-    /// Transport errors, and the server's refusal if no majority would remain.
+    /// Transport errors, or rejection by the server if the cluster would lose quorum.
     pub async fn cluster_remove(&self, node: u64) -> Result<(), ClientError> {
         self.post("/cluster/remove", &[("node", &node.to_string())]).await.map(drop)
     }
@@ -179,25 +180,25 @@ impl Client {
     /// # Errors
     /// Same as [`Client::cluster_remove`].
     pub async fn cluster_leave(&self) -> Result<u64, ClientError> {
-        let leaving: Leaving = self.post("/cluster/leave", &[]).await?.into_value()?;
+        let leaving: LeaveReply = self.post("/cluster/leave", &[]).await?.into_value()?;
         Ok(leaving.node)
     }
 
-    /// Transfers leadership to a member (`/cluster/transfer`), which leads when this returns. Returns how long it took, in
-    /// milliseconds.
+    /// Transfers leadership to a member (`/cluster/transfer`) and waits until it leads. Returns the elapsed
+    /// time in milliseconds.
     ///
     /// # Errors
-    /// Transport errors, and the refusal by the server.
+    /// Transport errors, or rejection by the server.
     pub async fn cluster_transfer(&self, node: u64) -> Result<u64, ClientError> {
         let reply = self.post("/cluster/transfer", &[("node", &node.to_string())]).await?;
-        let transferred: Transferred = reply.into_value()?;
+        let transferred: TransferReply = reply.into_value()?;
         Ok(transferred.milliseconds)
     }
 
     /// Makes one or all members take a snapshot (`/cluster/snapshot`).
     ///
     /// # Errors
-    /// Transport errors, and the refusal by the server.
+    /// Transport errors, or rejection by the server.
     pub async fn cluster_snapshot(&self, node: Option<u64>) -> Result<Vec<SnapshotBegun>, ClientError> {
         let node = node.map(|node| node.to_string());
         let parameters: Vec<(&str, &str)> = node.iter().map(|node| ("node", node.as_str())).collect();
@@ -206,46 +207,47 @@ impl Client {
 }
 
 impl Client {
-    /// Asks every node whether its process is alive.
+    /// Checks the liveness of every node.
     pub async fn healthz(&self) -> Vec<NodeHealth> {
         self.probe("/healthz").await
     }
 
-    /// Asks every node whether it can serve requests.
+    /// Checks whether each node is ready to serve requests.
     pub async fn readyz(&self) -> Vec<NodeHealth> {
         self.probe("/readyz").await
     }
 
-    /// The state of the cluster as one node sees it; needs an administrator's session.
+    /// Returns the cluster status as seen by one node. Needs an administrator session.
     ///
     /// # Errors
-    /// Transport errors, missing session, and servers that are not a cluster (404).
+    /// Transport errors, a missing session, or status 404 from a LinOTP server.
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
         Ok(self.cluster_status_and_warnings().await?.0)
     }
 
-    /// As [`Self::cluster_status`], with a sentence for each thing that needs attention soon: full disks, wrong clocks.
+    /// Like [`Self::cluster_status`], but also returns warnings about issues such as low disk space or clock
+    /// skew.
     ///
     /// # Errors
     /// Same as [`Self::cluster_status`].
     pub async fn cluster_status_and_warnings(&self) -> Result<(ClusterStatus, Vec<String>), ClientError> {
-        let raw = self.transport().send(&read(STATUS, Access::Session)).await?;
+        let raw = self.transport().send(&get_request(STATUS, Access::Session)).await?;
         let mut body = reply::any_json(STATUS, &raw)?;
         if let Some(enveloped) = body.pointer_mut("/result/value") {
             body = enveloped.take();
         }
         let warnings = body.get("warnings").and_then(serde_json::Value::as_array);
-        let sentences = warnings.into_iter().flatten().filter_map(|sentence| sentence.as_str());
-        let warnings = sentences.map(str::to_owned).collect();
+        let messages = warnings.into_iter().flatten().filter_map(|message| message.as_str());
+        let warnings = messages.map(str::to_owned).collect();
         let status = serde_json::from_value(body)
-            .map_err(|_| ClientError::bad_reply(STATUS, "not a cluster status"))?;
+            .map_err(|_| ClientError::bad_reply(STATUS, "failed to parse the cluster status"))?;
         Ok((status, warnings))
     }
 
     async fn probe(&self, path: &str) -> Vec<NodeHealth> {
-        let mut found = Vec::new();
+        let mut results = Vec::new();
         for url in self.transport().urls() {
-            found.push(match self.transport().attempt(url, &read(path, Access::Public)).await {
+            results.push(match self.transport().attempt(url, &get_request(path, Access::Public)).await {
                 Ok(raw) => NodeHealth {
                     url: url.to_owned(),
                     healthy: raw.status == 200,
@@ -260,17 +262,17 @@ impl Client {
                 },
             });
         }
-        found
+        results
     }
 }
 
-fn read(path: &str, access: Access) -> Request<'_> {
+fn get_request(path: &str, access: Access) -> Request<'_> {
     Request {
         method: Method::GET,
         path,
         payload: Payload::Parameters(&[]),
         access,
-        repeat: Repeat::Harmless,
+        retry: Retry::Safe,
         idempotency_key: None,
     }
 }

@@ -9,16 +9,16 @@ use crate::error::ClientError;
 use crate::lenient;
 
 impl Client {
-    /// All configuration entries; encrypted ones as cipher text.
+    /// Returns all configuration entries. Encrypted values are returned as ciphertext.
     ///
     /// # Errors
     /// Transport and API errors.
     pub async fn config(&self) -> Result<BTreeMap<String, String>, ClientError> {
         let entries: Map<String, Value> = self.get("/system/getConfig", &[]).await?.into_value()?;
-        Ok(entries.iter().map(|(key, value)| (key.clone(), lenient::text_of(value))).collect())
+        Ok(entries.iter().map(|(key, value)| (key.clone(), lenient::to_string(value))).collect())
     }
 
-    /// One configuration entry, `None` if it is not set.
+    /// Returns one configuration entry, or `None` if it is not set.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -27,33 +27,33 @@ impl Client {
         let value = reply.value.get(format!("getConfig {key}"));
         match value {
             Some(Value::Null) => Ok(None),
-            Some(value) => Ok(Some(lenient::text_of(value))),
-            None => Err(reply.bad("the entry is missing in the reply")),
+            Some(value) => Ok(Some(lenient::to_string(value))),
+            None => Err(reply.invalid("the requested entry is missing")),
         }
     }
 
-    /// Sets a configuration entry. The `kind` `password` stores it encrypted.
+    /// Sets a configuration entry. If `kind` is `password`, the value is stored encrypted.
     ///
     /// # Errors
-    /// Transport and API errors; -311 if the key is type-checked and the value does not fit.
+    /// Transport and API errors; -311 if the value has the wrong type for the key.
     pub async fn set_config(&self, key: &str, value: &str, kind: Option<&str>) -> Result<(), ClientError> {
         let mut parameters = vec![("key", key), ("value", value)];
         parameters.extend(kind.map(|kind| ("type", kind)));
         self.post("/system/setConfig", &parameters).await.map(|_| ())
     }
 
-    /// Sets the time zone of policies (`policy_time_zone`). Returns the current time there as `YYYY-MM-DD HH:MM`, if the
-    /// server tells.
+    /// Sets the time zone for policies (`policy_time_zone`). Returns the current time in that zone as
+    /// `YYYY-MM-DD HH:MM`, if the server reports it.
     ///
     /// # Errors
     /// Transport and API errors; -311 if the server does not know the zone.
     pub async fn set_policy_time_zone(&self, zone: &str) -> Result<Option<String>, ClientError> {
         let parameters = [("key", "policy_time_zone"), ("value", zone)];
         let reply = self.post("/system/setConfig", &parameters).await?;
-        Ok(reply.detail.and_then(|detail| detail.get("policy_clock").map(lenient::text_of)))
+        Ok(reply.detail.and_then(|detail| detail.get("policy_clock").map(lenient::to_string)))
     }
 
-    /// Deletes a configuration entry; not an error if there is none.
+    /// Deletes a configuration entry. Succeeds even if the entry does not exist.
     ///
     /// # Errors
     /// Transport and API errors.

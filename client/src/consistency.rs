@@ -1,24 +1,23 @@
-//! Consistency checks: whether all nodes hold the same state, and whether a node's audit trail is unaltered. Tessera's own
-//! endpoints, unknown to an original LinOTP server.
+//! Consistency checks: comparing the nodes' states and verifying a node's audit log (Tessera only).
 
 use reqwest::Method;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::reply::{self, Reply};
-use crate::transport::{Access, Payload, RawReply, Repeat, Request};
+use crate::reply::{self, RawReply, Reply};
+use crate::transport::{Access, Payload, Request, Retry};
 
 /// The reply to `/cluster/compare`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StateComparison {
-    /// The node that compared.
+    /// The node that ran the comparison.
     pub node: u64,
-    /// Whether all nodes that answered hold the same state.
+    /// Whether all responding nodes have the same state.
     pub equal: bool,
-    /// Whether all nodes answered.
+    /// Whether all nodes responded.
     pub complete: bool,
-    /// The nodes.
+    /// The result for each node.
     pub nodes: Vec<ComparedState>,
 }
 
@@ -29,31 +28,31 @@ pub struct ComparedState {
     pub id: u64,
     /// Log index of the checkpoint; absent if the node did not answer in time.
     pub index: Option<u64>,
-    /// Digest of its state at the checkpoint.
+    /// Digest of the node's state at the checkpoint.
     pub digest: Option<String>,
-    /// Whether it equals that of the node that compared.
+    /// Whether the digest matches that of the node that ran the comparison.
     pub equal: bool,
 }
 
-/// An audit trail row and the hash over all rows up to it.
+/// A position in the audit log's hash chain.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChainPlace {
     /// Number of the row.
     pub row: u64,
-    /// The hash.
+    /// The hash over all rows up to and including this one.
     pub hash: String,
 }
 
-/// What is wrong with a row.
+/// An audit log row that failed verification.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChainFault {
     /// Number of the row.
     pub row: u64,
-    /// What is wrong, in words.
+    /// A description of the problem.
     pub text: String,
 }
 
-/// The reply to `/cluster/history`: how far one node has verified its audit trail.
+/// The reply to `/cluster/history`: how far one node has verified its audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryCheck {
     /// Node id.
@@ -62,30 +61,30 @@ pub struct HistoryCheck {
     pub anchor: ChainPlace,
     /// The newest row according to the replicated state.
     pub head: ChainPlace,
-    /// The last row found good.
+    /// The last row that passed verification.
     pub verified: ChainPlace,
     /// Number of valid signatures among the rows just verified.
     #[serde(default)]
     pub signatures: u64,
-    /// The last row that one of them covers; 0 if there is none.
+    /// The last row covered by one of those signatures, or 0 if there is none.
     #[serde(default)]
     pub signed: u64,
-    /// What is wrong after the last good row.
+    /// The problem found after the last verified row, if any.
     pub fault: Option<ChainFault>,
-    /// Whether nothing is left to verify.
+    /// Whether verification has reached the end of the log.
     pub complete: bool,
 }
 
 #[derive(Deserialize)]
-struct Row {
+struct RowHash {
     hash: Option<String>,
 }
 
 impl Client {
-    /// Compares the states of all nodes at a new checkpoint, within this many seconds.
+    /// Compares the states of all nodes at a new checkpoint, waiting at most `limit_seconds`.
     ///
     /// # Errors
-    /// Transport errors, missing session, and servers that are not a cluster (404).
+    /// Transport errors, a missing session, or status 404 from a LinOTP server.
     pub async fn compare_states(&self, limit_seconds: u64) -> Result<StateComparison, ClientError> {
         let path = "/cluster/compare";
         let limit = limit_seconds.to_string();
@@ -94,15 +93,15 @@ impl Client {
             path,
             payload: Payload::Parameters(&[("limit", &limit)]),
             access: Access::Session,
-            // A second checkpoint does no harm.
-            repeat: Repeat::Harmless,
+            // Creating a second checkpoint is harmless.
+            retry: Retry::Safe,
             idempotency_key: None,
         };
-        read(path, &self.transport().send(&request).await?)
+        parse_value(path, &self.transport().send(&request).await?)
     }
 
-    /// Makes the node at `url` verify its audit trail from a row on, some thousand rows at a time. The URL must belong to the
-    /// same cluster, because the session is sent there.
+    /// Verifies the audit log on the node at `url`, starting at row `from`. Each call covers a few thousand
+    /// rows. The URL must belong to the same cluster, because the session is sent to it.
     ///
     /// # Errors
     /// Same as [`Self::compare_states`].
@@ -110,7 +109,7 @@ impl Client {
         self.history(url, "from", from).await
     }
 
-    /// Has the cluster sign the newest row of its audit log, and waits until the node at `url` has the signature.
+    /// Signs the latest audit log row, and waits until the node at `url` has the signature.
     ///
     /// # Errors
     /// Same as [`Self::compare_states`].
@@ -121,18 +120,19 @@ impl Client {
             path,
             payload: Payload::Parameters(&[]),
             access: Access::Session,
-            repeat: Repeat::Harmless,
+            retry: Retry::Safe,
             idempotency_key: None,
         };
-        read::<bool>(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?).map(drop)
+        parse_value::<bool>(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?)
+            .map(drop)
     }
 
-    /// The hash that the node at `url` has for an audit trail row, if it has that row.
+    /// Returns the hash of an audit log row on the node at `url`, or `None` if that node lacks the row.
     ///
     /// # Errors
     /// Same as [`Self::compare_states`].
     pub async fn history_hash(&self, url: &str, row: u64) -> Result<Option<String>, ClientError> {
-        let row: Row = self.history(url, "row", row).await?;
+        let row: RowHash = self.history(url, "row", row).await?;
         Ok(row.hash)
     }
 
@@ -144,14 +144,14 @@ impl Client {
             path,
             payload: Payload::Parameters(&[(name, &row)]),
             access: Access::Session,
-            repeat: Repeat::Harmless,
+            retry: Retry::Safe,
             idempotency_key: None,
         };
-        read(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?)
+        parse_value(path, &self.transport().attempt(url.trim_end_matches('/'), &request).await?)
     }
 }
 
-fn read<T: DeserializeOwned>(path: &str, raw: &RawReply) -> Result<T, ClientError> {
+fn parse_value<T: DeserializeOwned>(path: &str, raw: &RawReply) -> Result<T, ClientError> {
     reply::check_status(raw)?;
     Reply::parse(path, raw)?.checked()?.into_value()
 }

@@ -1,4 +1,4 @@
-//! `/admin/why`: what keeps a user from logging in.
+//! `/admin/why`: diagnoses why a user cannot log in.
 
 use serde::Deserialize;
 
@@ -6,73 +6,73 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 
-/// What keeps a user from logging in.
+/// An explanation of whether a user can log in and, if not, why.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct Diagnosis {
-    /// `ready` if nothing does; else one of the words in the server's description of the call, such as `locked`.
-    #[serde(deserialize_with = "lenient::text")]
+    /// `ready` if the user can log in; otherwise a reason code from the API reference, such as `locked`.
+    #[serde(deserialize_with = "lenient::string")]
     pub reason: String,
-    /// The login as the user store spells it.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The login name as stored in the resolver.
+    #[serde(deserialize_with = "lenient::string")]
     pub user: String,
     /// The realm the user logs in to.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub realm: String,
-    /// The settings and policy actions that let users in who are unknown or have no token.
-    #[serde(deserialize_with = "lenient::texts")]
+    /// The settings and policy actions that admit unknown users or users without a token.
+    #[serde(deserialize_with = "lenient::strings")]
     pub rules: Vec<String>,
     /// The user's tokens for this realm.
     pub tokens: Vec<DiagnosedToken>,
-    /// The last login, if there was one and the caller may see the audit trail.
+    /// The last login, if there was one and the caller may see the audit log.
     pub last_login: Option<LastLogin>,
 }
 
-/// A token of the user.
+/// One of the user's tokens, and whether it can be used.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct DiagnosedToken {
-    /// Its serial.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The token's serial number.
+    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
-    /// Its type.
-    #[serde(rename = "type", deserialize_with = "lenient::text")]
+    /// The token type, such as `totp`.
+    #[serde(rename = "type", deserialize_with = "lenient::string")]
     pub token_type: String,
-    /// Its description.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The token's free-form description.
+    #[serde(deserialize_with = "lenient::string")]
     pub description: String,
-    /// `ready`, or what keeps it out.
-    #[serde(deserialize_with = "lenient::text")]
+    /// `ready`, or a code for the reason the token cannot be used.
+    #[serde(deserialize_with = "lenient::string")]
     pub reason: String,
-    /// When its lock ends by itself, ISO 8601 in UTC, or empty.
-    #[serde(deserialize_with = "lenient::text")]
+    /// When the token unlocks automatically (ISO 8601, UTC), or empty.
+    #[serde(deserialize_with = "lenient::string")]
     pub locked_until: String,
 }
 
-/// A login as the audit trail has it.
+/// A login attempt as recorded in the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct LastLogin {
-    /// When it was, ISO 8601 in UTC.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Time of the attempt (ISO 8601, UTC).
+    #[serde(deserialize_with = "lenient::string")]
     pub time: String,
     /// `accepted`, `rejected` or `challenged`.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub result: String,
-    /// Why.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The reason for the result.
+    #[serde(deserialize_with = "lenient::string")]
     pub detail: String,
-    /// The tokens that took part.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Serials of the tokens involved.
+    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
     /// The client's address.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub client: String,
 }
 
 impl Client {
-    /// Finds out what keeps a user from logging in (`/admin/why`, Tessera only). `client` is the address they log in from,
-    /// for policies about it.
+    /// Diagnoses why a user cannot log in (`/admin/why`, Tessera only). `client` is the user's source
+    /// address, for policies that depend on it.
     ///
     /// # Errors
     /// Transport and API errors.

@@ -1,4 +1,4 @@
-//! `/system/doctor`: the weaknesses of the configuration and the cluster.
+//! `/system/doctor`: checks the configuration and the cluster for weaknesses.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,8 +11,8 @@ use crate::error::ClientError;
 pub enum Severity {
     /// A risk that an operator may accept.
     Warning,
-    /// The second factor can be bypassed, or the cluster is about to fail. A severity that this client does not know counts as
-    /// serious too.
+    /// The second factor can be bypassed, or the cluster is about to fail. Unknown severities also map to
+    /// this variant.
     #[serde(other)]
     Serious,
 }
@@ -20,22 +20,22 @@ pub enum Severity {
 /// A weakness and its fix.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// Identifies the check, and never changes.
+    /// A stable identifier for the check.
     pub code: String,
-    /// How urgent it is.
+    /// How urgently the finding needs attention.
     pub severity: Severity,
-    /// The kind of object concerned, such as `policy` or `node`.
+    /// The kind of object affected, such as `policy` or `node`.
     #[serde(default)]
     pub object: String,
-    /// The names of the objects; may be empty.
+    /// The names of the affected objects; may be empty.
     #[serde(default)]
     pub names: Vec<String>,
-    /// What is wrong.
+    /// A description of the problem.
     pub message: String,
-    /// What to do.
+    /// The recommended fix.
     #[serde(default)]
     pub fix: String,
-    /// A command line for the fix, if there is one.
+    /// A command that applies the fix, if there is one.
     pub command: Option<String>,
 }
 
@@ -44,7 +44,7 @@ pub struct Finding {
 pub struct DoctorReport {
     /// Whether nothing serious was found.
     pub ok: bool,
-    /// The serious ones first.
+    /// All findings, serious ones first.
     pub findings: Vec<Finding>,
 }
 
@@ -52,8 +52,8 @@ impl Client {
     /// Checks the configuration and the cluster for weaknesses (`/system/doctor`, Tessera only).
     ///
     /// # Errors
-    /// Transport errors, missing session, or no right to read the configuration.
+    /// Transport errors, a missing session, or no permission to read the configuration.
     pub async fn doctor(&self) -> Result<DoctorReport, ClientError> {
-        self.patient(reqwest::Method::GET, "/system/doctor", &[]).await?.into_value()
+        self.slow_call(reqwest::Method::GET, "/system/doctor", &[]).await?.into_value()
     }
 }

@@ -1,61 +1,62 @@
-//! What can go wrong with a request. No variant ever holds a password, PIN, OTP or cookie.
+//! The client's error type. No variant ever contains a password, PIN, OTP or cookie.
 
-/// The reason why a request has no usable result.
+/// An error from building a client or making a request.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClientError {
     /// The client was built without a base URL.
     #[error("no server URL is configured")]
     NoUrls,
-    /// A base URL cannot be used. It is named by its position (from 0), because it may contain a password.
-    #[error("server URL number {position} is not usable: {reason}")]
+    /// A base URL is invalid. It is identified by its position because the URL may contain a password.
+    #[error("invalid server URL at index {position}: {reason}")]
     InvalidUrl {
-        /// Position among the URLs given to the builder, from 0.
+        /// Zero-based position among the URLs given to the builder.
         position: usize,
-        /// What is wrong with it.
+        /// Why the URL is invalid.
         reason: &'static str,
     },
-    /// The CA file holds no usable certificate.
-    #[error("the CA certificates are not usable: {reason}")]
+    /// The CA file contains no valid certificate.
+    #[error("invalid CA certificates: {reason}")]
     InvalidCaCertificate {
-        /// What is wrong with them.
+        /// Why the certificates are invalid.
         reason: &'static str,
     },
-    /// The TLS settings were refused by the TLS library.
-    #[error("the TLS settings are not usable")]
+    /// The TLS library rejected the configuration.
+    #[error("invalid TLS configuration")]
     Tls(#[source] rustls::Error),
-    /// An API key has characters that no key has.
-    #[error("the API key is not usable: it has characters that no key has")]
+    /// The API key contains characters that are invalid in an HTTP header.
+    #[error("the API key contains invalid characters; check that it was copied correctly")]
     UnusableApiKey,
     /// The HTTP client could not be set up.
-    #[error("cannot set up the HTTP client")]
+    #[error("failed to create the HTTP client")]
     Setup(#[source] reqwest::Error),
-    /// No connection could be made; nothing was sent.
+    /// The connection could not be established, so nothing was sent.
     #[error("cannot connect to {url}")]
     Connect {
         /// The base URL of the last node tried.
         url: String,
-        /// The cause.
+        /// The underlying error.
         #[source]
         source: reqwest::Error,
     },
-    /// No reply arrived in time; whether the request was carried out is unknown.
-    #[error("no reply from {url} in time")]
+    /// The request timed out. It may or may not have been processed.
+    #[error("request to {url} timed out")]
     Timeout {
-        /// The base URL asked.
+        /// The base URL of the node.
         url: String,
     },
-    /// The connection broke before the reply was complete; whether the request was carried out is unknown.
-    #[error("the connection to {url} broke before the reply was complete")]
+    /// The connection was lost before the reply was complete. The request may or may not have been processed.
+    #[error("the connection to {url} was lost before the reply was complete")]
     Broken {
-        /// The base URL asked.
+        /// The base URL of the node.
         url: String,
-        /// The cause.
+        /// The underlying error.
         #[source]
         source: reqwest::Error,
     },
-    /// An HTTP status other than 200 without a readable error. On 503 the outcome is unknown or there is no leader.
-    #[error("the server answered with HTTP status {code}{}", meaning(*code))]
+    /// An HTTP status other than 200 without an error envelope. 503 means that there is no leader or that the
+    /// outcome is unknown.
+    #[error("the server returned HTTP status {code}{}", status_hint(*code))]
     Status {
         /// The HTTP status.
         code: u16,
@@ -63,47 +64,47 @@ pub enum ClientError {
     /// The server reported an error.
     #[error("the server reported error {code}: {message}")]
     Api {
-        /// The LinOTP error number, -311 when the failure has none.
+        /// The LinOTP error code; -311 for errors without a specific code.
         code: i64,
-        /// The server's text.
+        /// The server's error message.
         message: String,
     },
-    /// The server reported failure without an error.
-    #[error("{path} failed without a reason")]
+    /// The server reported failure without an error object.
+    #[error("request to {path} failed; the server gave no reason")]
     Refused {
-        /// The path called.
+        /// The request path.
         path: String,
     },
-    /// The session is missing, expired or revoked, or the login was refused.
+    /// The session is missing, expired or revoked, or the login was rejected.
     #[error("not authenticated: {message}")]
     NotAuthenticated {
-        /// The server's text.
+        /// The server's error message.
         message: String,
     },
-    /// The reply is not what the API describes.
-    #[error("unusable reply to {path}: {reason}")]
+    /// The reply does not have the expected format.
+    #[error("invalid reply to {path}: {reason}")]
     BadReply {
-        /// The path called.
+        /// The request path.
         path: String,
-        /// What is wrong with it.
+        /// How the reply differs from the expected format.
         reason: &'static str,
     },
-    /// The operating system gave no random bytes.
-    #[error("the operating system gave no random bytes")]
+    /// The operating system's random number generator failed.
+    #[error("failed to get random bytes from the operating system")]
     NoRandomness,
 }
 
-/// What a status says about a cluster.
-const fn meaning(status: u16) -> &'static str {
+/// Returns a hint to append to the message for an HTTP status.
+const fn status_hint(status: u16) -> &'static str {
     match status {
-        413 => ": the request is too large; it may have 1 MiB, and 256 MiB with a file of tokens or users",
-        503 => ": no majority of the nodes answers, or they have too much to do",
+        413 => ": the request is too large; the limit is 1 MiB, or 256 MiB for token and user imports",
+        503 => ": the cluster has no quorum or is overloaded; try again later",
         _ => "",
     }
 }
 
 impl ClientError {
-    /// True if the request may or may not have been carried out.
+    /// Returns true if the request may or may not have been processed.
     ///
     /// An OTP sent with such a request must be treated as used.
     pub fn outcome_is_unknown(&self) -> bool {

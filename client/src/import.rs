@@ -1,4 +1,4 @@
-//! Imports of token files (`/admin/loadtokens` of a Tessera cluster), with a progress report.
+//! Token file imports with a streamed progress report (`/admin/loadtokens`, Tessera only).
 
 use serde::Deserialize;
 
@@ -6,28 +6,28 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::preview::PreviewedToken;
-use crate::transport::{Access, Payload, Repeat, Request, read_lines};
+use crate::transport::{Access, Payload, Request, Retry, read_lines};
 
 /// A line of an import report.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum ImportLine {
-    /// The file was read.
+    /// The server has parsed the file.
     Read {
-        /// Tokens to import.
+        /// Number of tokens to import.
         total: u64,
-        /// Rows that are not tokens.
+        /// Rows that do not describe a token.
         skipped: Vec<ImportRow>,
-        /// Rows that cannot be read.
+        /// Rows that could not be parsed.
         failed: Vec<ImportRow>,
     },
-    /// The first tokens as the server understood them; only in a dry run.
+    /// The first tokens as the server parsed them. Sent only in a dry run.
     First(Vec<PreviewedToken>),
-    /// Some tokens were processed.
+    /// The results for a batch of tokens.
     Rows(Vec<ImportRow>),
-    /// The import has ended.
+    /// The import has finished.
     Done {
-        /// Why the import stopped early, if it did; it can then be repeated.
+        /// The error, if the import stopped early. It is safe to retry.
         error: Option<String>,
     },
 }
@@ -36,17 +36,17 @@ pub enum ImportLine {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct ImportRow {
-    /// Its line, from 1.
+    /// One-based line number in the file.
     #[serde(deserialize_with = "lenient::integer")]
     pub line: i64,
     /// The serial; empty if the row is not a token.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
     /// `created`, `replaced`, `unchanged` or `failed`; empty if the row was not tried.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub outcome: String,
-    /// Why it failed or was skipped.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Why the row failed or was skipped.
+    #[serde(deserialize_with = "lenient::string")]
     pub reason: String,
 }
 
@@ -63,10 +63,10 @@ struct RawLine {
 }
 
 impl ImportLine {
-    /// Parses a line, which may hold two steps.
+    /// Parses one line of the report, which may contain two events.
     fn parse(path: &str, line: &[u8]) -> Result<(Self, Option<Self>), ClientError> {
         let raw: RawLine = serde_json::from_slice(line)
-            .map_err(|_| ClientError::bad_reply(path, "a line of the report is not JSON"))?;
+            .map_err(|_| ClientError::bad_reply(path, "the import report contains invalid JSON"))?;
         let line = match raw {
             RawLine { total: Some(total), skipped, failed, first, .. } => {
                 let first = Some(Self::First(first)).filter(|first| *first != Self::First(Vec::new()));
@@ -78,7 +78,10 @@ impl ImportLine {
                 Self::Done { error: Some(error.unwrap_or_else(|| "unknown".to_owned())) }
             }
             RawLine { .. } => {
-                return Err(ClientError::bad_reply(path, "a line of the report is of an unknown kind"));
+                return Err(ClientError::bad_reply(
+                    path,
+                    "the import report contains an unknown type of line",
+                ));
             }
         };
         Ok((line, None))
@@ -86,12 +89,12 @@ impl ImportLine {
 }
 
 impl Client {
-    /// Sends a token file to one node and passes on its report line by line. The parameters are LinOTP's and Tessera's own
-    /// `strict` and `dryrun`.
+    /// Uploads a token file to one node and calls `each` for every line of the report. Accepts LinOTP's
+    /// parameters, plus Tessera's `strict` and `dryrun`.
     ///
     /// # Errors
-    /// Transport errors, and the error of a request that was refused as a whole. After an error midway the import can be
-    /// repeated: tokens that already exist are left as they are.
+    /// Transport errors, or an API error if the whole request was rejected. An interrupted import is safe to
+    /// retry, because existing tokens are left unchanged.
     pub async fn import_tokens(
         &self,
         parameters: &[(&str, &str)],
@@ -108,25 +111,25 @@ impl Client {
             path,
             payload: Payload::Body { content_type: &content_type, bytes: &bytes },
             access: Access::Session,
-            repeat: Repeat::OnlyIfUnsent,
+            retry: Retry::OnlyIfUnsent,
             idempotency_key: None,
         };
         let mut finished = false;
-        let mut problem = None;
-        let mut take = |line: &[u8]| match ImportLine::parse(path, line) {
+        let mut parse_error = None;
+        let mut on_line = |line: &[u8]| match ImportLine::parse(path, line) {
             Ok((line, first)) => {
                 finished |= matches!(line, ImportLine::Done { .. });
                 each(line);
                 first.into_iter().for_each(&mut *each);
             }
-            Err(error) => problem = Some(error),
+            Err(error) => parse_error = Some(error),
         };
-        let (url, response) = self.transport().begin(&request).await?;
-        read_lines(&url, path, response, &mut take).await?;
-        match problem {
-            Some(problem) => Err(problem),
+        let (url, response) = self.transport().start_stream(&request).await?;
+        read_lines(&url, path, response, &mut on_line).await?;
+        match parse_error {
+            Some(parse_error) => Err(parse_error),
             None if finished => Ok(()),
-            None => Err(ClientError::bad_reply(path, "the report ends in the middle")),
+            None => Err(ClientError::bad_reply(path, "the import report is truncated")),
         }
     }
 }
@@ -136,16 +139,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_told_apart() {
-        let both = |line: &str| ImportLine::parse("/x", line.as_bytes());
-        let parse = |line: &str| both(line).map(|(line, _)| line);
+    fn parses_each_type_of_line() {
+        let parse_events = |line: &str| ImportLine::parse("/x", line.as_bytes());
+        let parse = |line: &str| parse_events(line).map(|(line, _)| line);
         let row = ImportRow { line: 3, reason: "no key".to_owned(), ..ImportRow::default() };
         assert_eq!(
             parse(r#"{"total": 2, "skipped": [{"line": 3, "reason": "no key"}], "failed": []}"#).unwrap(),
             ImportLine::Read { total: 2, skipped: vec![row], failed: Vec::new() }
         );
         let (_, first) =
-            both(r#"{"total": 1, "first": [{"line": 2, "serial": "A", "has_pin": true}]}"#).unwrap();
+            parse_events(r#"{"total": 1, "first": [{"line": 2, "serial": "A", "has_pin": true}]}"#).unwrap();
         let token =
             PreviewedToken { line: 2, serial: "A".to_owned(), has_pin: true, ..PreviewedToken::default() };
         assert_eq!(first, Some(ImportLine::First(vec![token])));

@@ -1,4 +1,4 @@
-//! `/admin/invite`: links by which people set up a token.
+//! `/admin/invite`: enrollment links that let users set up their own token.
 
 use serde::Deserialize;
 
@@ -7,37 +7,37 @@ use crate::error::ClientError;
 use crate::secret::Secret;
 use crate::user::UserRef;
 
-/// A token that somebody is to set up.
+/// The parameters of an enrollment invitation.
 #[derive(Debug, Clone, Default)]
 pub struct InviteRequest {
-    /// Its owner.
+    /// The user who will own the token.
     pub user: UserRef,
-    /// `totp` if `None`.
+    /// The token type; `totp` if `None`.
     pub token_type: Option<String>,
-    /// Its PIN.
+    /// The token's initial PIN.
     pub pin: Option<Secret>,
-    /// Its description.
+    /// A free-form description for the token.
     pub description: Option<String>,
     /// Whether the server sends the link to the owner's address.
     pub send: bool,
 }
 
-/// A link that works once.
+/// A single-use enrollment link.
 #[derive(Debug, Clone, Deserialize)]
 pub struct TokenLink {
-    /// The token that waits.
+    /// The serial of the pending token.
     pub serial: String,
-    /// The link.
+    /// The URL that the user opens to enroll.
     #[serde(deserialize_with = "crate::secret::plain::deserialize")]
     pub link: Secret,
-    /// When it ends, in ISO 8601.
+    /// Expiry time, in ISO 8601.
     pub expires: String,
-    /// Where it was sent; `None` if it was not.
+    /// The address the link was sent to, or `None` if it was not sent.
     pub sent_to: Option<String>,
 }
 
 impl Client {
-    /// Prepares a token, and makes the link by which its owner sets it up. LinOTP does not have this call.
+    /// Creates a pending token and an enrollment link for its owner (`/admin/invite`, Tessera only).
     ///
     /// # Errors
     /// Transport and API errors.

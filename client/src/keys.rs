@@ -1,4 +1,4 @@
-//! The cluster keys: Tessera's own endpoints, unknown to an original LinOTP server.
+//! Cluster key status and rotation (Tessera only).
 
 use serde::Deserialize;
 
@@ -15,7 +15,7 @@ pub struct KeyStatus {
     /// Number of secrets still sealed under another key.
     #[serde(default)]
     pub stale: u64,
-    /// All keys that are held or needed.
+    /// All keys that a node holds or that stored data depends on.
     #[serde(default)]
     pub keys: Vec<KeyState>,
     /// The nodes and the keys they hold.
@@ -23,25 +23,25 @@ pub struct KeyStatus {
     pub nodes: Vec<KeyHolder>,
 }
 
-/// A cluster key.
+/// A cluster key and the data that depends on it.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct KeyState {
-    /// Its id.
+    /// The key id.
     #[serde(default)]
     pub id: u64,
-    /// Its check value in hexadecimal digits; empty if no node that answered holds it.
+    /// The key check value in hex; empty if no responding node holds the key.
     #[serde(default)]
     pub check: String,
-    /// Number of secrets sealed under it.
+    /// Number of secrets sealed with this key.
     #[serde(default)]
     pub sealed: u64,
-    /// Number of PIN hashes made under it.
+    /// Number of PIN hashes created with this key.
     #[serde(default)]
     pub pins: u64,
-    /// Whether the cluster stores what the PIN hashes need of the key, so that they work without it.
+    /// Whether the cluster stores the PIN key derived from this key, so that the PIN hashes work without it.
     #[serde(default)]
     pub pin_key_stored: bool,
-    /// Whether anything needs the key.
+    /// Whether any stored data depends on this key.
     #[serde(default)]
     pub needed: bool,
 }
@@ -52,10 +52,10 @@ pub struct KeyHolder {
     /// Node id.
     #[serde(default)]
     pub id: u64,
-    /// Whether it answered.
+    /// Whether the node responded.
     #[serde(default)]
     pub reachable: bool,
-    /// Ids of its keys.
+    /// Ids of the keys that the node holds.
     #[serde(default)]
     pub keys: Vec<u64>,
 }
@@ -63,16 +63,16 @@ pub struct KeyHolder {
 /// The reply to `/cluster/keys/rotate`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 pub struct KeySwitch {
-    /// The key that was current before.
+    /// The id of the previous key.
     #[serde(default)]
     pub from: u64,
-    /// The key that is current now.
+    /// The id of the new current key.
     #[serde(default)]
     pub to: u64,
 }
 
 impl Client {
-    /// The keys that the nodes hold and what needs them; requires an administrator's session.
+    /// Reports which keys each node holds and what depends on them. Needs an administrator session.
     ///
     /// # Errors
     /// Transport errors and missing session.
@@ -80,10 +80,11 @@ impl Client {
         self.get("/cluster/keys", &[]).await?.into_value()
     }
 
-    /// Makes a key current, by default the newest one of the node that is asked; requires an administrator's session.
+    /// Switches the current key, by default to the newest key on the responding node. Needs an administrator
+    /// session.
     ///
     /// # Errors
-    /// Transport errors, missing session, and a node that does not hold the key.
+    /// Transport errors, a missing session, or a node that does not hold the key.
     pub async fn rotate_key(&self, key: Option<u64>) -> Result<KeySwitch, ClientError> {
         let id = key.map(|key| key.to_string());
         let parameters: Vec<(&str, &str)> = id.iter().map(|id| ("key", id.as_str())).collect();

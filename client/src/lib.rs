@@ -1,30 +1,32 @@
-//! A typed, asynchronous client of the LinOTP-compatible web API, for one server or a whole cluster.
+//! A typed, asynchronous client for the LinOTP-compatible web API of a single server or a cluster.
 //!
-//! The command line, the PAM module, the chaos tests and the load generator use it. It deliberately shares no types with
-//! the server: it must also talk to an original LinOTP server, and shared types would hide incompatibilities. Replies are
-//! read leniently: unknown fields are ignored, missing ones have defaults.
+//! The CLI, the PAM module, the chaos tests and the load generator use this crate. It deliberately shares no
+//! types with the server: it must also work with LinOTP, and shared types would hide incompatibilities.
+//! Replies are parsed leniently: unknown fields are ignored and missing fields get defaults.
 //!
-//! # Several base URLs
+//! # Failover and retries
 //!
-//! Every node of a cluster answers every request, so requests go round robin over the base URLs (or stay with one,
-//! see [`UrlChoice`]). A request is sent to another node only if that is safe:
+//! Any node can serve any request, so requests are distributed round robin over the base URLs (or pinned to
+//! one; see [`UrlChoice`]). A request is retried on another node only when that is safe:
 //!
-//! * The **connection could not be made**: nothing was sent, so every kind of request goes to the next node.
-//! * The reply was **503**, or the **connection broke** before the reply: the node knows of no leader, or the outcome is
-//!   unknown. Read-only requests go to the next node. Requests that change something do not: a second `/validate/check`
-//!   with the same OTP would be a second attempt. If the first was committed, the second is refused as a replay and counts
-//!   against the user, and the caller would see "rejected" for an accepted login. The caller gets the error instead
+//! * If the **connection could not be established**, nothing was sent, so any request is retried.
+//! * After a **503** or a **lost connection**, the node has no leader or the outcome is unknown. Read-only
+//!   requests are retried. Requests that change state are not: if the first `/validate/check` was committed,
+//!   the retry would be rejected as a replay and count as a failed attempt, and the caller would see
+//!   "rejected" for a successful login. The caller gets the error instead
 //!   ([`ClientError::outcome_is_unknown`]).
-//! * If the caller set an **idempotency key** ([`CheckRequest::idempotency_key`], header `Idempotency-Key`), a server that
-//!   knows the header answers a repeated request with the first reply, so the request is repeated like a read-only one. An
-//!   original LinOTP server ignores the header: do not set a key when talking to one.
+//! * A request with an **idempotency key** ([`CheckRequest::idempotency_key`], header `Idempotency-Key`) is
+//!   retried like a read-only one, because Tessera answers the retry with the original reply. LinOTP ignores
+//!   the header, so do not set a key when connecting to LinOTP.
 //!
-//! A request that **timed out** is never repeated: the caller has waited long enough. A request that may be repeated also
-//! goes to the next node after two seconds without an answer, since the first may be frozen; the first answer counts.
+//! A request that **timed out** is never retried. Retryable requests are hedged instead: after two seconds
+//! without a response, the request is also sent to the next node in case the first is frozen, and the first
+//! response wins.
 //!
 //! # Where to start reading
 //!
-//! [`ClientBuilder`] and [`Client`], then `transport.rs` for the rules above, then one file per part of the API.
+//! Start with [`ClientBuilder`] and [`Client`]. `transport.rs` implements the rules above, and each API area
+//! has its own module.
 
 #![forbid(unsafe_code)]
 
@@ -55,10 +57,10 @@ mod resolver;
 mod revocation;
 mod secret;
 mod session;
-mod show;
-mod support;
+mod subscription;
 mod tls;
 mod token;
+mod token_list;
 mod transport;
 mod user;
 mod validate;
@@ -66,7 +68,7 @@ mod validate;
 pub use admin::{ApiKey, NewApiKey};
 pub use audit::{AuditPage, AuditQuery, AuditRecord};
 pub use backup::Download;
-pub use builder::{ClientBuilder, UrlChoice};
+pub use builder::ClientBuilder;
 pub use client::{Client, Method};
 pub use cluster::{ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
 pub use consistency::{ChainFault, ChainPlace, ComparedState, HistoryCheck, StateComparison};
@@ -87,8 +89,9 @@ pub use resolver::{Resolver, ResolverCheck, ResolverDetail, passwd_resolver_spec
 pub use revocation::EndedSessions;
 pub use secret::Secret;
 pub use session::Session;
-pub use show::{ShowRequest, TokenPage, TokenRow};
 pub use tls::tls_config;
 pub use token::{InitRequest, InitResult, LostToken, TokenSelector};
+pub use token_list::{ShowRequest, TokenPage, TokenRow};
+pub use transport::UrlChoice;
 pub use user::{ImportedUsers, UserPage, UserQuery, UserRef, UserRow};
 pub use validate::{Challenge, CheckRequest, TransactionStatus, Verdict};

@@ -9,64 +9,64 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 
-/// The token that will show a given OTP next.
+/// The token that generates a given OTP, and its owner.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct OtpOwner {
-    /// Its serial; empty if there is none.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The token's serial; empty if no token matches.
+    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
-    /// Login of its owner, or empty.
-    #[serde(rename = "user_login", deserialize_with = "lenient::text")]
+    /// The owner's login name, or empty.
+    #[serde(rename = "user_login", deserialize_with = "lenient::string")]
     pub login: String,
     /// Specification of the owner's resolver, or empty.
-    #[serde(rename = "user_resolver", deserialize_with = "lenient::text")]
+    #[serde(rename = "user_resolver", deserialize_with = "lenient::string")]
     pub resolver: String,
 }
 
-/// When a time-based token showed an OTP.
+/// The time step in which a time-based token generated an OTP.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct OtpMoment {
-    /// The time step.
+    /// The number of the time step.
     #[serde(deserialize_with = "lenient::integer")]
     pub counter: i64,
-    /// When it began, ISO 8601 in UTC.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Start of the time step (ISO 8601, UTC).
+    #[serde(deserialize_with = "lenient::string")]
     pub time: String,
-    /// Its length in seconds.
+    /// Length of the time step, in seconds.
     #[serde(deserialize_with = "lenient::integer")]
     pub span: i64,
 }
 
-/// A challenge of a token.
+/// A challenge issued for a token.
 #[derive(Debug, Clone, PartialEq, Default, Deserialize)]
 #[serde(default)]
 pub struct TokenChallenge {
-    /// The transaction to answer.
-    #[serde(rename = "transid", deserialize_with = "lenient::text")]
+    /// The transaction id to send with the response.
+    #[serde(rename = "transid", deserialize_with = "lenient::string")]
     pub transaction_id: String,
-    /// The challenged token.
-    #[serde(rename = "tokenserial", deserialize_with = "lenient::text")]
+    /// The serial of the challenged token.
+    #[serde(rename = "tokenserial", deserialize_with = "lenient::string")]
     pub serial: String,
-    /// What the client was told.
-    #[serde(rename = "challenge", deserialize_with = "lenient::text")]
+    /// The message that was sent to the client.
+    #[serde(rename = "challenge", deserialize_with = "lenient::string")]
     pub message: String,
-    /// `YYYY-MM-DD HH:MM:SS`.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Creation time, as `YYYY-MM-DD HH:MM:SS`.
+    #[serde(deserialize_with = "lenient::string")]
     pub timestamp: String,
-    /// True if an answer has arrived.
+    /// True if a response was received.
     #[serde(rename = "received_tan", deserialize_with = "lenient::flag")]
     pub received: bool,
-    /// True if the last answer was right.
+    /// True if the last response was correct.
     #[serde(rename = "valid_tan", deserialize_with = "lenient::flag")]
     pub valid: bool,
-    /// `status` is `open` or `closed`.
+    /// The challenge's state; its `status` field is `open` or `closed`.
     pub session: Value,
 }
 
 impl Client {
-    /// Finds the token that will show this OTP next (`/admin/getSerialByOtp`).
+    /// Finds the token that generates this OTP next (`/admin/getSerialByOtp`).
     ///
     /// # Errors
     /// Transport and API errors; 1200 if several tokens match.
@@ -83,7 +83,8 @@ impl Client {
         Ok((!found.serial.is_empty()).then_some(found))
     }
 
-    /// Finds out when a time-based token showed this OTP (`/admin/totp_lookup`); `None` if it is not found.
+    /// Finds the time at which a time-based token generated this OTP (`/admin/totp_lookup`), or `None` if
+    /// there is no match.
     ///
     /// # Errors
     /// Transport and API errors; 1102 for an unknown serial.
@@ -100,21 +101,22 @@ impl Client {
             return Ok(None);
         }
         let detail = reply.detail.clone().unwrap_or_default();
-        serde_json::from_value(detail).map(Some).map_err(|_| reply.bad("unexpected `detail`"))
+        serde_json::from_value(detail).map(Some).map_err(|_| reply.invalid("unexpected `detail`"))
     }
 
-    /// The owner of a token, as the user store describes them (`/admin/getTokenOwner`); empty if there is none.
+    /// Returns the resolver's attributes for a token's owner (`/admin/getTokenOwner`); empty if the token is
+    /// unassigned.
     ///
     /// # Errors
     /// Transport and API errors; 1102 for an unknown serial.
     pub async fn token_owner(&self, serial: &str) -> Result<BTreeMap<String, String>, ClientError> {
         let attributes: BTreeMap<String, Value> =
             self.get("/admin/getTokenOwner", &[("serial", serial)]).await?.into_value()?;
-        Ok(attributes.iter().map(|(name, value)| (name.clone(), lenient::text_of(value))).collect())
+        Ok(attributes.iter().map(|(name, value)| (name.clone(), lenient::to_string(value))).collect())
     }
 
-    /// The challenges of a token (`/admin/checkstatus`), newest first. `closed` includes those that can no longer be
-    /// answered.
+    /// Lists a token's challenges, newest first (`/admin/checkstatus`). Set `closed` to include those that
+    /// can no longer be answered.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -124,20 +126,20 @@ impl Client {
         closed: bool,
     ) -> Result<Vec<TokenChallenge>, ClientError> {
         #[derive(Deserialize)]
-        struct Found {
+        struct StatusReply {
             #[serde(default)]
-            values: BTreeMap<String, OfToken>,
+            values: BTreeMap<String, TokenChallenges>,
         }
         #[derive(Deserialize)]
-        struct OfToken {
+        struct TokenChallenges {
             #[serde(default)]
             challenges: BTreeMap<String, TokenChallenge>,
         }
         let open = if closed { "true" } else { "false" };
-        let found: Found =
+        let found: StatusReply =
             self.get("/admin/checkstatus", &[("serial", serial), ("open", open)]).await?.into_value()?;
         let mut all: Vec<TokenChallenge> =
-            found.values.into_values().flat_map(|one| one.challenges.into_values()).collect();
+            found.values.into_values().flat_map(|token| token.challenges.into_values()).collect();
         all.sort_by(|a, b| b.timestamp.cmp(&a.timestamp));
         Ok(all)
     }

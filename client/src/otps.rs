@@ -11,19 +11,19 @@ use crate::secret::Secret;
 /// An OTP and when it is valid.
 #[derive(Clone, Debug)]
 pub struct DueOtp {
-    /// Its counter, time step or day (`YY-MM-DD`).
+    /// The OTP's counter, time step or day (`YY-MM-DD`).
     pub due: String,
-    /// Start of its time step, `YYYY-MM-DD HH:MM:SS` in UTC; empty for tokens without time steps.
+    /// Start of the time step as `YYYY-MM-DD HH:MM:SS` in UTC; empty for tokens without time steps.
     pub time: String,
-    /// The OTP.
+    /// The OTP value, without a PIN.
     pub otp: Secret,
 }
 
 impl Client {
-    /// The next OTPs of a token (`/gettoken/getmultiotp`). A policy may limit their number.
+    /// Returns a token's next OTPs (`/gettoken/getmultiotp`). A policy may limit their number.
     ///
     /// # Errors
-    /// Transport and API errors; status 404 where the server does not serve `/gettoken`.
+    /// Transport and API errors; status 404 if `/gettoken` is disabled on the server.
     pub async fn next_otps(&self, serial: &str, count: u32) -> Result<Vec<DueOtp>, ClientError> {
         #[derive(Deserialize)]
         struct Listing {
@@ -41,9 +41,9 @@ impl Client {
                 DueOtp { due, time: text("time").unwrap_or_default().to_owned(), otp: Secret::from(otp) }
             })
             .collect();
-        // The members of a JSON object have no order; days sort as texts, everything else by its number.
+        // JSON object members are unordered. Sort days as strings and everything else numerically.
         values
-            .sort_by_key(|value| (lenient::integer_of(&Value::from(value.due.as_str())), value.due.clone()));
+            .sort_by_key(|value| (lenient::to_integer(&Value::from(value.due.as_str())), value.due.clone()));
         Ok(values)
     }
 }

@@ -14,28 +14,28 @@ use crate::reply::Reply;
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct Policy {
-    /// Its name: letters, digits and `_`.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The policy name: letters, digits and `_`.
+    #[serde(deserialize_with = "lenient::string")]
     pub name: String,
-    /// The part of the system it applies to.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The area that the policy governs, such as `authentication`.
+    #[serde(deserialize_with = "lenient::string")]
     pub scope: String,
-    /// The actions it sets.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The comma-separated actions that the policy sets.
+    #[serde(deserialize_with = "lenient::string")]
     pub action: String,
-    /// The realms it applies to.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The realms that the policy applies to.
+    #[serde(deserialize_with = "lenient::string")]
     pub realm: String,
-    /// The users it applies to.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The users that the policy applies to.
+    #[serde(deserialize_with = "lenient::string")]
     pub user: String,
-    /// The client addresses it applies to.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The client addresses that the policy applies to.
+    #[serde(deserialize_with = "lenient::string")]
     pub client: String,
-    /// The times at which it applies.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The times at which the policy applies.
+    #[serde(deserialize_with = "lenient::string")]
     pub time: String,
-    /// Whether it is active.
+    /// False if the policy is disabled.
     #[serde(deserialize_with = "lenient::flag")]
     pub active: bool,
 }
@@ -45,24 +45,24 @@ pub struct Policy {
 pub struct PolicyFilter {
     /// Names, separated by commas.
     pub name: String,
-    /// The scope.
+    /// Keeps the policies in this scope.
     pub scope: String,
-    /// An action by its name.
+    /// Keeps the policies that set this action.
     pub action: String,
-    /// Keeps the policies closest to this realm.
+    /// Keeps the policies that best match this realm.
     pub realm: String,
-    /// Keeps the policies that name this user or everybody.
+    /// Keeps the policies that apply to this user or to all users.
     pub user: String,
     /// Includes inactive policies.
     pub inactive: bool,
 }
 
-/// A hypothetical request.
+/// A hypothetical request to evaluate policies against.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PolicyQuestion {
-    /// The scope.
+    /// The policy scope to evaluate.
     pub scope: String,
-    /// The action.
+    /// The name of the action to look for.
     pub action: String,
     /// The user, or empty.
     pub user: String,
@@ -72,14 +72,14 @@ pub struct PolicyQuestion {
     pub client: String,
 }
 
-/// What the policies say about a hypothetical request.
+/// The result of evaluating policies against a [`PolicyQuestion`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PolicyAnswer {
     /// Whether a policy with the action applies, or the scope is not restricted.
     pub allowed: bool,
     /// The policies that apply.
     pub policies: Vec<Policy>,
-    /// Why there are none, if the server says.
+    /// The server's explanation, if no policy applies.
     pub note: Option<String>,
 }
 
@@ -109,7 +109,8 @@ impl Client {
         Ok(policies(self.get("/system/getPolicy", &filter.parameters()).await?.into_value()?))
     }
 
-    /// The policies as a file that [`Self::import_policies`] reads (`/system/getPolicy` with `export`).
+    /// Exports policies in the format that [`Self::import_policies`] reads (`/system/getPolicy` with
+    /// `export`).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -119,10 +120,11 @@ impl Client {
         self.fetch_text("/system/getPolicy", &parameters).await
     }
 
-    /// Creates or replaces a policy (`/system/setPolicy`), with `enforce` even if administrators may lock themselves out.
+    /// Creates or replaces a policy (`/system/setPolicy`). `enforce` skips the check against locking out
+    /// administrators.
     ///
     /// # Errors
-    /// Transport and API errors; -311 with the reason if the policy is refused.
+    /// Transport and API errors; -311 with the reason if the policy is rejected.
     pub async fn set_policy(&self, policy: &Policy, enforce: bool) -> Result<(), ClientError> {
         let mut parameters = vec![
             ("name", policy.name.as_str()),
@@ -152,7 +154,7 @@ impl Client {
         }
         let reply = self.post("/system/delPolicy", &parameters).await?;
         let result = reply.value.pointer("/delPolicy/result").and_then(Value::as_object);
-        let entries = result.ok_or_else(|| reply.bad("no `delPolicy.result`"))?;
+        let entries = result.ok_or_else(|| reply.invalid("missing `delPolicy.result`"))?;
         let mut deleted: Vec<String> = Vec::new();
         for entry in entries.keys() {
             let name = entry.strip_prefix("linotp.Policy.").and_then(|rest| rest.split('.').next());
@@ -163,16 +165,16 @@ impl Client {
         Ok(deleted)
     }
 
-    /// Writes all policies of a file, or none (`/system/importPolicy`); returns how many there were.
+    /// Imports a policy file atomically (`/system/importPolicy`), and returns the number of policies.
     ///
     /// # Errors
-    /// Transport and API errors; -311 with the reason if one of them is refused.
+    /// Transport and API errors; -311 with the reason if one of them is rejected.
     pub async fn import_policies(&self, file_name: &str, content: &[u8]) -> Result<u64, ClientError> {
         let path = "/system/importPolicy";
         let text = self.upload(path, &[], file_name, content).await?;
         let element = |name: &str| {
             let (_, rest) = text.split_once(&format!("<{name}>"))?;
-            rest.split_once(&format!("</{name}>")).map(|(inner, _)| unescaped(inner.trim()))
+            rest.split_once(&format!("</{name}>")).map(|(inner, _)| unescape_xml(inner.trim()))
         };
         if let Some(count) = element("value").and_then(|value| value.parse().ok()) {
             return Ok(count);
@@ -180,17 +182,17 @@ impl Client {
         if let (Some(code), Some(message)) = (element("code"), element("message")) {
             return Err(ClientError::Api { code: code.parse().unwrap_or(-311), message });
         }
-        // A request refused before the file is read gets the usual JSON error.
+        // A request rejected before the file is read gets the usual JSON error.
         let reply: Option<Value> = serde_json::from_str(&text).ok();
-        let told = |place: &str| reply.as_ref().and_then(|reply| reply.pointer(place));
-        if let Some(message) = told("/result/error/message").and_then(Value::as_str) {
-            let code = told("/result/error/code").and_then(Value::as_i64).unwrap_or(-311);
+        let field = |pointer: &str| reply.as_ref().and_then(|reply| reply.pointer(pointer));
+        if let Some(message) = field("/result/error/message").and_then(Value::as_str) {
+            let code = field("/result/error/code").and_then(Value::as_i64).unwrap_or(-311);
             return Err(ClientError::Api { code, message: message.to_owned() });
         }
-        Err(ClientError::bad_reply(path, "neither a value nor an error"))
+        Err(ClientError::bad_reply(path, "expected a value or an error"))
     }
 
-    /// Which policies would apply to a request (`/system/checkPolicy`).
+    /// Returns the policies that would apply to a request (`/system/checkPolicy`).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -198,7 +200,7 @@ impl Client {
         let PolicyQuestion { scope, action, user, realm, client } = question;
         let parameters: [(&str, &str); 5] =
             [("scope", scope), ("action", action), ("user", user), ("realm", realm), ("client", client)];
-        answer(self.get("/system/checkPolicy", &parameters).await?)
+        parse_answer(self.get("/system/checkPolicy", &parameters).await?)
     }
 }
 
@@ -206,18 +208,19 @@ impl Client {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct ExplainedPolicy {
-    /// The policy.
+    /// The policy that was evaluated.
     pub policy: Policy,
-    /// Whether it applies.
+    /// Whether the policy applies.
     #[serde(deserialize_with = "lenient::flag")]
     pub counts: bool,
-    /// Why, or why not.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Why the policy does or does not apply.
+    #[serde(deserialize_with = "lenient::string")]
     pub reason: String,
 }
 
 impl Client {
-    /// Explains for every policy with an action whether it applies to a request (`/system/explainPolicy`, Tessera only).
+    /// Explains, for each policy that sets the action, whether it applies to a request
+    /// (`/system/explainPolicy`, Tessera only).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -232,7 +235,7 @@ impl Client {
     }
 }
 
-fn answer(reply: Reply) -> Result<PolicyAnswer, ClientError> {
+fn parse_answer(reply: Reply) -> Result<PolicyAnswer, ClientError> {
     #[derive(Deserialize)]
     struct Answer {
         #[serde(default, deserialize_with = "lenient::flag")]
@@ -252,8 +255,8 @@ fn policies(by_name: BTreeMap<String, Policy>) -> Vec<Policy> {
     by_name.into_iter().map(|(name, policy)| Policy { name, ..policy }).collect()
 }
 
-/// The text of an XML element.
-fn unescaped(text: &str) -> String {
+/// Decodes XML entities.
+fn unescape_xml(text: &str) -> String {
     text.replace("&lt;", "<")
         .replace("&gt;", ">")
         .replace("&quot;", "\"")

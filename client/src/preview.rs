@@ -1,4 +1,4 @@
-//! Previews of imports: what they would change.
+//! Dry runs of token, user and policy imports.
 
 use serde::Deserialize;
 
@@ -7,61 +7,61 @@ use crate::error::ClientError;
 use crate::transport::Payload;
 use crate::user::{ImportedUsers, UserRow};
 
-/// One of the first tokens of a file, as the server understood it.
+/// One of the first tokens in a file, as the server parsed it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct PreviewedToken {
-    /// Its line, from 1.
+    /// One-based line number in the file.
     pub line: u64,
-    /// The serial.
+    /// The token's serial number.
     pub serial: String,
-    /// The type.
+    /// The token type, such as `totp`.
     #[serde(rename = "type")]
     pub token_type: String,
-    /// Digits of an OTP.
+    /// Number of digits in an OTP.
     pub digits: Option<u64>,
     /// The hash function.
     pub hash: String,
-    /// Seconds for which an OTP is valid.
+    /// Length of a time step, in seconds.
     pub time_step: Option<u64>,
     /// The suite of an ocra2 token.
     pub suite: String,
     /// The initial counter.
     pub counter: Option<u64>,
-    /// The future owner.
+    /// The user that the token would be assigned to.
     pub user: String,
-    /// Whether the file has a PIN for it.
+    /// Whether the file specifies a PIN for the token.
     pub has_pin: bool,
 }
 
-/// What a user import would do.
+/// The changes that a user import would make.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct UsersPreview {
-    /// The users, each in one of four groups.
+    /// The users, grouped by type of change.
     #[serde(flatten)]
     pub changes: ImportedUsers,
-    /// The first users, as the server understood the columns.
+    /// The first users as the server parsed them, for checking the column mapping.
     pub first: Vec<UserRow>,
 }
 
-/// What a policy import would do, by policy name.
+/// The changes that a policy import would make, by policy name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct PoliciesPreview {
-    /// New policies.
+    /// Policies that would be created.
     pub created: Vec<String>,
-    /// Policies that differ in the file.
+    /// Policies that would be changed.
     pub changed: Vec<String>,
-    /// Policies that are the same in the file.
+    /// Policies that already match the file.
     pub unchanged: Vec<String>,
 }
 
 impl Client {
-    /// Says what [`Self::import_users`] would do with the same parameters (`/tools/import_users` with `dryrun`).
+    /// Previews [`Self::import_users`] with the same parameters (`/tools/import_users` with `dryrun`).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -76,13 +76,13 @@ impl Client {
         parameters.push(("dryrun", "true"));
         let (content_type, bytes) = upload_body(&parameters, file_name, content)?;
         let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.patiently(reqwest::Method::POST, "/tools/import_users", payload).await?.into_value()
+        self.slow_call_with_payload(reqwest::Method::POST, "/tools/import_users", payload).await?.into_value()
     }
 
-    /// Says what [`Self::import_policies`] would do (`/system/importPolicy` with `preview`).
+    /// Previews [`Self::import_policies`] (`/system/importPolicy` with `preview`).
     ///
     /// # Errors
-    /// Transport and API errors; -311 with the reason if one of the policies is refused.
+    /// Transport and API errors; -311 with the reason if one of the policies is rejected.
     pub async fn preview_policies(&self, text: &str) -> Result<PoliciesPreview, ClientError> {
         self.post("/system/importPolicy", &[("preview", text)]).await?.into_value()
     }

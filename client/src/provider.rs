@@ -1,4 +1,4 @@
-//! `/system`: providers of SMS, e-mails and calls.
+//! `/system`: SMS, e-mail, voice and push providers.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,24 +12,24 @@ use crate::lenient;
 use crate::reply::Reply;
 use crate::secret::Secret;
 
-/// What a provider sends.
+/// The kind of message that a provider sends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProviderType {
-    /// SMS.
+    /// Text messages.
     Sms,
     /// E-mails.
     Email,
-    /// Calls.
+    /// Voice calls.
     Voice,
-    /// Notifications to an app.
+    /// Push notifications.
     Push,
 }
 
 impl ProviderType {
-    /// All of them.
+    /// All provider types.
     pub const ALL: [Self; 4] = [Self::Sms, Self::Email, Self::Voice, Self::Push];
 
-    /// The value of the parameter `type`.
+    /// Returns the value for the API's `type` parameter.
     pub fn name(self) -> &'static str {
         match self {
             Self::Sms => "sms",
@@ -40,26 +40,26 @@ impl ProviderType {
     }
 }
 
-/// A provider as listed.
+/// A configured provider.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct Provider {
-    /// Name, unique among those of its type.
+    /// The name, unique among providers of the same type.
     #[serde(skip)]
     pub name: String,
-    /// The LinOTP class that implements it, for example `HttpSMSProvider`.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The LinOTP provider class, for example `HttpSMSProvider`.
+    #[serde(deserialize_with = "lenient::string")]
     pub class: String,
-    /// Timeout in seconds, or separate ones to connect and to reply.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Timeout in seconds, or separate connect and read timeouts.
+    #[serde(deserialize_with = "lenient::string")]
     pub timeout: String,
-    /// Its settings as JSON text, with passwords masked by stars; empty if the server hides them.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The settings as JSON, with passwords masked by asterisks; empty if the server hides them.
+    #[serde(deserialize_with = "lenient::string")]
     pub config: String,
-    /// True if it is used when no policy names a provider.
+    /// True if this provider is used when no policy selects one.
     #[serde(rename = "Default", deserialize_with = "lenient::flag")]
     pub is_default: bool,
-    /// True if a password protects its definition.
+    /// True if the definition is password-protected.
     #[serde(rename = "Managed", deserialize_with = "lenient::flag")]
     pub is_managed: bool,
 }
@@ -67,17 +67,17 @@ pub struct Provider {
 /// The definition of a provider.
 #[derive(Clone)]
 pub struct NewProvider {
-    /// What it sends.
+    /// The kind of message that the provider sends.
     pub sends: ProviderType,
-    /// Name.
+    /// The name, unique among providers of the same type.
     pub name: String,
-    /// The LinOTP class that implements it.
+    /// The LinOTP provider class, for example `HttpSMSProvider`.
     pub class: String,
-    /// Timeout in seconds, or separate ones to connect and to reply: `3,30`.
+    /// Timeout in seconds, or separate connect and read timeouts such as `3,30`.
     pub timeout: String,
-    /// Its settings, a JSON object. Stars in place of a password keep the stored one.
+    /// The settings as a JSON object. A password masked by asterisks keeps its stored value.
     pub config: Secret,
-    /// Whether it becomes the default of its type.
+    /// Whether to make this provider the default for its type.
     pub is_default: bool,
 }
 
@@ -105,7 +105,7 @@ impl Client {
     /// Creates or changes a provider (`/system/setProvider`).
     ///
     /// # Errors
-    /// Transport and API errors; -311 if the definition cannot be used.
+    /// Transport and API errors; -311 if the definition is invalid.
     pub async fn set_provider(&self, provider: &NewProvider) -> Result<(), ClientError> {
         let mut parameters = vec![
             ("type", provider.sends.name()),
@@ -116,7 +116,7 @@ impl Client {
         ];
         parameters.extend(provider.is_default.then_some(("default", "true")));
         let reply = self.post("/system/setProvider", &parameters).await?;
-        if reply.flag()? { Ok(()) } else { Err(reply.bad("`result.value` is false")) }
+        reply.expect_true()
     }
 
     /// Makes a provider the default, used when no policy names another (`/system/setDefaultProvider`). Returns the reason if
@@ -130,10 +130,11 @@ impl Client {
         name: &str,
     ) -> Result<Result<(), String>, ClientError> {
         let parameters = [("type", sends.name()), ("name", name)];
-        done(&self.post("/system/setDefaultProvider", &parameters).await?)
+        into_outcome(&self.post("/system/setDefaultProvider", &parameters).await?)
     }
 
-    /// Deletes a provider (`/system/delProvider`). Returns the reason if the server refuses because it is needed.
+    /// Deletes a provider (`/system/delProvider`). Returns the reason if the server refuses because the
+    /// provider is in use.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -142,11 +143,11 @@ impl Client {
         sends: ProviderType,
         name: &str,
     ) -> Result<Result<(), String>, ClientError> {
-        done(&self.post("/system/delProvider", &[("type", sends.name()), ("name", name)]).await?)
+        into_outcome(&self.post("/system/delProvider", &[("type", sends.name()), ("name", name)]).await?)
     }
 
-    /// Tests whether a provider is reachable and accepts the login, or has it send a message to a given number or address
-    /// (`/system/testProvider`). Returns the problem, if any.
+    /// Tests a provider's connection and credentials, or sends a test message if `to` is given
+    /// (`/system/testProvider`). The inner error describes a failed test.
     ///
     /// # Errors
     /// Transport and API errors; -311 if there is no such provider.
@@ -158,15 +159,15 @@ impl Client {
     ) -> Result<Result<(), String>, ClientError> {
         let mut parameters = vec![("type", sends.name()), ("name", name)];
         parameters.extend(to.map(|to| ("to", to)));
-        done(&self.patient(reqwest::Method::POST, "/system/testProvider", &parameters).await?)
+        into_outcome(&self.slow_call(reqwest::Method::POST, "/system/testProvider", &parameters).await?)
     }
 }
 
-/// True, or false with the reason in `detail.message`.
-fn done(reply: &Reply) -> Result<Result<(), String>, ClientError> {
+/// Converts `result.value` to a `Result`, taking the error from `detail.message`.
+fn into_outcome(reply: &Reply) -> Result<Result<(), String>, ClientError> {
     if reply.flag()? {
         return Ok(Ok(()));
     }
     let message = reply.detail.as_ref().and_then(|detail| detail.get("message")).and_then(Value::as_str);
-    Ok(Err(message.unwrap_or("the server gives no reason").to_owned()))
+    Ok(Err(message.unwrap_or("the server gave no reason").to_owned()))
 }

@@ -1,4 +1,4 @@
-//! The gateways that may ask by RADIUS. An original LinOTP server does not have these calls.
+//! Management of RADIUS clients (Tessera only).
 
 use serde::{Deserialize, Serialize};
 
@@ -6,82 +6,82 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::secret::Secret;
 
-/// A RADIUS client as the server lists it.
+/// A configured RADIUS client, such as a VPN gateway.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct RadiusClient {
-    /// Its name.
+    /// The client's unique name.
     pub name: String,
-    /// The addresses and networks that it asks from.
+    /// The source addresses and networks allowed for the client.
     pub addresses: Vec<String>,
-    /// The realm of its users.
+    /// The realm in which the client's users are looked up.
     pub realm: Option<String>,
-    /// The host name in its certificate, if it asks over TLS.
+    /// The host name in the client's certificate, if it connects over TLS.
     pub certificate: Option<String>,
-    /// Whether its requests may lack a Message-Authenticator.
+    /// Whether requests without a Message-Authenticator are accepted.
     pub allow_unsigned: bool,
 }
 
-/// A packet that got no answer.
+/// A packet that the node dropped without responding.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct DroppedPacket {
-    /// Its sender.
+    /// The sender's address.
     pub address: String,
-    /// Why.
+    /// Why the packet was dropped.
     pub reason: String,
-    /// Seconds since 1970.
+    /// When the packet was dropped, in Unix seconds.
     pub time: u64,
 }
 
-/// The RADIUS clients, and how the node that answered is doing with them.
+/// The RADIUS clients, and the RADIUS status of the responding node.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct RadiusClients {
-    /// By name.
+    /// The clients, sorted by name.
     pub clients: Vec<RadiusClient>,
-    /// Where the node takes RADIUS.
+    /// The addresses on which the node listens for RADIUS.
     pub listening: Vec<String>,
-    /// What it has dropped lately.
+    /// Recently dropped packets.
     pub dropped: Vec<DroppedPacket>,
 }
 
-/// What to store about a RADIUS client; `None` leaves a value as it is.
+/// Changes to a RADIUS client. Fields set to `None` are left unchanged.
 #[derive(Debug, Clone, Default)]
 pub struct RadiusClientChange {
-    /// Whether it has to be a new one, or has to exist.
+    /// `Some(true)` requires that the client does not exist yet; `Some(false)` requires that it does.
     pub is_new: Option<bool>,
     /// Addresses and networks, separated by commas.
     pub addresses: Option<String>,
     /// The shared secret.
     pub secret: Option<Secret>,
-    /// The host name in its certificate; empty for UDP.
+    /// The host name in the client's certificate; empty for UDP.
     pub certificate: Option<String>,
-    /// The realm of its users; empty for none.
+    /// The realm in which the client's users are looked up; empty for none.
     pub realm: Option<String>,
-    /// Whether its requests may lack a Message-Authenticator.
+    /// Whether requests without a Message-Authenticator are accepted.
     pub allow_unsigned: Option<bool>,
 }
 
-/// What a gateway would be told.
+/// The response that a RADIUS client would receive for a test login.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct RadiusTrial {
     /// `Access-Accept`, `Access-Reject` or `Access-Challenge`.
     pub reply: String,
-    /// Names and values.
+    /// The response attributes, as name and value.
     pub attributes: Vec<(String, String)>,
-    /// In the words of the audit trail.
+    /// The reason for the result, as recorded in the audit log.
     pub reason: String,
 }
 
 #[derive(Deserialize)]
-struct Made {
+struct SetClientReply {
     secret: Option<String>,
 }
 
 impl Client {
-    /// The RADIUS clients (`/system/getRadiusClients`).
+    /// Lists the RADIUS clients (`/system/getRadiusClients`).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -89,7 +89,8 @@ impl Client {
         self.get("/system/getRadiusClients", &[]).await?.into_value()
     }
 
-    /// Adds or changes a RADIUS client (`/system/setRadiusClient`); returns the secret if the server has made one.
+    /// Adds or changes a RADIUS client (`/system/setRadiusClient`). Returns the secret if the server
+    /// generated one.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -98,30 +99,32 @@ impl Client {
         name: &str,
         change: &RadiusClientChange,
     ) -> Result<Option<Secret>, ClientError> {
-        let word = |is_set: bool| if is_set { "true" } else { "false" };
-        let all = [
+        let bool_param = |is_set: bool| if is_set { "true" } else { "false" };
+        let optional = [
             ("name", Some(name)),
-            ("new", change.is_new.map(word)),
+            ("new", change.is_new.map(bool_param)),
             ("address", change.addresses.as_deref()),
             ("secret", change.secret.as_ref().map(Secret::expose)),
             ("certificate", change.certificate.as_deref()),
             ("realm", change.realm.as_deref()),
-            ("allow_unsigned", change.allow_unsigned.map(word)),
+            ("allow_unsigned", change.allow_unsigned.map(bool_param)),
         ];
-        let given: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-        let Made { secret } = self.post("/system/setRadiusClient", &given).await?.into_value()?;
+        let parameters: Vec<_> =
+            optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        let SetClientReply { secret } =
+            self.post("/system/setRadiusClient", &parameters).await?.into_value()?;
         Ok(secret.map(Secret::new))
     }
 
     /// Removes a RADIUS client (`/system/delRadiusClient`).
     ///
     /// # Errors
-    /// Transport and API errors; an API error if there is none.
+    /// Transport and API errors, including when the client does not exist.
     pub async fn remove_radius_client(&self, name: &str) -> Result<(), ClientError> {
         self.post("/system/delRadiusClient", &[("name", name)]).await.map(drop)
     }
 
-    /// Logs a user in as a RADIUS client would (`/system/testRadiusClient`). The OTP is used up.
+    /// Simulates a login through a RADIUS client (`/system/testRadiusClient`). This consumes the OTP.
     ///
     /// # Errors
     /// Transport and API errors.

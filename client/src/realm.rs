@@ -9,20 +9,20 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::Reply;
 
-/// A realm.
+/// A named group of resolvers.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct Realm {
     /// Name, in lower case.
-    #[serde(rename = "realmname", deserialize_with = "lenient::text")]
+    #[serde(rename = "realmname", deserialize_with = "lenient::string")]
     pub name: String,
-    /// Full specifications of its resolvers, in search order.
-    #[serde(rename = "useridresolver", deserialize_with = "lenient::texts")]
+    /// Full specifications of the realm's resolvers, in search order.
+    #[serde(rename = "useridresolver", deserialize_with = "lenient::strings")]
     pub resolvers: Vec<String>,
     /// True for the default realm.
     #[serde(rename = "default", deserialize_with = "lenient::flag")]
     pub is_default: bool,
-    /// True for the realm of the administrators.
+    /// True for the administrators' realm.
     #[serde(rename = "admin", deserialize_with = "lenient::flag")]
     pub is_admin: bool,
 }
@@ -43,20 +43,20 @@ impl Client {
     pub async fn set_realm(&self, name: &str, resolvers: &[&str]) -> Result<(), ClientError> {
         let resolvers = resolvers.join(",");
         let reply = self.post("/system/setRealm", &[("realm", name), ("resolvers", &resolvers)]).await?;
-        if reply.flag()? { Ok(()) } else { Err(reply.bad("`result.value` is false")) }
+        reply.expect_true()
     }
 
-    /// Deletes a realm (`/system/delRealm`); false if it does not exist.
+    /// Deletes a realm (`/system/delRealm`). Returns false if it does not exist.
     ///
     /// # Errors
     /// Transport and API errors.
     pub async fn delete_realm(&self, name: &str) -> Result<bool, ClientError> {
         let reply = self.post("/system/delRealm", &[("realm", name)]).await?;
-        let result = reply.value.pointer("/delRealm/result").map(lenient::flag_of);
-        result.ok_or_else(|| reply.bad("no `delRealm.result`"))
+        let result = reply.value.pointer("/delRealm/result").map(lenient::to_flag);
+        result.ok_or_else(|| reply.invalid("missing `delRealm.result`"))
     }
 
-    /// Makes a realm the default (`/system/setDefaultRealm`); false if it does not exist.
+    /// Makes a realm the default (`/system/setDefaultRealm`). Returns false if it does not exist.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -64,7 +64,7 @@ impl Client {
         self.post("/system/setDefaultRealm", &[("realm", name)]).await?.flag()
     }
 
-    /// Removes the default realm. Users named without a realm are then unknown.
+    /// Clears the default realm. Users must then be named with an explicit realm.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -72,12 +72,12 @@ impl Client {
         self.post("/system/setDefaultRealm", &[]).await.map(|_| ())
     }
 
-    /// The default realm (`/system/getDefaultRealm`).
+    /// Returns the default realm (`/system/getDefaultRealm`).
     ///
     /// # Errors
     /// Transport and API errors.
     pub async fn default_realm(&self) -> Result<Option<Realm>, ClientError> {
-        // Without a default the server lists all realms, so the flag decides.
+        // If there is no default, the server lists all realms, so check the flag.
         let realms = realms(self.get("/system/getDefaultRealm", &[]).await?)?;
         Ok(realms.into_iter().find(|realm| realm.is_default))
     }

@@ -1,17 +1,26 @@
 //! The JSON envelope around every reply.
 
+use reqwest::header::HeaderMap;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::error::ClientError;
 use crate::lenient;
-use crate::transport::RawReply;
 
-/// A reply that is not an error.
+/// An HTTP response with its complete body.
+pub(crate) struct RawReply {
+    /// The base URL of the responding node.
+    pub(crate) url: String,
+    pub(crate) status: u16,
+    pub(crate) headers: HeaderMap,
+    pub(crate) body: Vec<u8>,
+}
+
+/// A parsed reply that contains no error object.
 #[derive(Debug)]
 pub(crate) struct Reply {
-    /// The path called, for messages.
+    /// The request path, for error messages.
     path: String,
     /// False only if the server reported failure without an error object.
     pub(crate) processed: bool,
@@ -44,20 +53,20 @@ struct ResultMember {
 struct ErrorMember {
     #[serde(default, deserialize_with = "lenient::integer")]
     code: i64,
-    #[serde(default, deserialize_with = "lenient::text")]
+    #[serde(default, deserialize_with = "lenient::string")]
     message: String,
 }
 
 impl Reply {
-    /// Reads the envelope.
+    /// Parses the envelope.
     ///
     /// # Errors
     /// The error the reply reports, or [`ClientError::BadReply`] if it is not an envelope.
     pub(crate) fn parse(path: &str, raw: &RawReply) -> Result<Self, ClientError> {
         check_status(raw)?;
         let envelope: Envelope = serde_json::from_slice(&raw.body)
-            .map_err(|_| ClientError::bad_reply(path, "not the JSON envelope"))?;
-        let result = envelope.result.ok_or_else(|| ClientError::bad_reply(path, "no member `result`"))?;
+            .map_err(|_| ClientError::bad_reply(path, "expected a JSON envelope"))?;
+        let result = envelope.result.ok_or_else(|| ClientError::bad_reply(path, "missing `result`"))?;
         if let (false, Some(error)) = (result.status, result.error) {
             return Err(ClientError::Api { code: error.code, message: error.message });
         }
@@ -71,28 +80,33 @@ impl Reply {
         })
     }
 
-    /// The reply itself, unless the server refused without a reason.
+    /// Fails if the server reported failure without an error object.
     pub(crate) fn checked(self) -> Result<Self, ClientError> {
         if self.processed { Ok(self) } else { Err(ClientError::Refused { path: self.path }) }
     }
 
-    /// `result.value` as a type.
+    /// Deserialises `result.value`.
     pub(crate) fn into_value<T: DeserializeOwned>(self) -> Result<T, ClientError> {
         serde_json::from_value(self.value)
             .map_err(|_| ClientError::bad_reply(&self.path, "unexpected `result.value`"))
     }
 
-    /// `result.value` as a boolean.
+    /// Returns `result.value` as a boolean.
     pub(crate) fn flag(&self) -> Result<bool, ClientError> {
-        self.value.as_bool().ok_or_else(|| self.bad("`result.value` is not a truth value"))
+        self.value.as_bool().ok_or_else(|| self.invalid("`result.value` is not a boolean"))
     }
 
-    /// `result.value` as a number of tokens.
+    /// Fails unless `result.value` is true.
+    pub(crate) fn expect_true(&self) -> Result<(), ClientError> {
+        if self.flag()? { Ok(()) } else { Err(self.invalid("`result.value` is false")) }
+    }
+
+    /// Returns `result.value` as a token count.
     pub(crate) fn count(&self) -> Result<u64, ClientError> {
-        self.value.as_u64().ok_or_else(|| self.bad("`result.value` is not a number"))
+        self.value.as_u64().ok_or_else(|| self.invalid("`result.value` is not a number"))
     }
 
-    pub(crate) fn bad(&self, reason: &'static str) -> ClientError {
+    pub(crate) fn invalid(&self, reason: &'static str) -> ClientError {
         ClientError::bad_reply(&self.path, reason)
     }
 }
@@ -100,7 +114,7 @@ impl Reply {
 /// Checks the HTTP status; an error envelope provides the details.
 ///
 /// # Errors
-/// Everything but status 200 is an error.
+/// Any status other than 200.
 pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     if raw.status == 200 {
         return Ok(());
@@ -109,7 +123,7 @@ pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     let detail_message = envelope
         .as_ref()
         .and_then(|envelope| envelope.detail.as_ref()?.get("message"))
-        .map(lenient::text_of)
+        .map(lenient::to_string)
         .unwrap_or_default();
     let error = envelope.and_then(|envelope| envelope.result?.error);
     match (raw.status, error) {
@@ -120,11 +134,11 @@ pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     }
 }
 
-/// The body as JSON of any shape. An error envelope is still an error.
+/// Parses the body as arbitrary JSON. An error envelope still produces an error.
 pub(crate) fn any_json(path: &str, raw: &RawReply) -> Result<Value, ClientError> {
     check_status(raw)?;
     let value: Value =
-        serde_json::from_slice(&raw.body).map_err(|_| ClientError::bad_reply(path, "not JSON"))?;
+        serde_json::from_slice(&raw.body).map_err(|_| ClientError::bad_reply(path, "invalid JSON"))?;
     if value.pointer("/result/status") == Some(&Value::Bool(false)) {
         Reply::parse(path, raw)?.checked()?;
     }

@@ -9,26 +9,26 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 
-/// A resolver as listed.
+/// A configured resolver, without its parameters.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct Resolver {
-    /// Name.
-    #[serde(rename = "resolvername", deserialize_with = "lenient::text")]
+    /// The resolver's unique name.
+    #[serde(rename = "resolvername", deserialize_with = "lenient::string")]
     pub name: String,
     /// `passwdresolver`, `ldapresolver`, `sqlresolver`.
-    #[serde(rename = "type", deserialize_with = "lenient::text")]
+    #[serde(rename = "type", deserialize_with = "lenient::string")]
     pub kind: String,
-    /// Full specification, as realms name it.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The full specification by which realms refer to the resolver.
+    #[serde(deserialize_with = "lenient::string")]
     pub spec: String,
-    /// True if it belongs to the realm of the administrators.
+    /// True if the resolver belongs to the administrators' realm.
     #[serde(rename = "admin", deserialize_with = "lenient::flag")]
     pub is_admin: bool,
-    /// True if it cannot be changed.
+    /// True if the resolver cannot be changed.
     #[serde(deserialize_with = "lenient::flag")]
     pub immutable: bool,
-    /// True if it is managed from outside.
+    /// True if the resolver is managed externally.
     #[serde(deserialize_with = "lenient::flag")]
     pub readonly: bool,
 }
@@ -37,14 +37,14 @@ pub struct Resolver {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct ResolverDetail {
-    /// Name.
-    #[serde(rename = "resolver", deserialize_with = "lenient::text")]
+    /// The resolver's unique name.
+    #[serde(rename = "resolver", deserialize_with = "lenient::string")]
     pub name: String,
     /// Kind, as in [`Resolver::kind`].
-    #[serde(rename = "type", deserialize_with = "lenient::text")]
+    #[serde(rename = "type", deserialize_with = "lenient::string")]
     pub kind: String,
-    /// Full specification.
-    #[serde(deserialize_with = "lenient::text")]
+    /// The full specification by which realms refer to the resolver.
+    #[serde(deserialize_with = "lenient::string")]
     pub spec: String,
     /// Parameters by name.
     #[serde(rename = "data")]
@@ -54,20 +54,20 @@ pub struct ResolverDetail {
 /// The result of a resolver test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ResolverCheck {
-    /// The user store answers.
+    /// The resolver responded.
     Works {
-        /// Number of users it returned.
+        /// Number of users returned.
         users: u64,
-        /// True if it has more users than it may return at once.
+        /// True if the result was truncated by a size limit.
         more: bool,
-        /// A remaining problem; empty if there is none.
+        /// A warning, or empty if there is none.
         note: String,
     },
-    /// The user store does not answer, for this reason.
+    /// The test failed with this error.
     Fails(String),
 }
 
-/// The full specification of a passwd resolver, as `setRealm` expects it.
+/// Returns the full specification of a passwd resolver, as `setRealm` expects it.
 pub fn passwd_resolver_spec(name: &str) -> String {
     format!("useridresolver.PasswdIdResolver.IdResolver.{name}")
 }
@@ -83,7 +83,7 @@ impl Client {
         Ok(by_name.into_iter().map(|(name, resolver)| Resolver { name, ..resolver }).collect())
     }
 
-    /// A resolver with its parameters (`/system/getResolver`), `None` if it does not exist.
+    /// Returns a resolver with its parameters (`/system/getResolver`), or `None` if it does not exist.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -107,8 +107,8 @@ impl Client {
         let mut all = vec![("name", name), ("type", kind)];
         all.extend(previous_name.map(|previous| ("previous_name", previous)));
         all.extend_from_slice(parameters);
-        let reply = self.patient(reqwest::Method::POST, "/system/setResolver", &all).await?;
-        if reply.flag()? { Ok(()) } else { Err(reply.bad("`result.value` is false")) }
+        let reply = self.slow_call(reqwest::Method::POST, "/system/setResolver", &all).await?;
+        reply.expect_true()
     }
 
     /// Creates or changes a resolver for a passwd file, which every node must be able to read.
@@ -121,22 +121,22 @@ impl Client {
         self.set_resolver(name, "passwdresolver", previous, &[("fileName", file_name)]).await
     }
 
-    /// Tests the user store of a resolver (`/admin/testresolver`).
+    /// Tests a resolver's connection to its backend (`/admin/testresolver`).
     ///
     /// # Errors
     /// Transport and API errors; -311 if there is no such resolver.
     pub async fn test_resolver(&self, name: &str) -> Result<ResolverCheck, ClientError> {
         let path = "/admin/testresolver";
-        let reply = self.patient(reqwest::Method::POST, path, &[("name", name)]).await?;
+        let reply = self.slow_call(reqwest::Method::POST, path, &[("name", name)]).await?;
         let (result, details) = (reply.value.get("result"), reply.value.get("desc"));
-        let text = result.map(lenient::text_of).unwrap_or_default().to_ascii_lowercase();
+        let text = result.map(lenient::to_string).unwrap_or_default().to_ascii_lowercase();
         if let Some(users) = details.and_then(Value::as_array).filter(|_| text.starts_with("success")) {
             let users = u64::try_from(users.len()).unwrap_or(u64::MAX);
-            let note = reply.value.get("note").map(lenient::text_of).unwrap_or_default();
+            let note = reply.value.get("note").map(lenient::to_string).unwrap_or_default();
             return Ok(ResolverCheck::Works { users, more: text != "success", note });
         }
         let problem = details.map(|details| details.get("err_string").unwrap_or(details));
-        let problem = problem.map(lenient::text_of).unwrap_or_default();
+        let problem = problem.map(lenient::to_string).unwrap_or_default();
         let rows = details.and_then(|details| details.get("rows")).and_then(Value::as_u64);
         if let Some(users) = rows.filter(|_| text == "true") {
             return Ok(ResolverCheck::Works { users, more: false, note: problem });
@@ -144,7 +144,7 @@ impl Client {
         Ok(ResolverCheck::Fails(problem))
     }
 
-    /// Deletes a resolver (`/system/delResolver`); false if it does not exist.
+    /// Deletes a resolver (`/system/delResolver`). Returns false if it does not exist.
     ///
     /// # Errors
     /// Transport and API errors; -311 while a realm uses it.

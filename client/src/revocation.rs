@@ -6,20 +6,20 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::user::UserRef;
 
-/// What [`Client::end_sessions`] has ended.
+/// The sessions and links that [`Client::end_sessions`] revoked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct EndedSessions {
     /// The number of sessions in the portal and at `/userservice`.
     pub sessions: u32,
-    /// The number of links that the user had made.
+    /// The number of links that the user had created.
     pub links: u32,
-    /// Whether the user can be an administrator, and was signed out as one too.
+    /// Whether the user is eligible for administrator sessions, which were then revoked too.
     pub administrator: bool,
 }
 
 impl Client {
-    /// Ends all sessions of a user or an administrator, except this client's own. LinOTP does not have this call.
+    /// Revokes all sessions of a user or administrator, except this client's own (Tessera only).
     ///
     /// # Errors
     /// Transport and API errors.

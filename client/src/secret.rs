@@ -1,25 +1,25 @@
-//! Text that must not show up in logs.
+//! A string type that keeps secrets out of logs.
 
 use std::fmt;
 
 use zeroize::Zeroizing;
 
-/// A secret text: no `Display`, a `Debug` that prints the type name only, cleared on drop.
+/// A secret string. It has no `Display`, its `Debug` prints only the type name, and it is zeroized on drop.
 #[derive(Clone, Default)]
 pub struct Secret(Zeroizing<String>);
 
 impl Secret {
-    /// Wraps a text.
+    /// Takes ownership of a secret string.
     pub fn new(text: impl Into<String>) -> Self {
         Self(Zeroizing::new(text.into()))
     }
 
-    /// The text itself. Keep it out of logs and messages.
+    /// Returns the plaintext. Keep it out of logs and error messages.
     pub fn expose(&self) -> &str {
         &self.0
     }
 
-    /// True if the text is empty.
+    /// Returns true if the secret is the empty string.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -37,7 +37,7 @@ impl From<&str> for Secret {
     }
 }
 
-/// Plain (de)serialisation, for the session file and for replies.
+/// Plaintext (de)serialisation, for the session file and for replies.
 pub(crate) mod plain {
     use serde::{Deserialize, Deserializer, Serializer};
 
@@ -57,8 +57,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn debug_does_not_show_the_text() {
-        let shown = format!("{:?}", Secret::new("755224"));
-        assert_eq!(shown, "Secret");
+    fn debug_redacts_the_secret() {
+        let debug = format!("{:?}", Secret::new("755224"));
+        assert_eq!(debug, "Secret");
     }
 }

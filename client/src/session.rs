@@ -1,5 +1,5 @@
-//! An administrator's session: a session cookie and a CSRF cookie. There is no cookie store because all base URLs share
-//! them.
+//! An administrator session: a session cookie and a CSRF cookie. The client does not use a cookie store,
+//! because the cookies must be shared across all base URLs.
 
 use reqwest::header::{HeaderMap, SET_COOKIE};
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,8 @@ const CSRF_COOKIE: &str = "csrf_access_token";
 pub struct Session {
     /// The administrator's login name.
     pub user: String,
-    /// The base URL that created it. With [`crate::UrlChoice::Pinned`], requests go there first.
+    /// The base URL of the node that created the session. With [`crate::UrlChoice::Pinned`], requests go
+    /// there first.
     #[serde(default)]
     pub url: String,
     #[serde(with = "secret::plain")]
@@ -48,14 +49,14 @@ impl Session {
         self.csrf_token.expose()
     }
 
-    /// True if `other` holds the same cookie, so neither is a renewal of the other.
+    /// Returns true if both sessions have the same cookie, meaning that neither is a renewal of the other.
     pub fn is_same(&self, other: &Self) -> bool {
         self.access_token.expose() == other.access_token.expose()
     }
 
-    /// Adopts the new pair of cookies that any authenticated reply may carry.
+    /// Stores the renewed cookies that any authenticated reply may carry.
     ///
-    /// Half a pair is ignored: a cookie and a CSRF value from different sessions do not work together.
+    /// Ignores an incomplete pair, because the session cookie and CSRF token only work together.
     pub(crate) fn refresh(&mut self, headers: &HeaderMap) {
         if let CookiePair::Set { access_token, csrf_token } = cookie_pair(headers) {
             self.access_token = access_token;
@@ -89,7 +90,7 @@ fn cookie_pair(headers: &HeaderMap) -> CookiePair {
     }
 }
 
-/// Name and value of a `Set-Cookie` header (RFC 6265 section 5.2), without the attributes.
+/// Parses the name and value of a `Set-Cookie` header (RFC 6265 section 5.2), ignoring attributes.
 fn cookie(header: &str) -> Option<(&str, &str)> {
     let (name, value) = header.split(';').next()?.split_once('=')?;
     let value = value.trim();
@@ -128,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_pair_is_no_session_and_no_refresh() {
+    fn an_incomplete_cookie_pair_is_ignored() {
         assert!(Session::from_login("admin", "", &headers(&["access_token_cookie=x; Path=/"])).is_none());
         assert!(Session::from_login("admin", "", &headers(&["csrf_access_token=x; Path=/"])).is_none());
         let mut session = session();
@@ -138,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn cleared_cookies_are_no_session() {
+    fn cleared_cookies_do_not_create_a_session() {
         let cleared = headers(&[
             "access_token_cookie=; Expires=Thu, 01 Jan 1970 00:00:00 GMT",
             "csrf_access_token=; Expires=Thu, 01 Jan 1970 00:00:00 GMT",
@@ -147,16 +148,16 @@ mod tests {
     }
 
     #[test]
-    fn debug_shows_no_credential() {
-        let shown = format!("{:?}", session());
-        assert!(!shown.contains("aaa") && !shown.contains("c-1"), "{shown}");
+    fn debug_redacts_credentials() {
+        let debug = format!("{:?}", session());
+        assert!(!debug.contains("aaa") && !debug.contains("c-1"), "{debug}");
     }
 
     #[test]
-    fn a_session_survives_a_file() {
+    fn a_session_round_trips_through_json() {
         let text = serde_json::to_string(&session()).unwrap();
-        let back: Session = serde_json::from_str(&text).unwrap();
-        assert!(back.is_same(&session()));
-        assert_eq!((back.user.as_str(), back.csrf_header()), ("admin", "c-1"));
+        let restored: Session = serde_json::from_str(&text).unwrap();
+        assert!(restored.is_same(&session()));
+        assert_eq!((restored.user.as_str(), restored.csrf_header()), ("admin", "c-1"));
     }
 }

@@ -13,7 +13,7 @@ use crate::error::ClientError;
 
 /// Builds a TLS configuration.
 ///
-/// `ca_pem` replaces the public certification authorities; `insecure` accepts every certificate.
+/// `ca_pem` replaces the public root CAs; `insecure` disables certificate verification.
 ///
 /// # Errors
 /// [`ClientError::InvalidCaCertificate`] and errors of the TLS library.
@@ -23,49 +23,52 @@ pub fn tls_config(ca_pem: Option<&[u8]>, insecure: bool) -> Result<ClientConfig,
         .with_safe_default_protocol_versions()
         .map_err(ClientError::Tls)?;
     if insecure {
-        let verifier = Arc::new(Lenient { provider, roots: None });
+        let verifier = Arc::new(NoHostNameVerifier { provider, roots: None });
         return Ok(builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth());
     }
-    let roots = roots_of(ca_pem)?;
+    let roots = root_store(ca_pem)?;
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider)
         .build()
         .map_err(|_| ClientError::InvalidCaCertificate { reason: "no trust anchor" })?;
     Ok(builder.with_webpki_verifier(verifier).with_no_client_auth())
 }
 
-/// A configuration that checks the chain of a certificate, but not whom it is for.
-pub(crate) fn for_any_name(ca_pem: Option<&[u8]>) -> Result<ClientConfig, ClientError> {
+/// Builds a TLS configuration that verifies the certificate chain but not the host name.
+pub(crate) fn config_without_host_name_check(ca_pem: Option<&[u8]>) -> Result<ClientConfig, ClientError> {
     let mut config = tls_config(ca_pem, false)?;
-    let verifier = Lenient { provider: Arc::clone(config.crypto_provider()), roots: Some(roots_of(ca_pem)?) };
+    let verifier = NoHostNameVerifier {
+        provider: Arc::clone(config.crypto_provider()),
+        roots: Some(root_store(ca_pem)?),
+    };
     config.dangerous().set_certificate_verifier(Arc::new(verifier));
     Ok(config)
 }
 
-fn roots_of(pem: Option<&[u8]>) -> Result<RootCertStore, ClientError> {
+fn root_store(pem: Option<&[u8]>) -> Result<RootCertStore, ClientError> {
     let Some(pem) = pem else { return Ok(webpki_roots::TLS_SERVER_ROOTS.iter().cloned().collect()) };
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(pem) {
         let certificate =
-            certificate.map_err(|_| ClientError::InvalidCaCertificate { reason: "not PEM text" })?;
+            certificate.map_err(|_| ClientError::InvalidCaCertificate { reason: "malformed PEM data" })?;
         roots
             .add(certificate)
             .map_err(|_| ClientError::InvalidCaCertificate { reason: "not an X.509 certificate" })?;
     }
     if roots.is_empty() {
-        return Err(ClientError::InvalidCaCertificate { reason: "no certificate in the PEM text" });
+        return Err(ClientError::InvalidCaCertificate { reason: "no certificate found in the PEM data" });
     }
     Ok(roots)
 }
 
-/// Accepts a server certificate for every name; the handshake signature is still verified.
+/// A verifier that skips host name verification. It still verifies the handshake signature.
 #[derive(Debug)]
-struct Lenient {
+struct NoHostNameVerifier {
     provider: Arc<CryptoProvider>,
-    /// Who has to have issued it; `None` for anybody.
+    /// The trusted root CAs; `None` accepts any issuer.
     roots: Option<RootCertStore>,
 }
 
-impl ServerCertVerifier for Lenient {
+impl ServerCertVerifier for NoHostNameVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

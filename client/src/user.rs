@@ -1,4 +1,4 @@
-//! Users: how requests name them, and `/admin/userlist`.
+//! User references, user listing and user imports.
 
 use std::collections::BTreeMap;
 
@@ -15,19 +15,19 @@ use crate::transport::Payload;
 pub struct UserRef {
     /// Login name. Append `@realm` if `realm` is absent and the user is not in the default realm.
     pub login: String,
-    /// Realm.
+    /// The realm in which to look up the user.
     pub realm: Option<String>,
     /// Resolver (`resConf`).
     pub resolver: Option<String>,
 }
 
 impl UserRef {
-    /// A login name, possibly with `@realm`.
+    /// Refers to a user by login name, optionally with `@realm`.
     pub fn new(login: impl Into<String>) -> Self {
         Self { login: login.into(), ..Self::default() }
     }
 
-    /// A login name in a realm.
+    /// Refers to a user in the given realm.
     pub fn in_realm(login: impl Into<String>, realm: impl Into<String>) -> Self {
         Self { login: login.into(), realm: Some(realm.into()), resolver: None }
     }
@@ -42,14 +42,14 @@ impl UserRef {
     }
 }
 
-/// Filter and page of a user list. Absent parameters are not sent.
+/// Filters and pagination for a user list. `None` fields are not sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct UserQuery {
     /// Realm; the default realm if neither realm nor resolver is given, `*` for all.
     pub realm: Option<String>,
     /// Resolver (`resConf`).
     pub resolver: Option<String>,
-    /// Page from 0; all users if absent.
+    /// Zero-based page number; `None` returns all users.
     pub page: Option<u64>,
     /// Users per page.
     pub page_size: Option<u64>,
@@ -62,33 +62,33 @@ pub struct UserQuery {
 #[serde(default)]
 pub struct UserRow {
     /// Login name.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub username: String,
     /// User id in the resolver.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub userid: String,
-    /// Description.
-    #[serde(deserialize_with = "lenient::text")]
+    /// Free-form description from the resolver.
+    #[serde(deserialize_with = "lenient::string")]
     pub description: String,
     /// E-mail address.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub email: String,
     /// Given name.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub givenname: String,
     /// Surname.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub surname: String,
     /// Phone number.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub phone: String,
     /// Mobile phone number.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub mobile: String,
     /// Specification of the resolver.
-    #[serde(deserialize_with = "lenient::text")]
+    #[serde(deserialize_with = "lenient::string")]
     pub resolver: String,
-    /// Further attributes.
+    /// Any other attributes.
     #[serde(flatten)]
     pub extra: BTreeMap<String, Value>,
 }
@@ -96,26 +96,26 @@ pub struct UserRow {
 /// One page of a user list.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct UserPage {
-    /// The users.
+    /// The users on this page.
     pub users: Vec<UserRow>,
-    /// Number of records the server looked at.
+    /// Number of records that the server examined.
     pub queried: Option<i64>,
-    /// This page, from 0, if one was requested.
+    /// Zero-based number of this page, if one was requested.
     pub page: Option<i64>,
 }
 
-/// What a user import changed, or would change: ids and logins.
+/// The users that an import changed or would change, as maps from user id to login name.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct ImportedUsers {
     /// New users.
     pub created: BTreeMap<String, String>,
-    /// Users that stayed as they are, which LinOTP calls `updated`.
+    /// Unchanged users, which LinOTP calls `updated`.
     #[serde(rename = "updated")]
     pub unchanged: BTreeMap<String, String>,
     /// Users that changed.
     pub modified: BTreeMap<String, String>,
-    /// Users removed because the file does not have them.
+    /// Users deleted because they are not in the file.
     pub deleted: BTreeMap<String, String>,
 }
 
@@ -123,7 +123,7 @@ impl Client {
     /// Replaces the users of a managed resolver with those of a file (`/tools/import_users`).
     ///
     /// # Errors
-    /// Transport and API errors; nothing was changed then.
+    /// Transport and API errors. A failed import changes nothing.
     pub async fn import_users(
         &self,
         parameters: &[(&str, &str)],
@@ -132,7 +132,7 @@ impl Client {
     ) -> Result<ImportedUsers, ClientError> {
         let (content_type, bytes) = upload_body(parameters, file_name, content)?;
         let payload = Payload::Body { content_type: &content_type, bytes: &bytes };
-        self.patiently(reqwest::Method::POST, "/tools/import_users", payload).await?.into_value()
+        self.slow_call_with_payload(reqwest::Method::POST, "/tools/import_users", payload).await?.into_value()
     }
 
     /// Lists users (`/admin/userlist`).
@@ -152,7 +152,7 @@ impl Client {
             .filter_map(|(name, value)| Some((name, value?)))
             .chain(query.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())))
             .collect();
-        let reply = self.patient(reqwest::Method::GET, "/admin/userlist", &parameters).await?;
+        let reply = self.slow_call(reqwest::Method::GET, "/admin/userlist", &parameters).await?;
         let (queried, page) = (reply.queried, reply.page);
         Ok(UserPage { users: reply.into_value()?, queried, page })
     }

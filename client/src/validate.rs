@@ -11,9 +11,9 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::{self, Reply};
-use crate::transport::{Access, Parameters, Payload, Repeat, Request};
+use crate::transport::{Access, Parameters, Payload, Request, Retry};
 
-/// The parameters of a check. Absent ones are not sent.
+/// The parameters of an authentication check. `None` fields are not sent.
 #[derive(Clone, Default)]
 pub struct CheckRequest {
     /// Login name, possibly with `@realm`.
@@ -24,32 +24,33 @@ pub struct CheckRequest {
     pub resolver: Option<String>,
     /// Check only this token.
     pub serial: Option<String>,
-    /// PIN and OTP, PIN alone, or the answer to a challenge.
+    /// PIN and OTP, the PIN alone, or the response to a challenge.
     pub pass: Option<String>,
-    /// Id of the challenge that is answered.
+    /// The transaction id of the challenge being answered.
     pub transaction_id: Option<String>,
-    /// Text for the challenge.
+    /// Data to include in the challenge.
     pub data: Option<String>,
     /// Address of the machine the user logs in to (`client`; used if the server trusts the caller).
     pub client: Option<String>,
-    /// Makes retries harmless on servers that know the header; see the crate documentation. Unique per attempt.
+    /// Makes retries safe on servers that support the header; see the crate documentation. Use a new key for
+    /// each login attempt.
     pub idempotency_key: Option<String>,
-    /// Further parameters.
+    /// Additional parameters, sent as given.
     pub extra: Vec<(String, String)>,
 }
 
 impl CheckRequest {
-    /// A check of a user.
+    /// Creates a request that checks a user's tokens.
     pub fn user(user: impl Into<String>, pass: impl Into<String>) -> Self {
         Self { user: Some(user.into()), pass: Some(pass.into()), ..Self::default() }
     }
 
-    /// A check of one token.
+    /// Creates a request that checks a single token.
     pub fn serial(serial: impl Into<String>, pass: impl Into<String>) -> Self {
         Self { serial: Some(serial.into()), pass: Some(pass.into()), ..Self::default() }
     }
 
-    /// The answer to a challenge.
+    /// Marks the request as the response to a challenge.
     #[must_use]
     pub fn answering(mut self, transaction_id: impl Into<String>) -> Self {
         self.transaction_id = Some(transaction_id.into());
@@ -82,21 +83,21 @@ impl fmt::Debug for CheckRequest {
     }
 }
 
-/// The server's answer to a check.
+/// The result of an authentication check.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub enum Verdict {
-    /// Authenticated.
+    /// Authentication succeeded.
     Accepted {
         /// `detail` of the reply, if there is one.
         detail: Option<Value>,
     },
-    /// Refused.
+    /// Authentication failed.
     Rejected {
         /// `detail.error`, if the policy `detail_on_fail` sends it.
         reason: Option<String>,
     },
-    /// Not decided yet: a challenge was triggered.
+    /// The server issued a challenge that the user must answer.
     Challenge(Challenge),
     /// The server could not process the check: it reported failure without an error, or `:-/`.
     Failed,
@@ -109,23 +110,24 @@ impl Verdict {
     }
 }
 
-/// A triggered challenge; with several tokens, [`Challenge::tokens`] has one per token.
+/// A challenge issued by the server. If several tokens were challenged, [`Challenge::tokens`] has an entry
+/// for each.
 #[derive(Debug, Clone, PartialEq, Default, Deserialize)]
 pub struct Challenge {
     /// The transaction id to answer with.
-    #[serde(rename = "transactionid", default, deserialize_with = "lenient::text")]
+    #[serde(rename = "transactionid", default, deserialize_with = "lenient::string")]
     pub transaction_id: String,
     /// Prompt for the user.
-    #[serde(default, deserialize_with = "lenient::text")]
+    #[serde(default, deserialize_with = "lenient::string")]
     pub message: String,
     /// Serial of the challenged token.
-    #[serde(rename = "linotp_tokenserial", default, deserialize_with = "lenient::text")]
+    #[serde(rename = "linotp_tokenserial", default, deserialize_with = "lenient::string")]
     pub serial: String,
     /// Type of the challenged token.
-    #[serde(rename = "linotp_tokentype", default, deserialize_with = "lenient::text")]
+    #[serde(rename = "linotp_tokentype", default, deserialize_with = "lenient::string")]
     pub token_type: String,
     /// Description of the challenged token.
-    #[serde(rename = "linotp_tokendescription", default, deserialize_with = "lenient::text")]
+    #[serde(rename = "linotp_tokendescription", default, deserialize_with = "lenient::string")]
     pub description: String,
     /// The challenges of the individual tokens by serial, if several were triggered.
     #[serde(rename = "challenges", default)]
@@ -139,21 +141,21 @@ pub struct Challenge {
 #[derive(Debug, Clone, PartialEq, Default, Deserialize)]
 pub struct TransactionStatus {
     /// `open` or `closed`.
-    #[serde(default, deserialize_with = "lenient::text")]
+    #[serde(default, deserialize_with = "lenient::string")]
     pub status: String,
-    /// True if a right answer arrived.
+    /// True if a correct response was received.
     #[serde(default, deserialize_with = "lenient::flag")]
     pub valid_tan: bool,
-    /// True if any answer arrived.
+    /// True if any response was received.
     #[serde(default, deserialize_with = "lenient::flag")]
     pub received_tan: bool,
-    /// Number of answers.
+    /// Number of responses received.
     #[serde(default, deserialize_with = "lenient::integer")]
     pub received_count: i64,
-    /// True if the user confirmed in an app.
+    /// True if the user approved the login in an app.
     #[serde(default, deserialize_with = "lenient::flag")]
     pub accept: bool,
-    /// True if the user refused in an app.
+    /// True if the user declined the login in an app.
     #[serde(default, deserialize_with = "lenient::flag")]
     pub reject: bool,
 }
@@ -190,7 +192,7 @@ impl Client {
         self.check_at("/validate/check_t", request).await
     }
 
-    /// Checks PIN and OTP by the call with a plain text reply (`/validate/simplecheck`).
+    /// Checks PIN and OTP using the plain-text endpoint (`/validate/simplecheck`).
     ///
     /// # Errors
     /// Same as [`Client::check`].
@@ -198,11 +200,12 @@ impl Client {
         let path = "/validate/simplecheck";
         let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
         reply::check_status(&raw)?;
-        let text = std::str::from_utf8(&raw.body).map_err(|_| ClientError::bad_reply(path, "not UTF-8"))?;
-        simple_verdict(text).ok_or_else(|| ClientError::bad_reply(path, "not one of the smileys"))
+        let text =
+            std::str::from_utf8(&raw.body).map_err(|_| ClientError::bad_reply(path, "invalid UTF-8"))?;
+        parse_simplecheck(text).ok_or_else(|| ClientError::bad_reply(path, "expected `:-)`, `:-(` or `:-/`"))
     }
 
-    /// The challenges of a transaction (`/validate/check_status`), by id; empty if the server shows none.
+    /// Returns a transaction's challenges by id (`/validate/check_status`); empty if the server reports none.
     ///
     /// # Errors
     /// Transport errors and unreadable replies.
@@ -220,8 +223,8 @@ impl Client {
         self.check_status_of(&request.answering(transaction_id)).await
     }
 
-    /// As [`Client::check_status`], with realm and resolver: the request is the one that has triggered the challenge, with its
-    /// transaction id.
+    /// Like [`Client::check_status`], but also sends the realm and resolver. Pass the request that triggered
+    /// the challenge, with the transaction id added.
     ///
     /// # Errors
     /// Transport errors and unreadable replies.
@@ -241,35 +244,35 @@ impl Client {
             .detail
             .clone()
             .map_or(Ok(Detail::default()), serde_json::from_value)
-            .map_err(|_| reply.bad("unexpected `detail`"))?;
+            .map_err(|_| reply.invalid("unexpected `detail`"))?;
         Ok(detail.transactions)
     }
 
     async fn check_at(&self, path: &str, request: &CheckRequest) -> Result<Verdict, ClientError> {
         let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
-        verdict(Reply::parse(path, &raw)?)
+        parse_verdict(Reply::parse(path, &raw)?)
     }
 
-    /// Does not send the administrator's session: `/validate` has no use for it.
+    /// Sends a `/validate` request. These endpoints do not need the administrator session, so it is omitted.
     async fn validate(
         &self,
         path: &str,
         parameters: &Parameters<'_>,
         idempotency_key: Option<&str>,
-    ) -> Result<crate::transport::RawReply, ClientError> {
+    ) -> Result<reply::RawReply, ClientError> {
         let request = Request {
             method: Method::POST,
             path,
             payload: Payload::Parameters(parameters),
             access: Access::Public,
-            repeat: Repeat::OnlyIfUnsent,
+            retry: Retry::OnlyIfUnsent,
             idempotency_key,
         };
         self.transport().send(&request).await
     }
 }
 
-fn verdict(reply: Reply) -> Result<Verdict, ClientError> {
+fn parse_verdict(reply: Reply) -> Result<Verdict, ClientError> {
     if !reply.processed {
         return Ok(Verdict::Failed);
     }
@@ -280,22 +283,22 @@ fn verdict(reply: Reply) -> Result<Verdict, ClientError> {
     };
     match accepted {
         Some(true) => Ok(Verdict::Accepted { detail: reply.detail }),
-        Some(false) => refused(&reply),
-        None => Err(reply.bad("`result.value` is not a truth value")),
+        Some(false) => rejection_or_challenge(&reply),
+        None => Err(reply.invalid("`result.value` is not a boolean")),
     }
 }
 
-fn refused(reply: &Reply) -> Result<Verdict, ClientError> {
+fn rejection_or_challenge(reply: &Reply) -> Result<Verdict, ClientError> {
     let Some(detail) = reply.detail.clone() else { return Ok(Verdict::Rejected { reason: None }) };
     if detail.get("transactionid").is_some() {
-        let challenge = serde_json::from_value(detail).map_err(|_| reply.bad("unexpected challenge"))?;
+        let challenge = serde_json::from_value(detail).map_err(|_| reply.invalid("unexpected challenge"))?;
         return Ok(Verdict::Challenge(challenge));
     }
-    Ok(Verdict::Rejected { reason: detail.get("error").map(lenient::text_of) })
+    Ok(Verdict::Rejected { reason: detail.get("error").map(lenient::to_string) })
 }
 
-/// Reads `:-)`, `:-(` and `:-(` with a transaction id and a prompt, which is a challenge.
-fn simple_verdict(text: &str) -> Option<Verdict> {
+/// Parses `:-)`, `:-(` or `:-/`. A `:-(` followed by a transaction id and a prompt is a challenge.
+fn parse_simplecheck(text: &str) -> Option<Verdict> {
     match text.trim_end() {
         ":-)" => Some(Verdict::Accepted { detail: None }),
         ":-(" => Some(Verdict::Rejected { reason: None }),

@@ -1,4 +1,4 @@
-//! Asking the nodes, and telling an outage from a refusal.
+//! Sends requests to the cluster, and distinguishes an outage from a rejected login.
 
 use std::error::Error;
 use std::fs;
@@ -14,26 +14,27 @@ use zeroize::Zeroize;
 use crate::Failure;
 use crate::options::Options;
 
-/// For a connection with its TLS handshake, and for the answer whether a node is ready.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// Between two rounds of questions.
-const PAUSE: Duration = Duration::from_millis(500);
-const PHONE_PAUSE: Duration = Duration::from_secs(1);
-const PHONE_PATIENCE: Duration = Duration::from_secs(60);
-/// The longest remote host that is sent, in bytes: the limit of a DNS name and of RADIUS's Calling-Station-Id.
-const STATION_BYTES_MAX: usize = 253;
-/// The authorities that the system trusts: Debian, Red Hat, SUSE.
-const SYSTEM_CAS: [&str; 3] =
+/// Timeout for connecting, including the TLS handshake, and for a readiness probe.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// Delay before retrying after all nodes have failed.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+const PUSH_POLL_INTERVAL: Duration = Duration::from_secs(1);
+const PUSH_TIMEOUT: Duration = Duration::from_secs(60);
+/// Maximum length of the remote host in bytes: the limit for both DNS names and RADIUS's Calling-Station-Id.
+const REMOTE_HOST_BYTES_MAX: usize = 253;
+/// Locations of the system CA bundle on Debian, Red Hat and SUSE.
+const SYSTEM_CA_BUNDLES: [&str; 3] =
     ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"];
 
-/// The nodes, for one login.
+/// The connection to the cluster for a single login.
 pub(crate) struct Cluster<'a> {
     options: &'a Options,
     user: &'a str,
-    /// Where the login comes from. To the cluster all logins of this host have the same address.
-    station: Option<String>,
+    /// The remote host. It is sent explicitly because the cluster sees this machine's address for every
+    /// login.
+    calling_station_id: Option<String>,
     client: Client,
-    /// Always there, until it is shut down.
+    /// `None` only after `drop` has taken the runtime to shut it down.
     runtime: Option<Runtime>,
 }
 
@@ -43,42 +44,52 @@ impl<'a> Cluster<'a> {
         user: &'a str,
         remote_host: Option<&str>,
     ) -> Result<Self, Failure> {
-        // Before any file is read, and a refusal: whoever runs a program such as `su` can keep it short of files.
+        // Create the runtime before reading any file, and treat failure as a rejection: the caller of a
+        // program such as `su` can lower its file descriptor limit to fake an outage.
         let runtime = Builder::new_current_thread()
             .enable_all()
             .build()
-            .map_err(|error| Failure::Refused(told(&error)))?;
-        let station = remote_host.filter(|host| !host.is_empty());
-        let station =
-            station.map(|host| host.split_at(host.floor_char_boundary(STATION_BYTES_MAX)).0.to_owned());
-        Ok(Self { options, user, station, client: client(options, &options.urls)?, runtime: Some(runtime) })
+            .map_err(|error| Failure::Rejected(error_message(&error)))?;
+        let calling_station_id = remote_host.filter(|host| !host.is_empty());
+        let calling_station_id = calling_station_id
+            .map(|host| host.split_at(host.floor_char_boundary(REMOTE_HOST_BYTES_MAX)).0.to_owned());
+        Ok(Self {
+            options,
+            user,
+            calling_station_id,
+            client: client(options, &options.urls)?,
+            runtime: Some(runtime),
+        })
     }
 
-    /// Asks until there is a verdict. All attempts have one key, so the OTP counts once however many nodes get it.
+    /// Retries until there is a result or the timeout expires. All attempts share one idempotency key, so the
+    /// OTP is consumed only once even if several nodes receive it.
     pub(crate) fn check(&self, pass: &Secret, transaction: Option<&str>) -> Result<Verdict, Failure> {
         let request = self.request(pass, transaction)?;
         self.run(async {
-            let mut problem = "no reply in time".to_owned();
+            let mut last_error = "timed out waiting for a response".to_owned();
             let attempts = async {
                 loop {
                     match self.client.check(&request.0).await {
-                        Err(error) if is_passing(&error) => problem = told(&error),
-                        answered => return answered,
+                        Err(error) if is_transient(&error) => last_error = error_message(&error),
+                        result => return result,
                     }
-                    sleep(PAUSE).await;
+                    sleep(RETRY_DELAY).await;
                 }
             };
             match timeout(self.options.timeout, attempts).await {
                 Ok(Ok(verdict)) => Ok(verdict),
-                Ok(Err(error @ ClientError::Connect { .. })) => Err(self.undecided(told(&error)).await),
-                Ok(Err(error)) => Err(Failure::Refused(told(&error))),
-                Err(_) => Err(self.undecided(problem).await),
+                Ok(Err(error @ ClientError::Connect { .. })) => {
+                    Err(self.classify_failure(error_message(&error)).await)
+                }
+                Ok(Err(error)) => Err(Failure::Rejected(error_message(&error))),
+                Err(_) => Err(self.classify_failure(last_error).await),
             }
         })
     }
 
-    /// Returns the challenge that a phone has confirmed.
-    pub(crate) fn wait_for_phone(&self, pin: &Secret, transaction: &str) -> Result<String, Failure> {
+    /// Polls until the user approves a push challenge, and returns that challenge's transaction id.
+    pub(crate) fn wait_for_push(&self, pin: &Secret, transaction: &str) -> Result<String, Failure> {
         let request = self.request(pin, Some(transaction))?;
         let polls = async {
             loop {
@@ -90,56 +101,64 @@ impl<'a> Cluster<'a> {
                         if all.values().any(|status| status.reject)
                             || all.values().all(|status| status.status != "open")
                         {
-                            return Err(Failure::refused("declined on the phone, or too late"));
+                            return Err(Failure::rejected("the push request was declined or has expired"));
                         }
                     }
-                    Err(error) if is_passing(&error) => {}
-                    Err(error) => return Err(Failure::Refused(told(&error))),
+                    Err(error) if is_transient(&error) => {}
+                    Err(error) => return Err(Failure::Rejected(error_message(&error))),
                 }
-                sleep(PHONE_PAUSE).await;
+                sleep(PUSH_POLL_INTERVAL).await;
             }
         };
         self.run(async {
-            timeout(PHONE_PATIENCE, polls)
+            timeout(PUSH_TIMEOUT, polls)
                 .await
-                .map_err(|_| Failure::refused("the phone has not answered"))?
+                .map_err(|_| Failure::rejected("timed out waiting for push approval"))?
         })
     }
 
-    /// It is an outage only if no node is ready. A single check can be made to take long: by not answering a phone that the
-    /// server waits for.
-    async fn undecided(&self, problem: String) -> Failure {
+    /// Classifies a check that produced no result. It is an outage only if no node is ready, because a user
+    /// can force a timeout by ignoring a push request that the server is waiting for.
+    async fn classify_failure(&self, last_error: String) -> Failure {
         let clients = self.options.urls.chunks(1).filter_map(|url| client(self.options, url).ok());
         let mut probes: JoinSet<_> =
-            clients.map(|node| async move { timeout(PATIENCE, node.readyz()).await }).collect();
+            clients.map(|node| async move { timeout(CONNECT_TIMEOUT, node.readyz()).await }).collect();
         while let Some(probe) = probes.join_next().await {
             if matches!(probe, Ok(Ok(nodes)) if nodes.iter().any(|node| node.healthy)) {
-                return Failure::Refused(problem);
+                return Failure::Rejected(last_error);
             }
         }
-        Failure::Unavailable(problem)
+        Failure::Unavailable(last_error)
     }
 
     fn request(&self, pass: &Secret, transaction: Option<&str>) -> Result<Request, Failure> {
         let mut key = [0; 16];
-        getrandom::fill(&mut key).map_err(|_| Failure::refused("the system has no random bytes"))?;
+        getrandom::fill(&mut key)
+            .map_err(|_| Failure::rejected("failed to get random bytes from the operating system"))?;
         Ok(Request(CheckRequest {
             realm: self.options.realm.clone(),
             resolver: self.options.resolver.clone(),
             transaction_id: transaction.map(str::to_owned),
             idempotency_key: Some(format!("{:032x}", u128::from_le_bytes(key))),
-            extra: self.station.iter().map(|host| ("calling_station_id".to_owned(), host.clone())).collect(),
+            extra: self
+                .calling_station_id
+                .iter()
+                .map(|host| ("calling_station_id".to_owned(), host.clone()))
+                .collect(),
             ..CheckRequest::user(self.user, pass.expose())
         }))
     }
 
     fn run<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-        self.runtime.as_ref().ok_or_else(|| Failure::refused("the login is over"))?.block_on(work)
+        self.runtime
+            .as_ref()
+            .ok_or_else(|| Failure::rejected("the runtime has already shut down"))?
+            .block_on(work)
     }
 }
 
 impl Drop for Cluster<'_> {
-    /// Does not wait for a name server that is silent.
+    /// Shuts the runtime down without waiting for pending DNS lookups.
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();
@@ -147,7 +166,7 @@ impl Drop for Cluster<'_> {
     }
 }
 
-/// Wipes its copy of the password.
+/// A request that zeroizes its copy of the password on drop.
 struct Request(CheckRequest);
 
 impl Drop for Request {
@@ -156,13 +175,13 @@ impl Drop for Request {
     }
 }
 
-/// Whether asking again may help. Load balancers say 502 and 504 for a node that has just died.
-fn is_passing(error: &ClientError) -> bool {
+/// Returns true if a retry may succeed. Load balancers return 502 or 504 for a node that has just crashed.
+fn is_transient(error: &ClientError) -> bool {
     error.outcome_is_unknown() || matches!(error, ClientError::Status { code: 502 | 504 })
 }
 
-/// An error and its first cause.
-fn told(error: &dyn Error) -> String {
+/// Formats an error together with its root cause.
+fn error_message(error: &dyn Error) -> String {
     match std::iter::successors(error.source(), |&cause| cause.source()).last() {
         Some(cause) => format!("{error}: {cause}"),
         None => error.to_string(),
@@ -173,31 +192,33 @@ fn client(options: &Options, urls: &[String]) -> Result<Client, Failure> {
     let mut builder = ClientBuilder::default()
         .urls(urls)
         .url_choice(UrlChoice::Pinned)
-        .connect_timeout(PATIENCE)
+        .connect_timeout(CONNECT_TIMEOUT)
         .timeout(options.timeout)
-        .insecure(options.takes_any_certificate)
-        .any_host_name(options.takes_any_name);
-    if let Some(pem) = authorities(options)? {
+        .insecure(options.skip_certificate_check)
+        .any_host_name(options.skip_host_name_check);
+    if let Some(pem) = ca_certificates(options)? {
         builder = builder.ca_certificate_pem(pem);
     }
-    builder.build().map_err(|error| Failure::Misconfigured(told(&error)))
+    builder.build().map_err(|error| Failure::Misconfigured(error_message(&error)))
 }
 
-/// Those of the options, or else those of the system; `None` leaves the public ones.
-fn authorities(options: &Options) -> Result<Option<Vec<u8>>, Failure> {
-    if options.ca_file.is_none() && options.ca_folder.is_none() {
-        return Ok(SYSTEM_CAS.iter().find_map(|path| fs::read(path).ok()));
+/// Reads the CA certificates named in the options, or else the system bundle. `None` selects the built-in
+/// public roots.
+fn ca_certificates(options: &Options) -> Result<Option<Vec<u8>>, Failure> {
+    if options.ca_file.is_none() && options.ca_dir.is_none() {
+        return Ok(SYSTEM_CA_BUNDLES.iter().find_map(|path| fs::read(path).ok()));
     }
-    let unreadable =
-        |path: &Path, error| Failure::Misconfigured(format!("cannot read {}: {error}", path.display()));
+    let unreadable = |path: &Path, error| {
+        Failure::Misconfigured(format!("failed to read CA certificates from {}: {error}", path.display()))
+    };
     let mut files: Vec<PathBuf> = options.ca_file.iter().cloned().collect();
-    if let Some(folder) = &options.ca_folder {
-        let entries = fs::read_dir(folder).map_err(|error| unreadable(folder, error))?;
+    if let Some(dir) = &options.ca_dir {
+        let entries = fs::read_dir(dir).map_err(|error| unreadable(dir, error))?;
         files.extend(entries.flatten().map(|entry| entry.path()).filter(|path| path.is_file()));
     }
-    let texts: Result<Vec<_>, _> =
+    let pems: Result<Vec<_>, _> =
         files.iter().map(|path| fs::read(path).map_err(|error| unreadable(path, error))).collect();
-    Ok(Some(texts?.join(&b'\n')))
+    Ok(Some(pems?.join(&b'\n')))
 }
 
 #[cfg(test)]
@@ -205,12 +226,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_request_names_the_remote_host_if_there_is_one() {
-        let options = Options::read(["url=http://127.0.0.1:1"].into_iter()).ok().unwrap();
-        let (long, cut) = ("ü".repeat(200), "ü".repeat(126));
+    fn requests_include_the_remote_host_if_set() {
+        let options = Options::parse(["url=http://127.0.0.1:1"].into_iter()).ok().unwrap();
+        let (long, truncated) = ("ü".repeat(200), "ü".repeat(126));
         for (host, sent) in [
             (Some("198.51.100.7"), Some("198.51.100.7")),
-            (Some(&long), Some(&cut)),
+            (Some(&long), Some(&truncated)),
             (Some(""), None),
             (None, None),
         ] {

@@ -1,4 +1,4 @@
-//! What libpam calls, and what is asked of it.
+//! The libpam interface: the module's entry points and its calls into libpam.
 
 use std::ffi::{CStr, CString, c_char, c_int};
 
@@ -9,10 +9,10 @@ use pam::module::{PamHandle, PamHooks};
 use zeroize::Zeroizing;
 
 use crate::Failure;
-use crate::login::{self, Host, Typed};
+use crate::login::{self, Application, Input};
 use crate::options::Options;
 
-/// Priorities of syslog.
+/// Syslog priorities.
 const ERROR: c_int = 3;
 const NOTICE: c_int = 5;
 const DEBUG: c_int = 7;
@@ -28,39 +28,39 @@ pam::pam_hooks!(Module);
 impl PamHooks for Module {
     fn sm_authenticate(handle: &mut PamHandle, arguments: Vec<&CStr>, _: PamFlag) -> PamResultCode {
         let Ok(user) = handle.get_user(None) else { return PamResultCode::PAM_USER_UNKNOWN };
-        let options = Options::read(arguments.iter().map(|argument| argument.to_string_lossy()));
+        let options = Options::parse(arguments.iter().map(|argument| argument.to_string_lossy()));
         let debug = options.as_ref().is_ok_and(|options| options.debug);
         let (code, priority, text) = match options.and_then(|options| login::run(handle, &options, &user)) {
             Ok(()) if !debug => return PamResultCode::PAM_SUCCESS,
-            Ok(()) => (PamResultCode::PAM_SUCCESS, DEBUG, "accepted".to_owned()),
-            Err(Failure::Refused(reason)) => (PamResultCode::PAM_AUTH_ERR, NOTICE, reason),
+            Ok(()) => (PamResultCode::PAM_SUCCESS, DEBUG, "login accepted".to_owned()),
+            Err(Failure::Rejected(reason)) => (PamResultCode::PAM_AUTH_ERR, NOTICE, reason),
             Err(Failure::Unavailable(reason)) => {
-                (PamResultCode::PAM_AUTHINFO_UNAVAIL, ERROR, format!("no node can decide: {reason}"))
+                (PamResultCode::PAM_AUTHINFO_UNAVAIL, ERROR, format!("cluster unavailable: {reason}"))
             }
             Err(Failure::Misconfigured(reason)) => (PamResultCode::PAM_SERVICE_ERR, ERROR, reason),
         };
         let line =
             CString::new(format!("user {user:?}: {text}").replace(char::is_control, " ")).unwrap_or_default();
-        // SAFETY: the handle is the one libpam has passed, and the format takes one string, which outlives the call.
+        // SAFETY: libpam passed us this handle, and the format consumes one string, which outlives the call.
         unsafe { pam_syslog(handle, priority, c"%s".as_ptr(), line.as_ptr()) };
         code
     }
 
-    /// There are none to set, but a stack in which no module succeeds fails.
+    /// The module has no credentials to set, but must report success: a stack fails if no module succeeds.
     fn sm_setcred(_: &mut PamHandle, _: Vec<&CStr>, _: PamFlag) -> PamResultCode {
         PamResultCode::PAM_SUCCESS
     }
 }
 
-impl Host for PamHandle {
-    fn ask(&self, prompt: &str, echoes: bool) -> Result<Typed, Failure> {
-        let style = if echoes { PAM_PROMPT_ECHO_ON } else { PAM_PROMPT_ECHO_OFF };
+impl Application for PamHandle {
+    fn ask(&self, prompt: &str, echo: bool) -> Result<Input, Failure> {
+        let style = if echo { PAM_PROMPT_ECHO_ON } else { PAM_PROMPT_ECHO_OFF };
         let conversation = self.get_item::<Conv<'_>>().ok().flatten();
         let answer = conversation.and_then(|conversation| conversation.send(style, prompt).ok()?);
-        Ok(answer.ok_or_else(|| Failure::refused("the prompt was not answered"))?.as_bytes().to_vec().into())
+        Ok(answer.ok_or_else(|| Failure::rejected("no response to the prompt"))?.as_bytes().to_vec().into())
     }
 
-    fn password(&self) -> Option<Typed> {
+    fn password(&self) -> Option<Input> {
         Some(self.get_item::<AuthTok<'_>>().ok()??.as_bytes().to_vec().into())
     }
 
@@ -70,8 +70,9 @@ impl Host for PamHandle {
 
     fn set_password(&mut self, password: &[u8]) -> Result<(), Failure> {
         let terminated = Zeroizing::new([password, b"\0"].concat());
-        // SAFETY: the bytes end with a zero and outlive the item, of which libpam makes a copy.
+        // SAFETY: the bytes are NUL-terminated and outlive the item, which libpam copies.
         let item = unsafe { AuthTok::from_raw(terminated.as_ptr().cast()) };
-        self.set_item_str(item).map_err(|_| Failure::refused("the password cannot be passed on"))
+        self.set_item_str(item)
+            .map_err(|_| Failure::rejected("failed to store the password for later modules"))
     }
 }

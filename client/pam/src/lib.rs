@@ -1,25 +1,25 @@
-//! `pam_tessera.so`. Its manual page, `pam_tessera.8`, has the options and what each result means.
+//! The PAM module `pam_tessera.so`. See the manual page `pam_tessera.8` for its options and return values.
 
 mod cluster;
-#[expect(unsafe_code, reason = "the edge to libpam")]
+#[expect(unsafe_code, reason = "FFI calls into libpam")]
 mod ffi;
 mod login;
 mod options;
 mod prompt;
 
-/// Why somebody is not let in. The texts are for the system's log.
+/// The reason a login failed. The messages go to syslog.
 #[derive(Debug, PartialEq, Eq)]
 enum Failure {
-    /// Anything that the person who logs in can bring about. An emergency rule must not take it for an outage.
-    Refused(String),
-    /// No node can decide.
+    /// Any failure that the user could cause. An emergency access rule must never mistake it for an outage.
+    Rejected(String),
+    /// No node can process logins.
     Unavailable(String),
-    /// The module's options are wrong.
+    /// The module's options are invalid.
     Misconfigured(String),
 }
 
 impl Failure {
-    fn refused(reason: &str) -> Self {
-        Self::Refused(reason.to_owned())
+    fn rejected(reason: &str) -> Self {
+        Self::Rejected(reason.to_owned())
     }
 }

@@ -1,4 +1,4 @@
-//! One login, from the first prompt to the verdict.
+//! The login conversation, from the first prompt to the result.
 
 use tessera_client::{Secret, Verdict};
 use zeroize::Zeroizing;
@@ -8,78 +8,87 @@ use crate::cluster::Cluster;
 use crate::options::Options;
 use crate::prompt::Prompt;
 
-/// Challenges in a row. Some programs answer every prompt with the same password.
+/// Maximum number of consecutive challenges. Some applications answer every prompt with the same password.
 const CHALLENGES_MAX: usize = 3;
-/// The most that PAM allows for an answer; not every program keeps to it.
-const TYPED_BYTES_MAX: usize = 512;
+/// PAM's size limit for a response. Not every application enforces it.
+const INPUT_BYTES_MAX: usize = 512;
 
-/// What somebody has typed, in the encoding of their terminal.
-pub(crate) type Typed = Zeroizing<Vec<u8>>;
+/// User input, in the encoding of the user's terminal.
+pub(crate) type Input = Zeroizing<Vec<u8>>;
 
-/// The program that somebody logs in to.
-pub(crate) trait Host {
-    fn ask(&self, prompt: &str, echoes: bool) -> Result<Typed, Failure>;
-    /// What an earlier module has asked for.
-    fn password(&self) -> Option<Typed>;
-    /// `PAM_RHOST`: where the login comes from, if the program has set it.
+/// The PAM application that the user is logging in to.
+pub(crate) trait Application {
+    fn ask(&self, prompt: &str, echo: bool) -> Result<Input, Failure>;
+    /// Returns the password obtained by an earlier module.
+    fn password(&self) -> Option<Input>;
+    /// Returns `PAM_RHOST`, if the application has set it.
     fn remote_host(&self) -> Option<String>;
-    /// Leaves a password for later modules.
+    /// Stores a password for later modules.
     fn set_password(&mut self, password: &[u8]) -> Result<(), Failure>;
 }
 
-pub(crate) fn run(host: &mut impl Host, options: &Options, user: &str) -> Result<(), Failure> {
+pub(crate) fn run(app: &mut impl Application, options: &Options, user: &str) -> Result<(), Failure> {
     if user.is_empty() {
-        return Err(Failure::refused("there is no login name"));
+        return Err(Failure::rejected("the user name is empty"));
     }
-    let cluster = Cluster::new(options, user, host.remote_host().as_deref())?;
-    let typed = match host.password().filter(|_| options.uses_first_pass) {
-        Some(typed) => typed,
-        None => host.ask(&options.prompt, false)?,
+    let cluster = Cluster::new(options, user, app.remote_host().as_deref())?;
+    let input = match app.password().filter(|_| options.use_first_pass) {
+        Some(input) => input,
+        None => app.ask(&options.prompt, false)?,
     };
-    if !options.uses_first_pass {
-        return check(host, options, &cluster, &typed);
+    if !options.use_first_pass {
+        return check(app, options, &cluster, &input);
     }
-    // If this module fails, an emergency rule behind it can check the whole as a password.
-    host.set_password(&typed)?;
-    let mut outcome = Err(Failure::refused("the password is shorter than an OTP"));
+    // If this module fails, a later emergency access rule can check the whole input as a password.
+    app.set_password(&input)?;
+    let mut outcome = Err(Failure::rejected("the password is shorter than an OTP"));
     for &length in &options.otp_lengths {
         let parts = match length {
-            0 => Some((typed.as_slice(), typed.as_slice())),
-            _ => typed.len().checked_sub(length).map(|at| typed.split_at(at)),
+            0 => Some((input.as_slice(), input.as_slice())),
+            _ => input.len().checked_sub(length).map(|at| input.split_at(at)),
         };
         let Some((password, otp)) = parts else { continue };
-        outcome = check(host, options, &cluster, otp).and_then(|()| host.set_password(password));
-        if !matches!(outcome, Err(Failure::Refused(_))) {
+        outcome = check(app, options, &cluster, otp).and_then(|()| app.set_password(password));
+        if !matches!(outcome, Err(Failure::Rejected(_))) {
             break;
         }
     }
     outcome
 }
 
-fn check(host: &impl Host, options: &Options, cluster: &Cluster<'_>, typed: &[u8]) -> Result<(), Failure> {
-    let pin = text(typed)?;
+fn check(
+    app: &impl Application,
+    options: &Options,
+    cluster: &Cluster<'_>,
+    input: &[u8],
+) -> Result<(), Failure> {
+    let pin = decode(input)?;
     let mut verdict = cluster.check(&pin, None)?;
     for _ in 0..CHALLENGES_MAX {
         let Verdict::Challenge(challenge) = verdict else { break };
-        let prompt = Prompt::of(&challenge)
-            .ok_or_else(|| Failure::refused("no token of the user works at a terminal"))?;
-        let answer = text(&host.ask(&prompt.text, !options.hides_answers)?)?;
-        let transaction = match prompt.awaits_phone && answer.is_empty() {
-            true => cluster.wait_for_phone(&pin, &challenge.transaction_id)?,
+        let prompt = Prompt::for_challenge(&challenge)
+            .ok_or_else(|| Failure::rejected("none of the user's tokens can be used in a terminal"))?;
+        let answer = decode(&app.ask(&prompt.text, !options.hide_otp_input)?)?;
+        let transaction = match prompt.awaits_push && answer.is_empty() {
+            true => cluster.wait_for_push(&pin, &challenge.transaction_id)?,
             false => challenge.transaction_id,
         };
-        // A confirmation is taken by a check as well, so that it lets only one login in.
+        // A push approval also goes through a check, which consumes it so that it authorises only one login.
         verdict = cluster.check(&answer, Some(&transaction))?;
     }
-    if verdict.is_accepted() { Ok(()) } else { Err(Failure::refused("refused; the audit trail says why")) }
+    if verdict.is_accepted() {
+        Ok(())
+    } else {
+        Err(Failure::rejected("login rejected; see the Tessera audit log for the reason"))
+    }
 }
 
-/// What is not UTF-8 comes from a terminal with Latin-1.
-fn text(typed: &[u8]) -> Result<Secret, Failure> {
-    if typed.len() > TYPED_BYTES_MAX {
-        return Err(Failure::Refused(format!("the answer is longer than {TYPED_BYTES_MAX} bytes")));
+/// Decodes input as UTF-8, falling back to Latin-1.
+fn decode(input: &[u8]) -> Result<Secret, Failure> {
+    if input.len() > INPUT_BYTES_MAX {
+        return Err(Failure::Rejected(format!("the input is longer than {INPUT_BYTES_MAX} bytes")));
     }
     Ok(Secret::new(
-        str::from_utf8(typed).map_or_else(|_| typed.iter().copied().map(char::from).collect(), str::to_owned),
+        str::from_utf8(input).map_or_else(|_| input.iter().copied().map(char::from).collect(), str::to_owned),
     ))
 }

@@ -1,4 +1,4 @@
-//! The module's arguments: those of LinOTP's modules, several URLs, and a time limit.
+//! Parses the module's arguments: those of LinOTP's PAM modules, plus multiple URLs and a timeout.
 
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -6,33 +6,34 @@ use std::time::Duration;
 
 use crate::Failure;
 
-/// Longer than an election takes, and than a node waits for a majority.
+/// The default timeout. It exceeds both a leader election and the time a node waits for a quorum.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const TIMEOUT_SECONDS: RangeInclusive<u8> = 1..=120;
 const OTP_LENGTH: usize = 6;
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Options {
-    /// Base URLs.
+    /// Base URLs of the nodes, in failover order.
     pub(crate) urls: Vec<String>,
     pub(crate) realm: Option<String>,
     pub(crate) resolver: Option<String>,
     pub(crate) ca_file: Option<PathBuf>,
-    pub(crate) ca_folder: Option<PathBuf>,
-    pub(crate) takes_any_certificate: bool,
-    pub(crate) takes_any_name: bool,
+    pub(crate) ca_dir: Option<PathBuf>,
+    pub(crate) skip_certificate_check: bool,
+    pub(crate) skip_host_name_check: bool,
     pub(crate) prompt: String,
-    pub(crate) uses_first_pass: bool,
-    /// How many characters at the end of the first password are the OTP; 0 for all.
+    pub(crate) use_first_pass: bool,
+    /// Possible lengths of the OTP at the end of the first password; 0 means the whole password.
     pub(crate) otp_lengths: Vec<usize>,
-    pub(crate) hides_answers: bool,
+    pub(crate) hide_otp_input: bool,
     pub(crate) timeout: Duration,
     pub(crate) debug: bool,
 }
 
 impl Options {
-    /// An unknown option is an error: with a misspelt `realm` or `CA_file` the wrong party would decide.
-    pub(crate) fn read(arguments: impl Iterator<Item = impl AsRef<str>>) -> Result<Self, Failure> {
+    /// Rejects unknown options: ignoring a misspelt `realm` or `CA_file` would use the wrong realm or trust
+    /// the wrong server.
+    pub(crate) fn parse(arguments: impl Iterator<Item = impl AsRef<str>>) -> Result<Self, Failure> {
         let mut options = Self {
             prompt: "Your OTP: ".to_owned(),
             otp_lengths: vec![OTP_LENGTH],
@@ -48,50 +49,50 @@ impl Options {
                 .map_err(|problem| Failure::Misconfigured(format!("option {name}: {problem}")))?;
         }
         if options.urls.is_empty() {
-            return Err(Failure::Misconfigured("option url is missing".to_owned()));
+            return Err(Failure::Misconfigured("missing required option url".to_owned()));
         }
         Ok(options)
     }
 
     fn set(&mut self, name: &str, value: Option<&str>) -> Result<(), &'static str> {
-        let text = || value.ok_or("it needs a value, with no blanks beside the =");
-        let filled = || text().map(|text| (!text.is_empty()).then(|| text.to_owned()));
+        let text = || value.ok_or("expected a value, with no spaces around the =");
+        let non_empty = || text().map(|text| (!text.is_empty()).then(|| text.to_owned()));
         let list =
             || text().map(|text| text.split([',', ';']).map(str::trim).filter(|item| !item.is_empty()));
-        let switch = || if value.is_none() { Ok(true) } else { Err("it takes no value") };
+        let flag = || if value.is_none() { Ok(true) } else { Err("does not take a value") };
         match name.to_ascii_lowercase().as_str() {
             "url" => self.urls.extend(list()?.map(base_url)),
-            "realm" => self.realm = filled()?,
-            "resconf" => self.resolver = filled()?,
+            "realm" => self.realm = non_empty()?,
+            "resconf" => self.resolver = non_empty()?,
             "ca_file" => self.ca_file = Some(text()?.into()),
-            "ca_path" => self.ca_folder = Some(text()?.into()),
-            "nosslcertverify" => self.takes_any_certificate = switch()?,
-            "nosslhostnameverify" => self.takes_any_name = switch()?,
+            "ca_path" => self.ca_dir = Some(text()?.into()),
+            "nosslcertverify" => self.skip_certificate_check = flag()?,
+            "nosslhostnameverify" => self.skip_host_name_check = flag()?,
             "prompt" => self.prompt = text()?.replace('_', " "),
-            "use_first_pass" => self.uses_first_pass = switch()?,
+            "use_first_pass" => self.use_first_pass = flag()?,
             "tokenlength" => {
                 let lengths = list()?.map(|length| length.parse().ok()).collect::<Option<Vec<_>>>();
                 self.otp_lengths =
                     lengths.filter(|lengths| !lengths.is_empty()).ok_or("expected numbers, such as 6,8")?;
             }
-            "hide_otp_input" => self.hides_answers = switch()?,
+            "hide_otp_input" => self.hide_otp_input = flag()?,
             "timeout" => {
                 let seconds = text()?.parse().ok().filter(|seconds| TIMEOUT_SECONDS.contains(seconds));
                 self.timeout = Duration::from_secs(seconds.ok_or("expected 1 to 120 seconds")?.into());
             }
-            "debug" => self.debug = switch()?,
-            _ => return Err("there is no such option"),
+            "debug" => self.debug = flag()?,
+            _ => return Err("unknown option; see pam_tessera(8)"),
         }
         Ok(())
     }
 }
 
-/// LinOTP's modules are given the URL of the call.
+/// Strips the endpoint path, which the URLs for LinOTP's modules include.
 fn base_url(url: &str) -> String {
     let url = url.trim_end_matches('/');
     ["/validate/simplecheck", "/validate/check"]
         .iter()
-        .find_map(|call| url.strip_suffix(call))
+        .find_map(|endpoint| url.strip_suffix(endpoint))
         .unwrap_or(url)
         .to_owned()
 }
@@ -101,38 +102,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_for_linotps_module_is_understood() {
+    fn parses_a_pam_linotp_line() {
         let line = "url=https://a/otp/validate/simplecheck URL=https://b/,https://c realm=office resConf= CA_file=/ca.pem \
                     CA_path=/cas nosslhostnameverify prompt=Your_code: use_first_pass tokenlength=6;8 hide_otp_input debug";
-        let wanted = Options {
+        let expected = Options {
             urls: ["https://a/otp", "https://b", "https://c"].map(str::to_owned).into(),
             realm: Some("office".to_owned()),
             resolver: None,
             ca_file: Some("/ca.pem".into()),
-            ca_folder: Some("/cas".into()),
-            takes_any_certificate: false,
-            takes_any_name: true,
+            ca_dir: Some("/cas".into()),
+            skip_certificate_check: false,
+            skip_host_name_check: true,
             prompt: "Your code:".to_owned(),
-            uses_first_pass: true,
+            use_first_pass: true,
             otp_lengths: vec![6, 8],
-            hides_answers: true,
+            hide_otp_input: true,
             timeout: Duration::from_secs(10),
             debug: true,
         };
-        assert_eq!(Options::read(line.split(' ')), Ok(wanted));
+        assert_eq!(Options::parse(line.split(' ')), Ok(expected));
     }
 
     #[test]
-    fn a_mistake_is_named() {
+    fn errors_name_the_invalid_option() {
         for (line, problem) in [
-            ("realm=office", "option url is missing"),
-            ("url=https://a relam=office", "option relam: there is no such option"),
-            ("url = https://a", "option url: it needs a value, with no blanks beside the ="),
-            ("nosslcertverify=false", "option nosslcertverify: it takes no value"),
+            ("realm=office", "missing required option url"),
+            ("url=https://a relam=office", "option relam: unknown option; see pam_tessera(8)"),
+            ("url = https://a", "option url: expected a value, with no spaces around the ="),
+            ("nosslcertverify=false", "option nosslcertverify: does not take a value"),
             ("tokenlength=six", "option tokenlength: expected numbers, such as 6,8"),
             ("timeout=0", "option timeout: expected 1 to 120 seconds"),
         ] {
-            assert_eq!(Options::read(line.split(' ')), Err(Failure::Misconfigured(problem.to_owned())));
+            assert_eq!(Options::parse(line.split(' ')), Err(Failure::Misconfigured(problem.to_owned())));
         }
     }
 }

@@ -1,25 +1,25 @@
-//! Administrative calls: parameters sent and replies read.
+//! Administrative calls: request parameters and reply parsing.
 
 use tessera_client::{
     Client, ClientError, InitRequest, Method, ResolverCheck, Secret, ShowRequest, TokenSelector, UserQuery,
     UserRef, passwd_resolver_spec,
 };
 
-use crate::server::{Answer, Server, builder, error, ok, status, value};
+use crate::server::{MockResponse, Server, builder, error, ok, status, value};
 
-async fn asked(answer: Answer) -> (Server, Client) {
+async fn mock_server(answer: MockResponse) -> (Server, Client) {
     let server = Server::start(move |_| answer.clone()).await;
     let client = builder().url(&server.url).build().unwrap();
     (server, client)
 }
 
 #[tokio::test]
-async fn an_enrolment_returns_serial_seed_and_url() {
+async fn an_enrollment_returns_serial_seed_and_url() {
     let body = r#"{"result": {"status": true, "value": true}, "id": 1, "detail": {"serial": "OATH00019A3B",
         "otpkey": {"order": "1", "description": "OTP seed", "value": "seed://3132333435363738393031323334353637383930", "img": "<img/>"},
         "enrollment_url": {"order": "0", "description": "OTPAuth Url", "value": "otpauth://hotp/LinOTP:alice?secret=X", "img": ""},
         "googleurl": {"value": "otpauth://other"}}}"#;
-    let (server, client) = asked(ok(body)).await;
+    let (server, client) = mock_server(ok(body)).await;
     let request = InitRequest {
         token_type: "totp".to_owned(),
         genkey: true,
@@ -42,7 +42,7 @@ async fn an_enrolment_returns_serial_seed_and_url() {
 }
 
 #[tokio::test]
-async fn a_token_list_is_read_with_its_paging() {
+async fn a_token_list_includes_pagination() {
     let body = r#"{"result": {"status": true, "value": {"resultset": {"pages": 4, "pagesize": 5, "tokens": 20, "page": 2},
         "data": [{"LinOtp.TokenId": 7, "LinOtp.TokenSerialnumber": "HA", "LinOtp.TokenType": "HMAC", "LinOtp.TokenDesc": "",
         "LinOtp.TokenInfo": "{\n}", "LinOtp.IdResolver": "/etc/pw", "LinOtp.IdResClass": "useridresolver.PasswdIdResolver.IdResolver.pwres",
@@ -51,7 +51,7 @@ async fn a_token_list_is_read_with_its_paging() {
         "LinOtp.CreationDate": "Sat, 21 Nov 2026 20:30:16 GMT", "LinOtp.LastAuthSuccess": "", "LinOtp.LastAuthMatch": null,
         "LinOtp.RealmNames": ["bank", "shop"], "User.username": "alice", "User.userid": "1000", "User.description": "Alice",
         "User.email": "a@b.c", "LinOtp.Future": [1]}]}}, "id": 1}"#;
-    let (server, client) = asked(ok(body)).await;
+    let (server, client) = mock_server(ok(body)).await;
     let request = ShowRequest {
         serial: Some("H*".to_owned()),
         realm: Some("bank".to_owned()),
@@ -79,7 +79,7 @@ async fn a_token_list_is_read_with_its_paging() {
 #[tokio::test]
 async fn an_error_envelope_is_an_api_error_at_any_status() {
     for code in [200, 403, 500] {
-        let (_server, client) = asked(status(code, &error(1102, "ERR1102: no token"))).await;
+        let (_server, client) = mock_server(status(code, &error(1102, "ERR1102: no token"))).await;
         let error = client.remove_tokens(&TokenSelector::serial("X")).await.unwrap_err();
         assert!(
             matches!(&error, ClientError::Api { code: 1102, message } if message == "ERR1102: no token"),
@@ -87,20 +87,21 @@ async fn an_error_envelope_is_an_api_error_at_any_status() {
         );
         assert_eq!(error.to_string(), "the server reported error 1102: ERR1102: no token");
     }
-    let (_server, client) = asked(status(404, "<html>404</html>")).await;
+    let (_server, client) = mock_server(status(404, "<html>404</html>")).await;
     let error = client.unassign_token("X").await.unwrap_err();
     assert!(matches!(error, ClientError::Status { code: 404 }), "{error}");
-    let (_server, client) = asked(ok("<html>proxy login</html>")).await;
+    let (_server, client) = mock_server(ok("<html>proxy login</html>")).await;
     let error = client.unassign_token("X").await.unwrap_err();
     assert!(matches!(error, ClientError::BadReply { .. }), "{error}");
-    let (_server, client) = asked(ok(r#"{"result": {"status": false, "value": false}, "id": 0}"#)).await;
+    let (_server, client) =
+        mock_server(ok(r#"{"result": {"status": false, "value": false}, "id": 0}"#)).await;
     let error = client.unassign_token("X").await.unwrap_err();
     assert!(matches!(error, ClientError::Refused { .. }), "{error}");
 }
 
 #[tokio::test]
-async fn token_operations_send_what_the_api_names() {
-    let (server, client) = asked(value("1")).await;
+async fn token_operations_send_the_documented_parameters() {
+    let (server, client) = mock_server(value("1")).await;
     let alice = UserRef::in_realm("alice", "bank");
     client.enable_tokens(&TokenSelector::serial("A1")).await.unwrap();
     client.reset_tokens(&TokenSelector::user(alice.clone())).await.unwrap();
@@ -122,20 +123,20 @@ async fn token_operations_send_what_the_api_names() {
 }
 
 #[tokio::test]
-async fn the_counts_of_set_are_returned_by_name() {
-    let (server, client) = asked(value(r#"{"set pin": 1, "set OtpLen": 1}"#)).await;
+async fn set_tokens_returns_a_count_per_setting() {
+    let (server, client) = mock_server(value(r#"{"set pin": 1, "set OtpLen": 1}"#)).await;
     let counts =
         client.set_tokens(&TokenSelector::serial("A1"), &[("pin", "1234"), ("OtpLen", "8")]).await.unwrap();
     assert_eq!((counts["set pin"], counts["set OtpLen"]), (1, 1));
     assert_eq!(server.received()[0].body, "serial=A1&pin=1234&OtpLen=8");
 }
 
-/// User lists are one line of JSON, with the paging beside `value`.
+/// A user list is one line of JSON, with pagination fields next to `value`.
 #[tokio::test]
-async fn a_streamed_user_list_is_read() {
+async fn a_streamed_user_list_is_parsed() {
     let body = r#"{"jsonrpc": "2.0802", "result": {"status": true, "value": [ {"username": "alice", "userid": 1000, "email": "a@b.c",
         "resolver": "useridresolver.PasswdIdResolver.IdResolver.pwres", "groupid": "5"}, {"username": "bob", "phone": null} ], "queried" : 2 , "page": 0}, "version": "LinOTP", "id": 1}"#;
-    let (server, client) = asked(ok(body)).await;
+    let (server, client) = mock_server(ok(body)).await;
     let query = UserQuery {
         realm: Some("bank".to_owned()),
         page: Some(0),
@@ -148,7 +149,7 @@ async fn a_streamed_user_list_is_read() {
     assert_eq!((page.queried, page.page, page.users.len()), (Some(2), Some(0), 2));
     assert_eq!((page.users[0].userid.as_str(), page.users[0].extra["groupid"].as_str()), ("1000", Some("5")));
     assert_eq!(page.users[0].resolver, passwd_resolver_spec("pwres"));
-    let (_server, client) = asked(ok(&error(9876, "ERR9876: page"))).await;
+    let (_server, client) = mock_server(ok(&error(9876, "ERR9876: page"))).await;
     assert!(matches!(client.list_users(&query).await, Err(ClientError::Api { code: 9876, .. })));
 }
 
@@ -158,22 +159,23 @@ async fn realms_are_read_and_the_default_is_found() {
     let realms = r#"{"shop": {"realmname": "shop", "entry": "linotp.useridresolver.group.shop", "useridresolver": [], "admin": false},
         "myrealm": {"realmname": "myrealm", "entry": "linotp.useridresolver.group.myrealm",
         "useridresolver": ["useridresolver.PasswdIdResolver.IdResolver.pwres"], "default": "true", "admin": false}}"#;
-    let (_server, client) = asked(value(realms)).await;
+    let (_server, client) = mock_server(value(realms)).await;
     let found = client.list_realms().await.unwrap();
     assert_eq!(found.iter().map(|realm| realm.name.as_str()).collect::<Vec<_>>(), ["myrealm", "shop"]);
     assert_eq!(found[0].resolvers, [passwd_resolver_spec("pwres")]);
     assert_eq!(client.default_realm().await.unwrap().unwrap().name, "myrealm");
     // Without a default the server answers with all realms.
-    let (_server, client) = asked(value(r#"{"shop": {"realmname": "shop"}}"#)).await;
+    let (_server, client) = mock_server(value(r#"{"shop": {"realmname": "shop"}}"#)).await;
     assert_eq!(client.default_realm().await.unwrap(), None);
 }
 
 #[tokio::test]
-async fn deleting_says_whether_there_was_something() {
+async fn delete_reports_whether_the_object_existed() {
     for (inner, expected) in [("true", true), ("false", false)] {
-        let (_server, client) = asked(value(&format!(r#"{{"delRealm": {{"result": {inner}}}}}"#))).await;
+        let (_server, client) =
+            mock_server(value(&format!(r#"{{"delRealm": {{"result": {inner}}}}}"#))).await;
         assert_eq!(client.delete_realm("x").await.unwrap(), expected);
-        let (_server, client) = asked(value(inner)).await;
+        let (_server, client) = mock_server(value(inner)).await;
         assert_eq!(client.delete_resolver("x").await.unwrap(), expected);
         assert_eq!(client.set_default_realm("x").await.unwrap(), expected);
     }
@@ -200,7 +202,7 @@ async fn a_passwd_resolver_is_created_or_updated() {
 }
 
 #[tokio::test]
-async fn the_test_of_a_resolver_is_understood_in_all_its_forms() {
+async fn all_resolver_test_reply_formats_are_parsed() {
     let works = |users, more| ResolverCheck::Works { users, more, note: String::new() };
     for (reply, expected) in [
         (r#"{"result": "success", "desc": [{"userid": "a"}, {"userid": "b"}]}"#, works(2, false)),
@@ -220,7 +222,7 @@ async fn the_test_of_a_resolver_is_understood_in_all_its_forms() {
             ResolverCheck::Fails("x".to_owned()),
         ),
     ] {
-        let (server, client) = asked(value(reply)).await;
+        let (server, client) = mock_server(value(reply)).await;
         assert_eq!(client.test_resolver("corp").await.unwrap(), expected);
         assert_eq!(server.received()[0].body, "name=corp");
     }
@@ -228,13 +230,13 @@ async fn the_test_of_a_resolver_is_understood_in_all_its_forms() {
 
 #[tokio::test]
 async fn configuration_entries_are_read_and_written() {
-    let (_server, client) = asked(value(r#"{"getConfig DefaultMaxFailCount": "10"}"#)).await;
+    let (_server, client) = mock_server(value(r#"{"getConfig DefaultMaxFailCount": "10"}"#)).await;
     assert_eq!(client.config_entry("DefaultMaxFailCount").await.unwrap().as_deref(), Some("10"));
-    let (_server, client) = asked(value(r#"{"getConfig nope": null}"#)).await;
+    let (_server, client) = mock_server(value(r#"{"getConfig nope": null}"#)).await;
     assert_eq!(client.config_entry("nope").await.unwrap(), None);
-    let (_server, client) = asked(value(r#"{"DefaultRealm": "bank", "n": 5}"#)).await;
+    let (_server, client) = mock_server(value(r#"{"DefaultRealm": "bank", "n": 5}"#)).await;
     assert_eq!(client.config().await.unwrap()["n"], "5");
-    let (server, client) = asked(value(r#"{"setConfig a": true}"#)).await;
+    let (server, client) = mock_server(value(r#"{"setConfig a": true}"#)).await;
     client.set_config("a", "b c", Some("password")).await.unwrap();
     assert_eq!(server.received()[0].body, "key=a&value=b+c&type=password");
 }
@@ -243,7 +245,7 @@ async fn configuration_entries_are_read_and_written() {
 async fn the_cluster_status_is_read_with_and_without_envelope() {
     let status = r#"{"nodes": [{"id": 1, "role": "leader", "term": 3, "last": 120, "applied": 119, "snapshot": null, "lag": 0, "version": "0.1.0", "reachable": true}]}"#;
     for answer in [ok(status), value(status)] {
-        let (_server, client) = asked(answer).await;
+        let (_server, client) = mock_server(answer).await;
         let cluster = client.cluster_status().await.unwrap();
         let node = &cluster.nodes[0];
         assert_eq!((node.id.as_str(), node.role.as_str(), node.reachable), ("1", "leader", true));
@@ -253,18 +255,18 @@ async fn the_cluster_status_is_read_with_and_without_envelope() {
 
 #[tokio::test]
 async fn the_generic_call_returns_replies_of_any_shape() {
-    let (server, client) = asked(ok(r#"{"page": 1, "rows": [], "total": 564}"#)).await;
+    let (server, client) = mock_server(ok(r#"{"page": 1, "rows": [], "total": 564}"#)).await;
     let reply = client.call(Method::Get, "audit/search", &[("user", "a%")]).await.unwrap();
     assert_eq!(reply["total"], 564);
     assert_eq!(server.received()[0].target, "/audit/search?user=a%25");
-    let (_server, client) = asked(ok(&error(410, "no right"))).await;
+    let (_server, client) = mock_server(ok(&error(410, "no right"))).await;
     let error = client.call(Method::Post, "/system/setPolicy", &[]).await.unwrap_err();
     assert!(matches!(error, ClientError::Api { code: 410, .. }), "{error}");
 }
 
 #[tokio::test]
 async fn a_file_is_uploaded_as_multipart_form() {
-    let (server, client) = asked(ok("<jsonrpc/>")).await;
+    let (server, client) = mock_server(ok("<jsonrpc/>")).await;
     let reply =
         client.upload("/admin/loadtokens", &[("type", "oathcsv")], "a\"b.csv", b"S1, 00").await.unwrap();
     assert_eq!(reply, "<jsonrpc/>");

@@ -1,10 +1,10 @@
-//! Which requests are sent to a second node.
+//! Failover: which requests are retried on another node.
 
 use std::time::Duration;
 
 use tessera_client::{CheckRequest, Client, ClientError, TokenSelector, UrlChoice};
 
-use crate::server::{Answer, HANG_GUARD, Server, builder, ok, status, value};
+use crate::server::{MockResponse, Server, TEST_TIMEOUT, builder, ok, status, value};
 
 const TRUE: &str = r#"{"result": {"status": true, "value": true}, "id": 0}"#;
 
@@ -32,10 +32,11 @@ async fn with_all_nodes_down_the_error_names_a_node_and_no_otp() {
     assert!(!format!("{error:?}").contains("755224"), "{error:?}");
 }
 
-/// The fate of the first attempt is unknown; a second one with the same OTP could turn an accepted login into a refusal.
+/// The outcome of the first attempt is unknown, and retrying the same OTP could report a successful login as
+/// rejected.
 #[tokio::test]
-async fn validate_is_not_repeated_after_503_or_a_broken_connection() {
-    for answer in [status(503, ""), Answer::HangUp] {
+async fn validate_is_not_retried_after_503_or_a_broken_connection() {
+    for answer in [status(503, ""), MockResponse::HangUp] {
         let first = Server::start(move |_| answer.clone()).await;
         let second = Server::start(|_| ok(TRUE)).await;
         let client = client(&[&first.url, &second.url]);
@@ -47,8 +48,8 @@ async fn validate_is_not_repeated_after_503_or_a_broken_connection() {
 }
 
 #[tokio::test]
-async fn validate_with_an_idempotency_key_is_repeated_with_the_same_key() {
-    for answer in [status(503, ""), Answer::HangUp] {
+async fn validate_with_an_idempotency_key_is_retried_with_the_same_key() {
+    for answer in [status(503, ""), MockResponse::HangUp] {
         let first = Server::start(move |_| answer.clone()).await;
         let second = Server::start(|_| ok(TRUE)).await;
         let client = client(&[&first.url, &second.url]);
@@ -67,8 +68,8 @@ async fn validate_with_an_idempotency_key_is_repeated_with_the_same_key() {
 }
 
 #[tokio::test]
-async fn reads_are_repeated_after_503_and_a_broken_connection() {
-    for answer in [status(503, ""), Answer::HangUp] {
+async fn reads_are_retried_after_503_and_a_broken_connection() {
+    for answer in [status(503, ""), MockResponse::HangUp] {
         let first = Server::start(move |_| answer.clone()).await;
         let second = Server::start(|_| value("{}")).await;
         let client = client(&[&first.url, &second.url]);
@@ -78,7 +79,7 @@ async fn reads_are_repeated_after_503_and_a_broken_connection() {
 }
 
 #[tokio::test]
-async fn changes_are_not_repeated_after_503() {
+async fn changes_are_not_retried_after_503() {
     let first = Server::start(|_| status(503, "")).await;
     let second = Server::start(|_| value("1")).await;
     let client = client(&[&first.url, &second.url]);
@@ -88,7 +89,7 @@ async fn changes_are_not_repeated_after_503() {
 }
 
 #[tokio::test]
-async fn the_503_of_one_node_outweighs_the_refusal_of_another() {
+async fn a_503_takes_precedence_over_a_refused_connection() {
     let first = Server::start(|_| status(503, "")).await;
     let down = Server::refused_url();
     let error = client(&[&first.url, &down]).list_realms().await.unwrap_err();
@@ -96,8 +97,8 @@ async fn the_503_of_one_node_outweighs_the_refusal_of_another() {
 }
 
 #[tokio::test]
-async fn a_silent_node_is_a_timeout_and_not_repeated() {
-    let silent = Server::start(|_| Answer::Silence).await;
+async fn an_unresponsive_node_times_out_without_a_retry() {
+    let silent = Server::start(|_| MockResponse::Silence).await;
     let second = Server::start(|_| value("{}")).await;
     let client =
         builder().urls([&silent.url, &second.url]).timeout(Duration::from_millis(200)).build().unwrap();
@@ -106,13 +107,13 @@ async fn a_silent_node_is_a_timeout_and_not_repeated() {
     assert_eq!(second.received().len(), 0);
 }
 
-/// It keeps its connections open but stays silent, which must not use up all the time that the caller allows.
+/// A frozen node keeps connections open without responding. It must not consume the caller's whole timeout.
 #[tokio::test]
-async fn a_frozen_node_does_not_hold_up_what_others_can_tell() {
-    let frozen = Server::start(|_| Answer::Silence).await;
+async fn retryable_requests_are_hedged_when_a_node_freezes() {
+    let frozen = Server::start(|_| MockResponse::Silence).await;
     let second = Server::start(|_| value("{}")).await;
-    let client = builder().urls([&frozen.url, &second.url]).timeout(100 * HANG_GUARD).build().unwrap();
-    let realms = tokio::time::timeout(HANG_GUARD, client.list_realms()).await;
+    let client = builder().urls([&frozen.url, &second.url]).timeout(100 * TEST_TIMEOUT).build().unwrap();
+    let realms = tokio::time::timeout(TEST_TIMEOUT, client.list_realms()).await;
     assert_eq!(realms.expect("it waits for the frozen node").unwrap(), Vec::new());
     assert_eq!((frozen.received().len(), second.received().len()), (1, 1));
 }
@@ -130,7 +131,7 @@ async fn requests_go_round_robin_or_stay_with_one_node() {
 }
 
 #[tokio::test]
-async fn a_pinned_client_moves_on_when_its_node_is_gone_and_stays_there() {
+async fn a_pinned_client_fails_over_and_pins_the_new_node() {
     let down = Server::refused_url();
     let (second, third) = (Server::start(|_| ok(TRUE)).await, Server::start(|_| ok(TRUE)).await);
     let client =
@@ -142,7 +143,7 @@ async fn a_pinned_client_moves_on_when_its_node_is_gone_and_stays_there() {
 }
 
 #[tokio::test]
-async fn health_is_asked_of_every_node() {
+async fn health_checks_probe_every_node() {
     let ready = Server::start(|_| ok("ok")).await;
     let learner = Server::start(|_| status(503, "no leader\n")).await;
     let down = Server::refused_url();

@@ -1,4 +1,4 @@
-//! The client against a small HTTP server with replies as LinOTP sends them.
+//! Tests the client against a mock HTTP server that replies as LinOTP does.
 
 #![expect(
     clippy::unwrap_used,

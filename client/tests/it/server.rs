@@ -1,4 +1,4 @@
-//! A scripted HTTP/1.1 server on a free port: one handler function, every request recorded.
+//! A mock HTTP/1.1 server that calls one handler function and records every request.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -8,17 +8,16 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinHandle;
 
-/// After this time a test that still waits counts as hanging.
-pub(crate) const HANG_GUARD: Duration = Duration::from_secs(120);
+/// A test that is still waiting after this long is considered hung.
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// A builder with timeouts that a slow machine does not reach.
+/// Returns a builder with timeouts generous enough for a slow machine.
 pub(crate) fn builder() -> ClientBuilder {
-    Client::builder().connect_timeout(HANG_GUARD).timeout(HANG_GUARD)
+    Client::builder().connect_timeout(TEST_TIMEOUT).timeout(TEST_TIMEOUT)
 }
 
-/// A request as received.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Received {
+pub(crate) struct RecordedRequest {
     pub(crate) method: String,
     /// Path with query string.
     pub(crate) target: String,
@@ -26,8 +25,8 @@ pub(crate) struct Received {
     pub(crate) body: String,
 }
 
-impl Received {
-    /// The value of a header, names in lower case.
+impl RecordedRequest {
+    /// Returns a header's value. `name` must be lower case.
     pub(crate) fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(header, _)| header == name).map(|(_, value)| value.as_str())
     }
@@ -37,9 +36,9 @@ impl Received {
     }
 }
 
-/// What the server does with a request.
+/// The mock server's response to a request.
 #[derive(Debug, Clone)]
-pub(crate) enum Answer {
+pub(crate) enum MockResponse {
     Reply {
         status: u16,
         headers: Vec<(&'static str, String)>,
@@ -52,16 +51,16 @@ pub(crate) enum Answer {
 }
 
 /// A reply with status 200.
-pub(crate) fn ok(body: &str) -> Answer {
+pub(crate) fn ok(body: &str) -> MockResponse {
     status(200, body)
 }
 
-pub(crate) fn status(status: u16, body: &str) -> Answer {
-    Answer::Reply { status, headers: Vec::new(), body: body.to_owned() }
+pub(crate) fn status(status: u16, body: &str) -> MockResponse {
+    MockResponse::Reply { status, headers: Vec::new(), body: body.to_owned() }
 }
 
 /// A success envelope around a value.
-pub(crate) fn value(value: &str) -> Answer {
+pub(crate) fn value(value: &str) -> MockResponse {
     ok(&format!(
         r#"{{"jsonrpc": "2.0802", "result": {{"status": true, "value": {value}}}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1}}"#
     ))
@@ -76,7 +75,7 @@ pub(crate) fn error(code: i64, message: &str) -> String {
 
 pub(crate) struct Server {
     pub(crate) url: String,
-    received: Arc<Mutex<Vec<Received>>>,
+    received: Arc<Mutex<Vec<RecordedRequest>>>,
     task: JoinHandle<()>,
 }
 
@@ -87,7 +86,9 @@ impl Drop for Server {
 }
 
 impl Server {
-    pub(crate) async fn start(handler: impl Fn(&Received) -> Answer + Send + Sync + 'static) -> Self {
+    pub(crate) async fn start(
+        handler: impl Fn(&RecordedRequest) -> MockResponse + Send + Sync + 'static,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let received = Arc::new(Mutex::new(Vec::new()));
@@ -101,11 +102,12 @@ impl Server {
         Self { url, received, task }
     }
 
-    pub(crate) fn received(&self) -> Vec<Received> {
+    pub(crate) fn received(&self) -> Vec<RecordedRequest> {
         self.received.lock().unwrap().clone()
     }
 
-    /// A URL where nobody listens. Its port stays bound as long as the process runs, so that no other test gets it.
+    /// Returns a URL that refuses connections. The port stays bound until the process exits, so no other test
+    /// can take it.
     pub(crate) fn refused_url() -> String {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
@@ -116,15 +118,15 @@ impl Server {
 }
 
 /// Serves one connection until the peer closes it.
-pub(crate) async fn serve<S, H>(mut stream: S, handler: Arc<H>, log: Arc<Mutex<Vec<Received>>>)
+pub(crate) async fn serve<S, H>(mut stream: S, handler: Arc<H>, log: Arc<Mutex<Vec<RecordedRequest>>>)
 where
     S: AsyncRead + AsyncWrite + Unpin,
-    H: Fn(&Received) -> Answer,
+    H: Fn(&RecordedRequest) -> MockResponse,
 {
     while let Some(request) = read_request(&mut stream).await {
         log.lock().unwrap().push(request.clone());
         match handler(&request) {
-            Answer::Reply { status, headers, body } => {
+            MockResponse::Reply { status, headers, body } => {
                 let mut head = format!("HTTP/1.1 {status} X\r\nContent-Length: {}\r\n", body.len());
                 for (name, value) in headers {
                     head.push_str(&format!("{name}: {value}\r\n"));
@@ -136,13 +138,13 @@ where
                 }
                 stream.flush().await.ok();
             }
-            Answer::HangUp => return,
-            Answer::Silence => std::future::pending().await,
+            MockResponse::HangUp => return,
+            MockResponse::Silence => std::future::pending().await,
         }
     }
 }
 
-async fn read_request(stream: &mut (impl AsyncRead + Unpin)) -> Option<Received> {
+async fn read_request(stream: &mut (impl AsyncRead + Unpin)) -> Option<RecordedRequest> {
     let mut bytes = Vec::new();
     let end = loop {
         if let Some(end) = bytes.windows(4).position(|window| window == b"\r\n\r\n") {
@@ -162,5 +164,5 @@ async fn read_request(stream: &mut (impl AsyncRead + Unpin)) -> Option<Received>
         headers.iter().find(|(name, _)| name == "content-length").map_or(0, |(_, v)| v.parse().unwrap());
     let mut body = vec![0; length];
     stream.read_exact(&mut body).await.ok()?;
-    Some(Received { method, target, headers, body: String::from_utf8_lossy(&body).into_owned() })
+    Some(RecordedRequest { method, target, headers, body: String::from_utf8_lossy(&body).into_owned() })
 }

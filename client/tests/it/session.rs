@@ -2,12 +2,12 @@
 
 use tessera_client::{CheckRequest, ClientError, Session, TokenSelector};
 
-use crate::server::{Answer, Received, Server, builder, error, ok, status, value};
+use crate::server::{MockResponse, RecordedRequest, Server, builder, error, ok, status, value};
 
 const CLEARED: &str = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/";
 
-fn cookies(body: &str, generation: u32) -> Answer {
-    Answer::Reply {
+fn cookies(body: &str, generation: u32) -> MockResponse {
+    MockResponse::Reply {
         status: 200,
         headers: vec![
             (
@@ -23,8 +23,8 @@ fn cookies(body: &str, generation: u32) -> Answer {
 const LOGGED_IN: &str = r#"{"jsonrpc": "2.0802", "result": {"status": true, "value": true}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1, "detail": {"message": "Login successful for user admin"}}"#;
 const REFUSED: &str = r#"{"jsonrpc": "2.0802", "result": {"status": true, "value": false}, "version": "LinOTP 4.0.0.dev0", "versionNumber": "4.0.0.dev0", "id": 1, "detail": {"message": "Bad username or password"}}"#;
 
-/// Every reply to `admin/show` carries the cookies of generation 2, as near the end of a session.
-fn server(request: &Received) -> Answer {
+/// Every reply to `admin/show` carries renewed cookies (generation 2), as when a session is about to expire.
+fn server(request: &RecordedRequest) -> MockResponse {
     match request.path() {
         "/admin/login" if request.body == "username=admin&password=geheim+%26+mehr" => cookies(LOGGED_IN, 1),
         "/admin/login" => status(401, REFUSED),
@@ -32,7 +32,7 @@ fn server(request: &Received) -> Answer {
             r#"{"result": {"status": true, "value": {"data": [], "resultset": {"pages": 1, "page": 1}}}, "id": 1}"#,
             2,
         ),
-        "/admin/logout" => Answer::Reply {
+        "/admin/logout" => MockResponse::Reply {
             status: 200,
             headers: vec![
                 ("Set-Cookie", format!("access_token_cookie=; {CLEARED}")),
@@ -44,7 +44,7 @@ fn server(request: &Received) -> Answer {
     }
 }
 
-fn cookie_of(request: &Received) -> (Option<&str>, Option<&str>) {
+fn cookie_of(request: &RecordedRequest) -> (Option<&str>, Option<&str>) {
     (request.header("cookie"), request.header("x-csrf-token"))
 }
 
@@ -80,7 +80,7 @@ async fn a_refused_login_is_an_error_without_the_password() {
 }
 
 #[tokio::test]
-async fn a_session_goes_on_in_another_client_and_at_another_node() {
+async fn a_session_can_be_resumed_by_another_client_on_another_node() {
     let (first, second) = (Server::start(server).await, Server::start(server).await);
     let session = builder().url(&first.url).build().unwrap().login("admin", "geheim & mehr").await.unwrap();
     let stored = serde_json::to_string(&session).unwrap();
@@ -104,7 +104,7 @@ async fn the_session_is_not_sent_to_validate() {
 }
 
 #[tokio::test]
-async fn logout_forgets_the_session() {
+async fn logout_discards_the_session() {
     let server = Server::start(server).await;
     let client = builder().url(&server.url).build().unwrap();
     client.login("admin", "geheim & mehr").await.unwrap();

@@ -1,4 +1,4 @@
-//! Trust in the server's certificate.
+//! Server certificate verification.
 
 use std::sync::{Arc, Mutex};
 

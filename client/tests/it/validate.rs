@@ -1,27 +1,27 @@
-//! Verdicts.
+//! Parsing of `/validate` results.
 
 use tessera_client::{CheckRequest, Client, ClientError, Verdict};
 
-use crate::server::{Answer, Server, builder, ok, status};
+use crate::server::{MockResponse, Server, builder, ok, status};
 
-async fn asked(answer: Answer) -> (Server, Client) {
+async fn mock_server(answer: MockResponse) -> (Server, Client) {
     let server = Server::start(move |_| answer.clone()).await;
     let client = builder().url(&server.url).build().unwrap();
     (server, client)
 }
 
 async fn check(body: &str) -> Result<Verdict, ClientError> {
-    let (_server, client) = asked(ok(body)).await;
+    let (_server, client) = mock_server(ok(body)).await;
     client.check(&CheckRequest::user("alice", "755224")).await
 }
 
 async fn simplecheck(body: &str) -> Result<Verdict, ClientError> {
-    let (_server, client) = asked(ok(body)).await;
+    let (_server, client) = mock_server(ok(body)).await;
     client.simplecheck(&CheckRequest::user("alice", "755224")).await
 }
 
 #[tokio::test]
-async fn true_and_false_are_told_apart_and_the_detail_is_kept() {
+async fn accepted_and_rejected_results_keep_their_detail() {
     let accepted =
         check(r#"{"result": {"status": true, "value": true}, "detail": {"serial": "HA"}, "id": 0}"#);
     let Verdict::Accepted { detail: Some(detail) } = accepted.await.unwrap() else { panic!() };
@@ -39,7 +39,7 @@ async fn true_and_false_are_told_apart_and_the_detail_is_kept() {
 }
 
 #[tokio::test]
-async fn a_challenge_is_read() {
+async fn a_challenge_is_parsed() {
     let body = r#"{"result": {"status": true, "value": false}, "id": 0, "detail": {
         "transactionid": "18318002572596029", "message": "Please enter your otp value: ",
         "linotp_tokenserial": "HA", "linotp_tokentype": "HMAC", "linotp_tokendescription": ""}}"#;
@@ -51,7 +51,7 @@ async fn a_challenge_is_read() {
 }
 
 #[tokio::test]
-async fn several_challenges_are_read() {
+async fn several_challenges_are_parsed() {
     let body = r#"{"result": {"status": true, "value": false}, "id": 0, "detail": {"challenges": {
         "HB": {"transactionid": "72357964811218.01", "message": "x", "linotp_tokenserial": "HB"},
         "HA": {"transactionid": "72357964811218.02", "signrequest": {"appId": "https://a"}}},
@@ -63,8 +63,8 @@ async fn several_challenges_are_read() {
 }
 
 #[tokio::test]
-async fn the_answer_to_a_challenge_names_it() {
-    let (server, client) = asked(ok(r#"{"result": {"status": true, "value": true}, "id": 0}"#)).await;
+async fn a_challenge_response_includes_the_transaction_id() {
+    let (server, client) = mock_server(ok(r#"{"result": {"status": true, "value": true}, "id": 0}"#)).await;
     client.check(&CheckRequest::user("alice@bank", "a+b").answering("1831")).await.unwrap();
     let received = server.received();
     assert_eq!(received[0].target, "/validate/check");
@@ -72,10 +72,11 @@ async fn the_answer_to_a_challenge_names_it() {
     assert_eq!(received[0].header("content-type"), Some("application/x-www-form-urlencoded"));
 }
 
-/// Failure without an error object is neither an acceptance nor a refusal.
+/// A failure without an error object is neither an acceptance nor a rejection.
 #[tokio::test]
-async fn a_check_that_was_not_processed_is_failed() {
-    let (_server, client) = asked(ok(r#"{"result": {"status": false, "value": false}, "id": 0}"#)).await;
+async fn an_unprocessed_check_is_reported_as_failed() {
+    let (_server, client) =
+        mock_server(ok(r#"{"result": {"status": false, "value": false}, "id": 0}"#)).await;
     assert_eq!(client.check_s(&CheckRequest::serial("HA", "1")).await.unwrap(), Verdict::Failed);
 }
 
@@ -86,14 +87,14 @@ async fn check_t_has_the_verdict_inside_an_object() {
             r#"{{"result": {{"status": true, "value": {{"value": {inner}, "failcount": 2}}}}, "id": 1,
             "detail": {{"value": {inner}, "failcount": 2, "token_type": "HMAC", "serial": "HA"}}}}"#
         );
-        let (_server, client) = asked(ok(&body)).await;
+        let (_server, client) = mock_server(ok(&body)).await;
         let verdict = client.check_t(&CheckRequest::default().answering("1")).await.unwrap();
         assert_eq!(verdict.is_accepted(), expected);
     }
 }
 
 #[tokio::test]
-async fn nothing_but_a_true_verdict_is_an_acceptance() {
+async fn only_a_true_result_is_accepted() {
     for body in [
         "",
         "true",
@@ -113,13 +114,13 @@ async fn nothing_but_a_true_verdict_is_an_acceptance() {
     }
     for code in [201, 204, 302, 400, 404, 500, 503] {
         let body = if code == 204 { "" } else { r#"{"result": {"status": true, "value": true}}"# };
-        let (_server, client) = asked(status(code, body)).await;
+        let (_server, client) = mock_server(status(code, body)).await;
         assert!(client.check(&CheckRequest::user("a", "1")).await.is_err(), "{code}");
     }
 }
 
 #[tokio::test]
-async fn the_smileys_are_read() {
+async fn simplecheck_replies_are_parsed() {
     assert!(simplecheck(":-)").await.unwrap().is_accepted());
     assert_eq!(simplecheck(":-(").await.unwrap(), Verdict::Rejected { reason: None });
     assert_eq!(simplecheck(":-/").await.unwrap(), Verdict::Failed);
@@ -133,16 +134,16 @@ async fn the_smileys_are_read() {
 }
 
 #[tokio::test]
-async fn the_state_of_a_transaction_is_read() {
+async fn the_state_of_a_transaction_is_parsed() {
     let body = r#"{"result": {"status": true, "value": true}, "id": 0, "detail": {"transactions": {"18318002572596029": {
         "received_count": 2, "received_tan": true, "valid_tan": true, "message": "...", "status": "closed",
         "accept": true, "token": {"serial": "HA", "type": "HMAC"}}}}}"#;
-    let (_server, client) = asked(ok(body)).await;
+    let (_server, client) = mock_server(ok(body)).await;
     let found = client.check_status("18318002572596029", "", None).await.unwrap();
     let status = &found["18318002572596029"];
     assert!(status.is_accepted() && status.accept && !status.reject);
     assert_eq!(status.received_count, 2);
-    let (_server, client) = asked(ok(r#"{"result": {"status": true, "value": false}, "id": 0}"#)).await;
+    let (_server, client) = mock_server(ok(r#"{"result": {"status": true, "value": false}, "id": 0}"#)).await;
     assert!(client.check_status("1", "", None).await.unwrap().is_empty());
 }
 

@@ -1,4 +1,4 @@
-//! `/admin/show`: the list of tokens.
+//! `/admin/show`: token listing.
 
 use std::collections::BTreeMap;
 
@@ -10,22 +10,22 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::token::TokenSelector;
 
-/// Filter, order and page of a token list. Absent parameters are not sent.
+/// Filters, sort order and pagination for a token list. `None` fields are not sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ShowRequest {
-    /// Serial number, `*` is a wild card.
+    /// Serial number; `*` is a wildcard.
     pub serial: Option<String>,
     /// Owner: a login, or a pattern with `*`.
     pub user: Option<String>,
     /// The realm of `user` if that is a login; otherwise filters by the tokens' realms.
     pub realm: Option<String>,
-    /// Text searched in several columns.
+    /// A string to search for across several columns.
     pub filter: Option<String>,
     /// Column to sort by, for example `TokenSerialnumber`.
     pub sort_by: Option<String>,
     /// Sort in descending order.
     pub descending: bool,
-    /// Page from 1; all tokens if absent.
+    /// One-based page number; `None` returns all tokens.
     pub page: Option<u64>,
     /// Tokens per page.
     pub page_size: Option<u64>,
@@ -36,11 +36,11 @@ pub struct ShowRequest {
 /// One page of a token list.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct TokenPage {
-    /// The tokens.
+    /// The tokens on this page.
     pub rows: Vec<TokenRow>,
     /// Number of pages.
     pub pages: i64,
-    /// This page, from 1.
+    /// One-based number of this page.
     pub page: i64,
     /// Tokens per page.
     pub page_size: i64,
@@ -56,33 +56,33 @@ pub struct TokenRow {
     #[serde(rename = "LinOtp.TokenId", deserialize_with = "lenient::integer")]
     pub id: i64,
     /// Serial number.
-    #[serde(rename = "LinOtp.TokenSerialnumber", deserialize_with = "lenient::text")]
+    #[serde(rename = "LinOtp.TokenSerialnumber", deserialize_with = "lenient::string")]
     pub serial: String,
-    /// Token type; compare without regard to case.
-    #[serde(rename = "LinOtp.TokenType", deserialize_with = "lenient::text")]
+    /// Token type; compare case-insensitively.
+    #[serde(rename = "LinOtp.TokenType", deserialize_with = "lenient::string")]
     pub token_type: String,
-    /// Description.
-    #[serde(rename = "LinOtp.TokenDesc", deserialize_with = "lenient::text")]
+    /// The token's free-form description.
+    #[serde(rename = "LinOtp.TokenDesc", deserialize_with = "lenient::string")]
     pub description: String,
     /// Additional data of the token: JSON text, or an object if requested.
     #[serde(rename = "LinOtp.TokenInfo")]
     pub info: Value,
     /// Resolver-specific id of the owner's resolver.
-    #[serde(rename = "LinOtp.IdResolver", deserialize_with = "lenient::text")]
+    #[serde(rename = "LinOtp.IdResolver", deserialize_with = "lenient::string")]
     pub resolver_id: String,
     /// Specification of the owner's resolver.
-    #[serde(rename = "LinOtp.IdResClass", deserialize_with = "lenient::text")]
+    #[serde(rename = "LinOtp.IdResClass", deserialize_with = "lenient::string")]
     pub resolver: String,
     /// User id of the owner, empty if unassigned.
-    #[serde(rename = "LinOtp.Userid", deserialize_with = "lenient::text")]
+    #[serde(rename = "LinOtp.Userid", deserialize_with = "lenient::string")]
     pub user_id: String,
-    /// Digits of the OTP.
+    /// Number of digits in an OTP.
     #[serde(rename = "LinOtp.OtpLen", deserialize_with = "lenient::integer")]
     pub digits: i64,
-    /// Fail counter limit.
+    /// Number of failed attempts at which the token locks.
     #[serde(rename = "LinOtp.MaxFail", deserialize_with = "lenient::integer")]
     pub fail_count_max: i64,
-    /// Fail counter.
+    /// Current number of failed attempts.
     #[serde(rename = "LinOtp.FailCount", deserialize_with = "lenient::integer")]
     pub fail_count: i64,
     /// The next counter that is accepted.
@@ -91,70 +91,72 @@ pub struct TokenRow {
     /// Look-ahead window.
     #[serde(rename = "LinOtp.CountWindow", deserialize_with = "lenient::integer")]
     pub count_window: i64,
-    /// Window of a resynchronisation.
+    /// Look-ahead window for resynchronisation.
     #[serde(rename = "LinOtp.SyncWindow", deserialize_with = "lenient::integer")]
     pub sync_window: i64,
     /// False if the token is disabled.
     #[serde(rename = "LinOtp.Isactive", deserialize_with = "lenient::flag")]
     pub active: bool,
-    /// RFC 1123 date or empty.
-    #[serde(rename = "LinOtp.CreationDate", deserialize_with = "lenient::text")]
+    /// Creation time as an RFC 1123 date, or empty.
+    #[serde(rename = "LinOtp.CreationDate", deserialize_with = "lenient::string")]
     pub created_at: String,
-    /// RFC 1123 date or empty.
-    #[serde(rename = "LinOtp.LastAuthSuccess", deserialize_with = "lenient::text")]
+    /// Time of the last successful login as an RFC 1123 date, or empty.
+    #[serde(rename = "LinOtp.LastAuthSuccess", deserialize_with = "lenient::string")]
     pub last_success_at: String,
-    /// RFC 1123 date or empty.
-    #[serde(rename = "LinOtp.LastAuthMatch", deserialize_with = "lenient::text")]
+    /// Time of the last login that matched this token as an RFC 1123 date, or empty.
+    #[serde(rename = "LinOtp.LastAuthMatch", deserialize_with = "lenient::string")]
     pub last_match_at: String,
     /// Realms of the token.
-    #[serde(rename = "LinOtp.RealmNames", deserialize_with = "lenient::texts")]
+    #[serde(rename = "LinOtp.RealmNames", deserialize_with = "lenient::strings")]
     pub realms: Vec<String>,
     /// Login name of the owner, empty if unassigned.
-    #[serde(rename = "User.username", deserialize_with = "lenient::text")]
+    #[serde(rename = "User.username", deserialize_with = "lenient::string")]
     pub login: String,
     /// Description of the owner.
-    #[serde(rename = "User.description", deserialize_with = "lenient::text")]
+    #[serde(rename = "User.description", deserialize_with = "lenient::string")]
     pub user_description: String,
-    /// Fields this version does not know, and the `User.<name>` fields asked for.
+    /// Fields unknown to this client version, and the requested `User.<name>` fields.
     #[serde(flatten)]
     pub extra: BTreeMap<String, Value>,
 }
 
-/// Whether an owner is a login, not something the server reads as nobody, anybody or a pattern.
+/// Returns true if `owner` is a literal login name, rather than a pattern or a marker for "no owner" or "any
+/// owner".
 fn is_login(owner: &str) -> bool {
     let owner = owner.trim();
     !matches!(owner, "" | "''" | "\"\"") && !owner.contains('*') && !owner.starts_with("/:")
 }
 
-/// Where the server looks for the owner, and how it filters the tokens.
+/// The two realm parameters of `/admin/show`.
 #[derive(Clone, Copy)]
-struct Place<'a> {
-    /// `realm`
+struct RealmParams<'a> {
+    /// `realm`: the realm in which the server looks up the owner.
     owner: Option<&'a str>,
-    /// `viewrealm`
+    /// `viewrealm`: the realm by which the server filters tokens.
     tokens: Option<&'a str>,
 }
 
 impl ShowRequest {
-    /// The realm as that of an owner given by login; without it the server would look in the default realm. Their tokens are
-    /// found by owner, including those in no realm, which a realm filter would leave out.
-    fn place_of_login(&self) -> Option<Place<'_>> {
-        let is_one = |realm: &str| {
+    /// Uses the realm to look up the owner, if the owner is a literal login name; the server would otherwise
+    /// use the default realm. This also finds the owner's tokens that are in no realm, which a realm filter
+    /// would omit.
+    fn realm_for_owner(&self) -> Option<RealmParams<'_>> {
+        let is_single_realm = |realm: &str| {
             realm == "*" || !(realm.is_empty() || realm.contains(['*', '?', ',', ':', '\'', '"']))
         };
-        let realm = self.realm.as_deref().filter(|realm| is_one(realm.trim()))?;
-        is_login(self.user.as_deref()?).then_some(Place { owner: Some(realm), tokens: Some("*") })
+        let realm = self.realm.as_deref().filter(|realm| is_single_realm(realm.trim()))?;
+        is_login(self.user.as_deref()?).then_some(RealmParams { owner: Some(realm), tokens: Some("*") })
     }
 
-    /// The realm as a filter for tokens.
-    fn place_of_tokens(&self) -> Place<'_> {
-        Place { owner: None, tokens: self.realm.as_deref() }
+    /// Uses the realm to filter tokens.
+    fn realm_as_filter(&self) -> RealmParams<'_> {
+        RealmParams { owner: None, tokens: self.realm.as_deref() }
     }
 }
 
 impl TokenRow {
-    /// When a locked token unlocks by itself, as an RFC 1123 date; `None` if it is not locked, or locked until the fail
-    /// counter is reset.
+    /// Returns the time at which the token unlocks automatically, as an RFC 1123 date. Returns `None` if the
+    /// token is not locked, or stays locked until its fail counter is reset.
     #[must_use]
     pub fn locked_until(&self) -> Option<&str> {
         self.extra.get("LinOtp.LockedUntil")?.as_str()
@@ -164,35 +166,38 @@ impl TokenRow {
 impl Client {
     /// Lists tokens (`/admin/show`).
     ///
-    /// An owner is looked up in the realm of the request. If they have no token there, the login may include its own realm
-    /// (`alice@shop`), or belong to a user of the default realm whose tokens are in this one.
+    /// The owner is first looked up in the request's realm. If that finds no tokens, the realm is used as a
+    /// token filter instead: the login may name its own realm (`alice@shop`), or belong to a user in the
+    /// default realm who has tokens in this one.
     ///
     /// # Errors
     /// Transport and API errors; also for a page past the last one.
     pub async fn show_tokens(&self, request: &ShowRequest) -> Result<TokenPage, ClientError> {
-        let Some(place) = request.place_of_login() else {
-            return self.listed(request, request.place_of_tokens()).await;
+        let Some(realms) = request.realm_for_owner() else {
+            return self.fetch_token_page(request, request.realm_as_filter()).await;
         };
-        let found = self.listed(request, place).await;
-        let may_be_elsewhere = match &found {
+        let found = self.fetch_token_page(request, realms).await;
+        let needs_fallback = match &found {
             Ok(page) => page.rows.is_empty(),
             // A page past the last one is an error, even if there are no pages at all.
             Err(ClientError::Api { .. }) => request.page.is_some_and(|page| page > 1),
             Err(_) => false,
         };
-        if may_be_elsewhere {
-            // An owner who has tokens there, but none that match, must not be mistaken for another user.
+        if needs_fallback {
+            // Do not fall back if the owner has other tokens in this realm; that could match a different
+            // user.
             let (user, realm) = (request.user.clone(), request.realm.clone());
-            let any =
+            let probe =
                 ShowRequest { user, realm, page: Some(1), page_size: Some(1), ..ShowRequest::default() };
-            if self.listed(&any, place).await?.rows.is_empty() {
-                return self.listed(request, request.place_of_tokens()).await;
+            if self.fetch_token_page(&probe, realms).await?.rows.is_empty() {
+                return self.fetch_token_page(request, request.realm_as_filter()).await;
             }
         }
         found
     }
 
-    /// All tokens that a change with this selector would affect: the owner is looked up in the same way.
+    /// Lists the tokens that an operation with this selector would affect, resolving the owner in the same
+    /// way.
     ///
     /// # Errors
     /// Transport and API errors.
@@ -207,11 +212,15 @@ impl Client {
             sort_by: Some("TokenSerialnumber".to_owned()),
             ..ShowRequest::default()
         };
-        let place = Place { owner: user.and_then(|user| user.realm.as_deref()), tokens: Some("*") };
-        Ok(self.listed(&request, place).await?.rows)
+        let realms = RealmParams { owner: user.and_then(|user| user.realm.as_deref()), tokens: Some("*") };
+        Ok(self.fetch_token_page(&request, realms).await?.rows)
     }
 
-    async fn listed(&self, request: &ShowRequest, place: Place<'_>) -> Result<TokenPage, ClientError> {
+    async fn fetch_token_page(
+        &self,
+        request: &ShowRequest,
+        realms: RealmParams<'_>,
+    ) -> Result<TokenPage, ClientError> {
         #[derive(Deserialize)]
         struct Listing {
             data: Vec<TokenRow>,
@@ -224,8 +233,8 @@ impl Client {
         let optional = [
             ("serial", request.serial.as_deref()),
             ("user", request.user.as_deref()),
-            ("realm", place.owner),
-            ("viewrealm", place.tokens),
+            ("realm", realms.owner),
+            ("viewrealm", realms.tokens),
             ("filter", request.filter.as_deref()),
             ("sortby", request.sort_by.as_deref()),
             ("sortdir", request.descending.then_some("desc")),
@@ -237,7 +246,7 @@ impl Client {
             optional.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
         let listing: Listing = self.get("/admin/show", &parameters).await?.into_value()?;
         let number =
-            |name: &str| listing.resultset.get(name).and_then(lenient::integer_of).unwrap_or_default();
+            |name: &str| listing.resultset.get(name).and_then(lenient::to_integer).unwrap_or_default();
         let (pages, page) = (number("pages"), number("page"));
         let (page_size, tokens) = (number("pagesize"), number("tokens"));
         Ok(TokenPage { pages, page, page_size, tokens, rows: listing.data })

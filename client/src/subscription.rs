@@ -9,25 +9,25 @@ use crate::error::ClientError;
 use crate::lenient;
 
 impl Client {
-    /// The content of the subscription file (`/system/getSupportInfo`); empty without one.
+    /// Returns the contents of the subscription file (`/system/getSupportInfo`); empty if none is installed.
     ///
     /// # Errors
     /// Transport and API errors.
     pub async fn support_info(&self) -> Result<BTreeMap<String, String>, ClientError> {
         let entries: BTreeMap<String, Value> = self.get("/system/getSupportInfo", &[]).await?.into_value()?;
-        Ok(entries.iter().map(|(name, value)| (name.clone(), lenient::text_of(value))).collect())
+        Ok(entries.iter().map(|(name, value)| (name.clone(), lenient::to_string(value))).collect())
     }
 
-    /// Why the subscription is invalid (`/system/isSupportValid`); `None` if it is valid.
+    /// Returns the reason the subscription is invalid (`/system/isSupportValid`), or `None` if it is valid.
     ///
     /// # Errors
-    /// Transport and API errors; an original server also answers with an error if there is no subscription.
+    /// Transport and API errors. LinOTP also returns an error if there is no subscription.
     pub async fn support_problem(&self) -> Result<Option<String>, ClientError> {
         let reply = self.get("/system/isSupportValid", &[]).await?;
         if reply.flag()? {
             return Ok(None);
         }
-        let reason = reply.detail.as_ref().and_then(|detail| detail.get("reason")).map(lenient::text_of);
+        let reason = reply.detail.as_ref().and_then(|detail| detail.get("reason")).map(lenient::to_string);
         Ok(Some(reason.unwrap_or_default()))
     }
 
@@ -39,7 +39,8 @@ impl Client {
         self.post("/system/setSupport", &[("license", file)]).await.map(|_| ())
     }
 
-    /// The name of the active security module, and whether it is ready (`/system/setupSecurityModule`).
+    /// Returns the name of the active security module and whether it is ready
+    /// (`/system/setupSecurityModule`).
     ///
     /// # Errors
     /// Transport and API errors.
@@ -47,8 +48,8 @@ impl Client {
         let reply = self.post("/system/setupSecurityModule", &[]).await?;
         let member = |name: &str| reply.value.get("setupSecurityModule")?.get(name);
         match (member("activeSecurityModule"), member("connected")) {
-            (Some(name), Some(connected)) => Ok((lenient::text_of(name), lenient::flag_of(connected))),
-            _ => Err(reply.bad("no `setupSecurityModule`")),
+            (Some(name), Some(connected)) => Ok((lenient::to_string(name), lenient::to_flag(connected))),
+            _ => Err(reply.invalid("missing `setupSecurityModule`")),
         }
     }
 }
