@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Logins at three nodes, in turns with other servers on the same machine: medians, and the ratios of each round.
+"""Compare the login throughput of a three-node cluster with other servers on this machine.
 
-Needs `cargo build --release -p tessera -p tessera-benches`, and a machine that does nothing else.
+Runs are interleaved; the report shows medians and per-round ratios. Requires an idle machine and
+`cargo build --release -p tessera -p tessera-benches`.
 """
 
 import argparse
@@ -17,55 +18,57 @@ from servers import RELEASE, Server, cluster, etcd, yes_server
 
 
 @dataclass
-class Contestant:
+class Candidate:
     name: str
     server: Server
     options: list[str] = field(default_factory=list)
 
 
-def arguments() -> argparse.Namespace:
+def parse_args() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
-    parser.add_argument("--before", type=Path, action="append", default=[], help="another version of tessera")
-    parser.add_argument("--etcd", type=Path, help="the program etcd")
-    parser.add_argument("--all", action="store_true", help="also wrong OTPs, RADIUS, one node, and a server that does nothing")
+    parser.add_argument("--before", type=Path, action="append", default=[], help="another tessera binary to compare with")
+    parser.add_argument("--etcd", type=Path, help="path to the etcd binary")
+    parser.add_argument("--all", action="store_true", help="also measure wrong OTPs, RADIUS, one node and a no-op server")
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 64, 256])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=5)
-    parser.add_argument("--port", type=int, default=28000, help="the first of some hundred")
+    parser.add_argument("--port", type=int, default=28000, help="first port of a range of a few hundred")
     return parser.parse_args()
 
 
-def start(wish: argparse.Namespace, servers: ExitStack) -> list[Contestant]:
-    folder = Path(servers.enter_context(tempfile.TemporaryDirectory()))
-    ports = iter(range(wish.port, 65536, 20))
+def start(args: argparse.Namespace, servers: ExitStack) -> list[Candidate]:
+    directory = Path(servers.enter_context(tempfile.TemporaryDirectory()))
+    ports = iter(range(args.port, 65536, 20))
     radius = next(ports)
-    ours = servers.enter_context(cluster(wish.program, folder / "ours", next(ports), 3, f"--radius-port={radius}"))
-    contestants = [Contestant("three nodes", ours)]
-    for number, program in enumerate(wish.before):
-        contestants.append(Contestant(program.name, servers.enter_context(cluster(program, folder / str(number), next(ports)))))
-    if wish.etcd:
-        contestants.append(Contestant("puts at etcd", servers.enter_context(etcd(wish.etcd, folder / "etcd", next(ports)))))
-    if wish.all:
-        contestants += [
-            Contestant("wrong OTPs", ours, ["--mode=wrong"]),
-            Contestant("by RADIUS", ours, [f"--radius=127.0.0.1:{radius + node}" for node in range(3)]),
-            Contestant("one node", servers.enter_context(cluster(wish.program, folder / "one", next(ports), 1))),
-            Contestant("HTTP alone", servers.enter_context(yes_server(folder, next(ports)))),
+    ours = servers.enter_context(cluster(args.program, directory / "ours", next(ports), 3, f"--radius-port={radius}"))
+    candidates = [Candidate("three nodes", ours)]
+    for number, program in enumerate(args.before):
+        candidates.append(
+            Candidate(program.name, servers.enter_context(cluster(program, directory / str(number), next(ports))))
+        )
+    if args.etcd:
+        candidates.append(Candidate("etcd puts", servers.enter_context(etcd(args.etcd, directory / "etcd", next(ports)))))
+    if args.all:
+        candidates += [
+            Candidate("wrong OTPs", ours, ["--mode=wrong"]),
+            Candidate("RADIUS", ours, [f"--radius=127.0.0.1:{radius + node}" for node in range(3)]),
+            Candidate("one node", servers.enter_context(cluster(args.program, directory / "one", next(ports), 1))),
+            Candidate("HTTP only", servers.enter_context(yes_server(directory, next(ports)))),
         ]
-    return contestants
+    return candidates
 
 
-def in_turns(contestants: list[Contestant], clients: int, wish: argparse.Namespace) -> list[list[dict[str, Any]]]:
-    """The runs of each contestant. Every round has another order, because a run is slower or faster by what came before it."""
-    results: list[list[dict[str, Any]]] = [[] for _ in contestants]
-    for _ in range(wish.rounds):
-        for one, runs in random.sample(list(zip(contestants, results, strict=True)), len(contestants)):
-            runs.append(one.server.load(clients, wish.seconds, *one.options))
+def run_interleaved(candidates: list[Candidate], clients: int, args: argparse.Namespace) -> list[list[dict[str, Any]]]:
+    """Return each candidate's runs. The order is shuffled every round, because a run is affected by the one before it."""
+    results: list[list[dict[str, Any]]] = [[] for _ in candidates]
+    for _ in range(args.rounds):
+        for candidate, runs in random.sample(list(zip(candidates, results, strict=True)), len(candidates)):
+            runs.append(candidate.server.load(clients, args.seconds, *candidate.options))
     return results
 
 
-def row(name: str, clients: int, runs: list[dict[str, Any]], ours: list[dict[str, Any]]) -> str:
+def table_row(name: str, clients: int, runs: list[dict[str, Any]], ours: list[dict[str, Any]]) -> str:
     p50, p99 = (median(run["latency_us"][part] for run in runs) / 1000 for part in ("p50", "p99"))
     ratios = [our["throughput"] / run["throughput"] for our, run in zip(ours, runs, strict=True)]
     ratio = "" if runs is ours else f"{median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
@@ -75,14 +78,14 @@ def row(name: str, clients: int, runs: list[dict[str, Any]], ours: list[dict[str
 
 
 def main() -> None:
-    wish = arguments()
+    args = parse_args()
     with ExitStack() as servers:
-        contestants = start(wish, servers)
-        print("| clients | | per second | p50 | p99 | three nodes to this |\n|---|---|---|---|---|---|")
-        for clients in wish.clients:
-            results = in_turns(contestants, clients, wish)
-            for one, runs in zip(contestants, results, strict=True):
-                print(row(one.name, clients, runs, results[0]), flush=True)
+        candidates = start(args, servers)
+        print("| clients | | per second | p50 | p99 | three nodes / this row |\n|---|---|---|---|---|---|")
+        for clients in args.clients:
+            results = run_interleaved(candidates, clients, args)
+            for candidate, runs in zip(candidates, results, strict=True):
+                print(table_row(candidate.name, clients, runs, results[0]), flush=True)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Servers on this machine for the scripts beside this file, and the load generator. Everything listens on 127.0.0.1."""
+"""Start local servers and run the load generator for the benchmark scripts. Everything listens on 127.0.0.1."""
 
 import json
 import os
@@ -17,15 +17,15 @@ PASSWORD = "password of the benchmark"
 START_SECONDS = 300
 
 
-def wait_for(what: str, is_there: Callable[[], object]) -> None:
+def wait_for(what: str, condition: Callable[[], object]) -> None:
     deadline = time.monotonic() + START_SECONDS
-    while not is_there():
+    while not condition():
         if time.monotonic() > deadline:
-            raise TimeoutError(f"waited in vain for {what}")
+            raise TimeoutError(f"timed out waiting for {what}")
         time.sleep(0.02)
 
 
-def answers(url: str) -> bool:
+def responds(url: str) -> bool:
     try:
         with urllib.request.urlopen(url, timeout=5):
             return True
@@ -34,7 +34,7 @@ def answers(url: str) -> bool:
 
 
 def metric(url: str, name: str) -> float:
-    """The value of a node's metric, whose name has its labels; 0 if there is none."""
+    """Return the value of a node's metric, or 0 if it is absent. `name` must include any labels."""
     with urllib.request.urlopen(f"{url}/metrics", timeout=60) as reply:
         lines = reply.read().decode().splitlines()
     return sum(float(line.split()[-1]) for line in lines if line.startswith(f"{name} "))
@@ -42,7 +42,7 @@ def metric(url: str, name: str) -> float:
 
 @contextmanager
 def running(command: list[Any], log: Path) -> Iterator[subprocess.Popen[bytes]]:
-    with log.open("w") as out, subprocess.Popen([str(word) for word in command], stdout=out, stderr=out) as process:
+    with log.open("w") as out, subprocess.Popen([str(arg) for arg in command], stdout=out, stderr=out) as process:
         try:
             yield process
         finally:
@@ -51,21 +51,21 @@ def running(command: list[Any], log: Path) -> Iterator[subprocess.Popen[bytes]]:
 
 @dataclass
 class Server:
-    """Something that `tessera-bench` can be aimed at."""
+    """A target for `tessera-bench`."""
 
     urls: list[str]
     options: list[str]
     pids: list[int]
 
-    def command(self, clients: int, seconds: int, *more: str) -> list[Any]:
-        load = [f"--connections={clients}", f"--seconds={seconds}", *more]
+    def command(self, clients: int, seconds: int, *extra: str) -> list[Any]:
+        load = [f"--connections={clients}", f"--seconds={seconds}", *extra]
         return [LOAD_GENERATOR, "--json", *(f"--url={url}" for url in self.urls), *self.options, *load]
 
-    def load(self, clients: int, seconds: int, *more: str) -> dict[str, Any]:
-        """The report of one run. A wrong verdict ends the benchmark."""
-        run = subprocess.run(self.command(clients, seconds, *more), stdout=subprocess.PIPE, text=True, check=False)
+    def load(self, clients: int, seconds: int, *extra: str) -> dict[str, Any]:
+        """Run the load generator and return its report. An unexpected result aborts the benchmark."""
+        run = subprocess.run(self.command(clients, seconds, *extra), stdout=subprocess.PIPE, text=True, check=False)
         if run.returncode:
-            raise RuntimeError(f"the load ended with status {run.returncode}: {run.stdout}")
+            raise RuntimeError(f"tessera-bench exited with status {run.returncode}: {run.stdout}")
         report: dict[str, Any] = json.loads(run.stdout)
         return report
 
@@ -73,51 +73,56 @@ class Server:
 @dataclass
 class Cluster(Server):
     program: Path
-    folder: Path
+    directory: Path
 
-    def run(self, *words: object) -> str:
-        """What a command of the administrator prints."""
+    def run(self, *args: object) -> str:
+        """Run a CLI command as the administrator and return its output."""
         account = {"TESSERA_URL": ",".join(self.urls), "TESSERA_USER": "admin", "TESSERA_PASSWORD": PASSWORD}
-        command = [str(word) for word in (self.program, *words)]
+        command = [str(arg) for arg in (self.program, *args)]
         return subprocess.run(
-            command, env=account | {"HOME": str(self.folder)}, stdout=subprocess.PIPE, text=True, check=True
+            command, env=account | {"HOME": str(self.directory)}, stdout=subprocess.PIPE, text=True, check=True
         ).stdout
 
 
 @contextmanager
-def cluster(program: Path, folder: Path, port: int, nodes: int = 3, *more: str) -> Iterator[Cluster]:
-    """Durable nodes, which go on with the data in the folder. Takes twenty ports."""
-    folder.mkdir(exist_ok=True)
-    places = [f"--data-dir={folder / 'nodes'}", f"--http-port={port}", f"--cluster-port={port + 10}"]
-    command = [program, "dev", "--no-demo", f"--nodes={nodes}", f"--admin-password={PASSWORD}", *places, *more]
-    with running(command, log := folder / "dev.log") as dev:
+def cluster(program: Path, directory: Path, port: int, nodes: int = 3, *extra: str) -> Iterator[Cluster]:
+    """Run a durable cluster that reuses any data in the directory. Uses 20 ports."""
+    directory.mkdir(exist_ok=True)
+    locations = [f"--data-dir={directory / 'nodes'}", f"--http-port={port}", f"--cluster-port={port + 10}"]
+    command = [program, "dev", "--no-demo", f"--nodes={nodes}", f"--admin-password={PASSWORD}", *locations, *extra]
+    with running(command, log := directory / "dev.log") as dev:
         wait_for("the cluster", lambda: "is ready." in log.read_text() or dev.poll() is not None)
         if dev.poll() is not None:
             raise RuntimeError(log.read_text())
-        pids = [node["pid"] for node in json.loads((folder / "nodes/cluster.json").read_text())["nodes"]]
-        options = [f"--admin-password={PASSWORD}", f"--passwd-file={folder / 'bench.passwd'}"]
-        yield Cluster([f"http://127.0.0.1:{port + node}" for node in range(nodes)], options, pids, program, folder)
+        pids = [node["pid"] for node in json.loads((directory / "nodes/cluster.json").read_text())["nodes"]]
+        options = [f"--admin-password={PASSWORD}", f"--passwd-file={directory / 'bench.passwd'}"]
+        yield Cluster([f"http://127.0.0.1:{port + node}" for node in range(nodes)], options, pids, program, directory)
 
 
 @contextmanager
-def etcd(program: Path, folder: Path, port: int) -> Iterator[Server]:
-    """Three members with etcd's defaults: durable, and without TLS. Takes twenty ports."""
-    folder.mkdir()
+def etcd(program: Path, directory: Path, port: int) -> Iterator[Server]:
+    """Run three etcd members with default settings: durable, without TLS. Uses 20 ports."""
+    directory.mkdir()
     urls, peers = ([f"http://127.0.0.1:{first + member}" for member in range(3)] for first in (port, port + 10))
-    everybody = ",".join(f"m{member}={peer}" for member, peer in enumerate(peers))
+    initial_cluster = ",".join(f"m{member}={peer}" for member, peer in enumerate(peers))
     with ExitStack() as members:
         pids = []
         for member, (url, peer) in enumerate(zip(urls, peers, strict=True)):
-            command = [program, f"--name=m{member}", f"--data-dir={folder / str(member)}", f"--initial-cluster={everybody}"]
+            command = [
+                program,
+                f"--name=m{member}",
+                f"--data-dir={directory / str(member)}",
+                f"--initial-cluster={initial_cluster}",
+            ]
             command += [f"--listen-client-urls={url}", f"--advertise-client-urls={url}"]
             command += [f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}"]
-            pids.append(members.enter_context(running(command, folder / f"{member}.log")).pid)
-        wait_for("etcd", lambda: all(answers(f"{url}/health") for url in urls))
+            pids.append(members.enter_context(running(command, directory / f"{member}.log")).pid)
+        wait_for("etcd", lambda: all(responds(f"{url}/health") for url in urls))
         yield Server(urls, ["--yardstick=etcd"], pids)
 
 
 @contextmanager
-def yes_server(folder: Path, port: int) -> Iterator[Server]:
-    with running([RELEASE / "yes-server", port], folder / "yes.log") as process:
-        wait_for("yes-server", lambda: answers(f"http://127.0.0.1:{port}/"))
+def yes_server(directory: Path, port: int) -> Iterator[Server]:
+    with running([RELEASE / "yes-server", port], directory / "yes.log") as process:
+        wait_for("yes-server", lambda: responds(f"http://127.0.0.1:{port}/"))
         yield Server([f"http://127.0.0.1:{port}"], ["--yardstick=yes"], [process.pid])

@@ -1,40 +1,40 @@
 #!/usr/bin/env bash
-# Token files at full size: 100,000 tokens from CSV and from PSKC into three nodes while users log in, then a
-# million tokens: memory of each node, and the time from its start until it serves.
+# Measures large token imports. Imports 100,000 tokens each from CSV and PSKC into three nodes while users log in, then
+# fills up to a million tokens and reports each node's memory use and restart time.
 # Needs `cargo build --release -p tessera -p tessera-benches`.
 #
-#   benches/tokens.sh                      as docs/measurements.md has it
-#   FILE=1000 ALL=5000 benches/tokens.sh   a quick look
+#   benches/tokens.sh                      full size, as in docs/measurements.md
+#   FILE=1000 ALL=5000 benches/tokens.sh   a quick run
 set -euo pipefail
 cd "$(dirname "$0")/.."
 bin=${TESSERA_BIN:-target/release/tessera}
 load=${TESSERA_BENCH:-target/release/tessera-bench}
 file=${FILE:-100000}
 all=${ALL:-1000000}
-place=$(mktemp -d)
+work_dir=$(mktemp -d)
 export TESSERA_URL=http://127.0.0.1:7480,http://127.0.0.1:7481,http://127.0.0.1:7482
-export TESSERA_USER=admin TESSERA_PASSWORD=secret XDG_STATE_HOME=$place/home
+export TESSERA_USER=admin TESSERA_PASSWORD=secret XDG_STATE_HOME=$work_dir/home
 
 start() {
-    rm -f "$place/log"
-    "$bin" dev --nodes 3 --no-demo --admin-password secret --data-dir "$place/cluster" --http-port 7480 --cluster-port 7580 \
-        > "$place/log" 2>&1 &
+    rm -f "$work_dir/log"
+    "$bin" dev --nodes 3 --no-demo --admin-password secret --data-dir "$work_dir/cluster" --http-port 7480 --cluster-port 7580 \
+        > "$work_dir/log" 2>&1 &
     dev=$!
-    until grep -qs Ctrl-C "$place/log"; do
-        kill -0 "$dev" || { cat "$place/log"; exit 1; }
+    until grep -qs Ctrl-C "$work_dir/log"; do
+        kill -0 "$dev" || { cat "$work_dir/log"; exit 1; }
         sleep 0.05
     done
 }
 stop() { kill -TERM "$dev"; wait "$dev" || true; }
-trap 'stop; rm -rf "$place"' EXIT
+trap 'stop; rm -rf "$work_dir"' EXIT
 
-python3 - "$place" "$file" "$all" <<'PYTHON'
+python3 - "$work_dir" "$file" "$all" <<'PYTHON'
 import base64, hashlib, sys
-place, file, everything = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
+work_dir, file, everything = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 key = lambda name: hashlib.sha1(name.encode()).digest()
-with open(f"{place}/csv", "w") as out:
+with open(f"{work_dir}/csv", "w") as out:
     out.writelines(f"C{n:07},{key(f'C{n}').hex()},hotp,6\n" for n in range(file))
-with open(f"{place}/pskc", "w") as out:
+with open(f"{work_dir}/pskc", "w") as out:
     out.write('<KeyContainer Version="1.0" xmlns="urn:ietf:params:xml:ns:keyprov:pskc">\n')
     for n in range(file):
         secret = base64.b64encode(key(f"P{n}")).decode()
@@ -43,15 +43,15 @@ with open(f"{place}/pskc", "w") as out:
             f'<ResponseFormat Length="6" Encoding="DECIMAL"/></AlgorithmParameters><Data><Secret><PlainValue>{secret}'
             "</PlainValue></Secret></Data></Key></KeyPackage>\n")
     out.write("</KeyContainer>\n")
-with open(f"{place}/rest", "w") as out:
+with open(f"{work_dir}/rest", "w") as out:
     out.writelines(f"R{n:07},{key(f'R{n}').hex()},hotp,6\n" for n in range(everything - 2 * file))
 PYTHON
 
-seconds() { local begin=$EPOCHREALTIME; "$@" > "$place/out"; tail -1 "$place/out"; python3 -c "print(f'  {$EPOCHREALTIME - $begin:.1f} s')"; }
+seconds() { local begin=$EPOCHREALTIME; "$@" > "$work_dir/out"; tail -1 "$work_dir/out"; python3 -c "print(f'  {$EPOCHREALTIME - $begin:.1f} s')"; }
 
 memory() {
     echo "resident memory of each node $1:"
-    for pid in $(python3 -c "import json; [print(node['pid']) for node in json.load(open('$place/cluster/cluster.json'))['nodes']]"); do
+    for pid in $(python3 -c "import json; [print(node['pid']) for node in json.load(open('$work_dir/cluster/cluster.json'))['nodes']]"); do
         awk '/VmRSS/ {printf "  %.0f MiB\n", $2 / 1024}' "/proc/$pid/status"
     done
 }
@@ -59,21 +59,21 @@ memory() {
 start
 if [ -x "$load" ]; then
     "$load" --url http://127.0.0.1:7480 --url http://127.0.0.1:7481 --url http://127.0.0.1:7482 --admin admin \
-        --admin-password secret --passwd-file "$place/users" --connections 4 --seconds 60 --mode fresh > "$place/logins" 2>&1 &
+        --admin-password secret --passwd-file "$work_dir/users" --connections 4 --seconds 60 --mode fresh > "$work_dir/logins" 2>&1 &
     logins=$!
 fi
-echo "$file tokens from CSV:"; seconds "$bin" token import "$place/csv" --format oathcsv
-echo "$file tokens from PSKC:"; seconds "$bin" token import "$place/pskc" --format pskc
+echo "$file tokens from CSV:"; seconds "$bin" token import "$work_dir/csv" --format oathcsv
+echo "$file tokens from PSKC:"; seconds "$bin" token import "$work_dir/pskc" --format pskc
 if [ -n "${logins:-}" ]; then
     wait "$logins" || true
-    echo "logins meanwhile:"; cat "$place/logins"
+    echo "logins during the imports:"; cat "$work_dir/logins"
 fi
-echo "the rest, $all in all:"; seconds "$bin" token import "$place/rest" --format oathcsv
+echo "remaining tokens, $all in total:"; seconds "$bin" token import "$work_dir/rest" --format oathcsv
 memory "after the import"
 sleep 10
-memory "ten seconds later, when what the import needed is given back"
+memory "ten seconds later, after the import's memory has been released"
 stop
 begin=$EPOCHREALTIME
 start
-python3 -c "print(f'all three nodes start and serve again after {$EPOCHREALTIME - $begin:.1f} s')"
+python3 -c "print(f'all three nodes restarted and were ready after {$EPOCHREALTIME - $begin:.1f} s')"
 memory "after the restart"

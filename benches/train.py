@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Runs three nodes under the load that `deploy/dist/build` optimises the server for.
+"""Run a three-node cluster under the training load for the profile-guided build in `deploy/dist/build`.
 
-Code that never runs here is compiled for size, so besides logins the load has an import, lists, a snapshot and a restart.
-Needs `cargo build --release -p tessera-benches`, or the load generator's path in TESSERA_BENCH.
+Code that never runs here is optimised for size, so the load covers an import, listings, a snapshot and a restart as well as
+logins. Requires `cargo build --release -p tessera-benches`, or the load generator's path in TESSERA_BENCH.
 """
 
 import argparse
@@ -13,14 +13,14 @@ from servers import cluster
 from sizes import LISTS, fill, list_seconds, snapshot
 
 
-def train(program: Path, folder: Path, port: int, tokens: int, seconds: int) -> None:
-    """Each process writes its counters when it ends."""
+def train(program: Path, directory: Path, port: int, tokens: int, seconds: int) -> None:
+    """Run the training load. Each process writes its profile counters on exit."""
     radius = port + 20
-    place = (program, folder, port, 3, f"--radius-port={radius}")
-    with cluster(*place) as nodes:
+    cluster_args = (program, directory, port, 3, f"--radius-port={radius}")
+    with cluster(*cluster_args) as nodes:
         fill(nodes, tokens)
         snapshot(nodes)
-    with cluster(*place) as nodes:
+    with cluster(*cluster_args) as nodes:
         for query in LISTS.values():
             list_seconds(nodes, query)
         nodes.load(64, 2 * seconds)
@@ -32,12 +32,12 @@ def train(program: Path, folder: Path, port: int, tokens: int, seconds: int) -> 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path)
-    parser.add_argument("--port", type=int, default=28700, help="the first of forty")
+    parser.add_argument("--port", type=int, default=28700, help="first port of a range of 40")
     parser.add_argument("--tokens", type=int, default=10_000)
-    parser.add_argument("--seconds", type=int, default=5, help="of each kind of login")
+    parser.add_argument("--seconds", type=int, default=5, help="duration of each kind of login load")
     args = parser.parse_args()
-    with tempfile.TemporaryDirectory() as folder:
-        train(args.program.resolve(), Path(folder), args.port, args.tokens, args.seconds)
+    with tempfile.TemporaryDirectory() as directory:
+        train(args.program.resolve(), Path(directory), args.port, args.tokens, args.seconds)
 
 
 if __name__ == "__main__":

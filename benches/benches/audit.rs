@@ -1,11 +1,11 @@
-//! Cost of a page of the audit trail: a durable node in this process with a trail of a million rows, signed as usual.
+//! Measures audit log queries on one durable in-process node with a million signed rows.
 //!
-//! `cargo bench -p tessera-benches --bench audit`, with `TESSERA_BENCH_ROWS=100000` for a shorter one.
+//! Run `cargo bench -p tessera-benches --bench audit`. Set `TESSERA_BENCH_ROWS=100000` for a shorter log.
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,
     clippy::indexing_slicing,
-    reason = "a benchmark prints its figures and stops at the first surprise"
+    reason = "a benchmark prints its results and panics on any failure"
 )]
 
 use std::time::{Duration, Instant};
@@ -16,12 +16,12 @@ use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::txn::Txn;
 use tessera_node::{Node, testing};
 
-/// Rows per transaction; each transaction is then signed.
-const AT_ONCE: u64 = 1000;
+/// Each transaction is signed after it commits.
+const ROWS_PER_TRANSACTION: u64 = 1000;
 const ROUNDS: usize = 50;
 const USERS: u64 = 50_000;
 
-/// Logins of many users; every fiftieth row is an administrator's call.
+/// Generates a row: a login by one of many users or, every 50th row, an administrator's request.
 fn row(number: u64, at: tessera_core::time::UnixMillis) -> HistoryRow {
     let user = number.wrapping_mul(7919) % USERS;
     let (action, administrator) = match number % 50 {
@@ -49,9 +49,9 @@ async fn fill(node: &Node, rows: u64) {
     let store = node.store();
     for first in (0..rows).step_by(1000) {
         let now = store.now();
-        let history = (first..first + AT_ONCE).map(|number| row(number, now)).collect();
+        let history = (first..first + ROWS_PER_TRANSACTION).map(|number| row(number, now)).collect();
         store.commit(Txn { now, history, ..Txn::default() }).await.unwrap();
-        // The node may have signed them by itself.
+        // The node may already have signed these rows in the background.
         node.seal_audit().await.unwrap();
     }
 }
@@ -60,25 +60,26 @@ fn like(column: Column, pattern: &str) -> Vec<Condition> {
     vec![Condition { column, any_of: vec![Pattern::like(pattern)] }]
 }
 
-/// Median and longest time of a page, as an administrator waits for it: barrier, search, rows with their proofs.
+/// Prints the median and maximum latency of one page, including the read barrier, the search and the row
+/// proofs.
 async fn measure(node: &Node, name: &str, conditions: Vec<Condition>, sort: Column) {
     let mut times = Vec::new();
     let mut total = 0;
     for _ in 0..ROUNDS {
         let query =
             Query { conditions: conditions.clone(), sort, descending: true, take: 15, ..Query::default() };
-        let begin = Instant::now();
+        let start = Instant::now();
         let trail = node.trail().await.unwrap();
         let found = trail.search(query).await.unwrap();
         let rows = trail.rows(found.numbers).await.unwrap();
-        times.push(begin.elapsed());
+        times.push(start.elapsed());
         assert!(rows.iter().all(|row| row.proven));
         total = found.total;
     }
     times.sort_unstable();
     let ms = |time: Duration| format!("{}.{:02} ms", time.as_millis(), time.as_micros() % 1000 / 10);
     println!(
-        "{name:<32} {total:>8} rows match, median {}, longest {}",
+        "{name:<32} {total:>8} rows match, median {}, max {}",
         ms(times[ROUNDS / 2]),
         ms(times[ROUNDS - 1])
     );
@@ -88,17 +89,17 @@ async fn measure(node: &Node, name: &str, conditions: Vec<Condition>, sort: Colu
 async fn main() {
     let rows =
         std::env::var("TESSERA_BENCH_ROWS").ok().and_then(|text| text.parse().ok()).unwrap_or(1_000_000);
-    let folder = tempfile::tempdir().unwrap();
-    let node = Node::start(testing::single(folder.path()).unwrap()).await.unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::start(testing::single(dir.path()).unwrap()).await.unwrap();
     while node.readiness().is_err() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    let begin = Instant::now();
+    let start = Instant::now();
     fill(&node, rows).await;
-    println!("{rows} rows written in {} s", begin.elapsed().as_secs());
-    let begin = Instant::now();
+    println!("{rows} rows written in {} s", start.elapsed().as_secs());
+    let start = Instant::now();
     node.trail().await.unwrap().search(Query::default()).await.unwrap();
-    println!("first search after that: {} ms", begin.elapsed().as_millis());
+    println!("first search after that: {} ms", start.elapsed().as_millis());
     for (name, conditions, sort) in [
         ("newest page", Vec::new(), Column::Number),
         ("user", like(Column::User, "user4711"), Column::Number),

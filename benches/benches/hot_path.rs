@@ -1,8 +1,8 @@
-//! The hot path of a login, piece by piece: opening a seed, the decision for one user, and
-//! applying its transaction to a state of 100,000 tokens.
+//! Measures each step of a login: decrypting a seed, deciding the request, and applying its transaction to a
+//! state with 100,000 tokens.
 //!
 //! `cargo bench -p tessera-benches --features criterion --bench hot_path`.
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a benchmark stops at the first surprise")]
+#![expect(clippy::unwrap_used, clippy::panic, reason = "a benchmark panics on any failure")]
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
@@ -30,7 +30,7 @@ const SEED: &str = "3132333435363738393031323334353637383930";
 const RESOLVER: &str = "useridresolver.PasswdIdResolver.IdResolver.file";
 const TOKENS: u64 = 100_000;
 
-/// A state with tokens, and the other inputs of a decision.
+/// A populated state, plus the other inputs that a decision needs.
 struct Bench {
     state: State,
     keyring: Keyring,
@@ -160,7 +160,8 @@ fn decisions(c: &mut Criterion) {
             BatchSize::SmallInput,
         );
     });
-    // Cost of a checkpoint alongside requests, without its pauses; apply only clones the state.
+    // Measures the background cost of a checkpoint, excluding its pauses. The apply loop only clones the
+    // state.
     let mut group = c.benchmark_group("checkpoint of 100,000 tokens");
     group.sample_size(10);
     group.bench_function("pin", |b| b.iter(|| black_box(bench.state.clone())));

@@ -1,6 +1,7 @@
-//! Cost of policies for one `/validate/check`: all its look-ups, with 1,000 policies in the store.
-//! `cargo bench -p tessera-benches --features criterion --bench policies`. The limit is 20 microseconds.
-#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a benchmark stops at the first surprise")]
+//! Measures all policy look-ups of one `/validate/check` with 1,000 policies. The budget is 20 microseconds.
+//!
+//! Run `cargo bench -p tessera-benches --features criterion --bench policies`.
+#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a benchmark panics on any failure")]
 
 use std::hint::black_box;
 use std::net::{IpAddr, Ipv4Addr};
@@ -22,21 +23,21 @@ use tessera_core::zone::Moment;
 
 const POLICIES: usize = 1000;
 
-/// These policies have no condition that asks a user store.
-struct Nobody;
+/// An empty directory. No policy in this benchmark needs a resolver look-up.
+struct EmptyDirectory;
 
-impl Directory for Nobody {
+impl Directory for EmptyDirectory {
     fn find(&mut self, _: &str, _: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
         Ok(None)
     }
 }
 
-/// Scope, action, user, realm and client of the policy with this number.
-type Rule = fn(usize) -> (&'static str, String, String, String, String);
+/// Returns the scope, action, user, realm and client of the nth policy.
+type PolicyGenerator = fn(usize) -> (&'static str, String, String, String, String);
 
-fn set(rule: Rule) -> PolicySet {
+fn set(generator: PolicyGenerator) -> PolicySet {
     PolicySet::compile((0..POLICIES).map(|n| {
-        let (scope, action, user, realm, client) = rule(n);
+        let (scope, action, user, realm, client) = generator(n);
         let record = PolicyV1 {
             active: "True".into(),
             scope: scope.into(),
@@ -51,7 +52,7 @@ fn set(rule: Rule) -> PolicySet {
 }
 
 /// A bank with a hundred branches, each with ten policies for its own realm.
-fn branches(n: usize) -> (&'static str, String, String, String, String) {
+fn per_realm(n: usize) -> (&'static str, String, String, String, String) {
     let (scope, action) = [
         ("authentication", "otppin=1"),
         ("authentication", "passthru"),
@@ -69,57 +70,57 @@ fn branches(n: usize) -> (&'static str, String, String, String, String) {
 }
 
 /// The worst likely case: every policy covers the same action in the same realm, for one user each.
-fn users(n: usize) -> (&'static str, String, String, String, String) {
+fn per_user(n: usize) -> (&'static str, String, String, String, String) {
     ("authentication", "otppin=1".to_owned(), format!("user{n}"), "branch42".to_owned(), "*".to_owned())
 }
 
-/// As before, with an expression for each policy.
-fn expressions(n: usize) -> (&'static str, String, String, String, String) {
+/// Like [`per_user`], but each policy matches users with a regular expression.
+fn per_regex(n: usize) -> (&'static str, String, String, String, String) {
     let user = format!("[a-z]+\\.name{n}");
     ("authentication", "otppin=1".to_owned(), user, "branch42".to_owned(), "*".to_owned())
 }
 
-/// The look-ups of one login.
+/// Performs the policy look-ups of one login.
 fn validate(set: &PolicySet, subject: &Subject<'_>) -> usize {
     let mut found = 0;
     for text in [&SETREALM, &FORWARD_SERVER, &TOKENTYPE, &SERIAL] {
-        found += usize::from(set.value(text, subject, &mut Nobody).unwrap().is_some());
+        found += usize::from(set.value(text, subject, &mut EmptyDirectory).unwrap().is_some());
     }
-    for switch in [&FORWARD_ON_NO_TOKEN, &PASS_ON_NO_TOKEN] {
-        found += usize::from(set.value(switch, subject, &mut Nobody).unwrap().is_some());
+    for flag in [&FORWARD_ON_NO_TOKEN, &PASS_ON_NO_TOKEN] {
+        found += usize::from(set.value(flag, subject, &mut EmptyDirectory).unwrap().is_some());
     }
-    found += usize::from(set.value(&OTPPIN, subject, &mut Nobody).unwrap().is_some());
+    found += usize::from(set.value(&OTPPIN, subject, &mut EmptyDirectory).unwrap().is_some());
     for present in [&AUTHORIZE, &PASSTHRU, &DETAIL_ON_SUCCESS, &DETAIL_ON_FAIL] {
-        found += usize::from(set.is_set(present.scope, present.name, subject, &mut Nobody).unwrap());
+        found += usize::from(set.is_set(present.scope, present.name, subject, &mut EmptyDirectory).unwrap());
     }
     found
 }
 
 fn policies(c: &mut Criterion) {
-    let who = Identity {
+    let identity = Identity {
         login: "user500",
         realm: Some("branch42"),
         resolver: Some("staff"),
         ..Identity::default()
     };
     let subject = Subject {
-        user: Some(who),
+        user: Some(identity),
         realm: Some("branch42"),
         client: Some(IpAddr::V4(Ipv4Addr::new(10, 2, 3, 4))),
         moment: Some(Moment::of(UnixMillis(1_795_293_000_000))),
     };
     let mut group = c.benchmark_group("look-ups of one login, 1,000 policies");
-    let rules: [(&str, Rule); 3] = [
-        ("ten for each realm", branches),
-        ("one for each user", users),
-        ("one expression each", expressions),
+    let generators: [(&str, PolicyGenerator); 3] = [
+        ("ten for each realm", per_realm),
+        ("one for each user", per_user),
+        ("one expression each", per_regex),
     ];
-    for (name, rule) in rules {
-        let set = set(rule);
+    for (name, generator) in generators {
+        let set = set(generator);
         group.bench_function(name, |b| b.iter(|| validate(black_box(&set), black_box(&subject))));
     }
     group.finish();
-    c.bench_function("compile 1,000 policies", |b| b.iter(|| set(black_box(branches))));
+    c.bench_function("compile 1,000 policies", |b| b.iter(|| set(black_box(per_realm))));
 }
 
 criterion_group!(benches, policies);

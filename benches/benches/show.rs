@@ -1,17 +1,20 @@
-//! Cost of a page of the token list with 100,000 tokens in store: three durable nodes in this process, the leader asked
-//! through its whole web interface.
+//! Measures token list queries against 100,000 tokens, through the full web API of the leader of three
+//! durable in-process nodes.
 //!
-//! `cargo bench -p tessera-benches --bench show`, with `TESSERA_BENCH_TOKENS=1000000` for a larger store. Besides the
-//! time an administrator waits, it reports this process's processor time, which says more on a busy machine.
+//! Run `cargo bench -p tessera-benches --bench show`. Set `TESSERA_BENCH_TOKENS=1000000` for more tokens.
+//! Besides latency, the benchmark reports CPU time, which is more reliable on a busy machine.
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,
     clippy::indexing_slicing,
-    reason = "a benchmark prints its figures and stops at the first surprise"
+    reason = "a benchmark prints its results and panics on any failure"
 )]
 
+#[path = "support/cluster.rs"]
+mod cluster;
+
 use std::fmt::Write as _;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -27,22 +30,19 @@ use tessera_core::record::{Key, Record, TokenV1, UsageV1};
 use tessera_core::state::StateRead as _;
 use tessera_core::txn::{Outcome, Txn};
 use tessera_core::user::{Owner, RealmName, ResolverSpec, Serial, UserId};
-use tessera_node::keys::ClusterKeys;
-use tessera_node::{Node, NodeConfig, tls};
+use tessera_node::Node;
 
-/// As in the server: allocating and freeing memory is part of the cost of a list.
+/// The server's allocator. Allocation is a significant part of a listing's cost.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-const CLUSTER: &str = "6a4f5b0e-2c53-4d2f-9a0d-6f6c1f0d1a02";
 const PASSWORD: &str = "benchmark+only";
 const RESOLVER: &str = "useridresolver.PasswdIdResolver.IdResolver.pwres";
-const NODES: usize = 3;
 const USERS: usize = 50_000;
 const BATCH: usize = 1000;
 const REPEATS: usize = 200;
 
-/// Pages as requested by the web interface and scripts.
+/// Typical queries from the admin UI and from scripts.
 const PAGES: [(&str, &str); 6] = [
     ("by description, text", "filter=spare&page=1&pagesize=50"),
     (
@@ -55,48 +55,9 @@ const PAGES: [(&str, &str); 6] = [
     ("everything, last page", "sortby=CreationDate&page=2000&pagesize=50"),
 ];
 
-fn config(folder: &Path, id: usize, ports: &[u16]) -> NodeConfig {
-    let port = ports[id - 1];
-    let mut text = format!(
-        "[node]\nid = {id}\ndata_dir = \"data-{id}\"\n[cluster]\nid = \"{CLUSTER}\"\nlisten = \"127.0.0.1:{port}\"\n\
-         advertise = \"127.0.0.1:{port}\"\nbootstrap = {first}\nkey_file = \"cluster.key\"\nca_file = \"ca.crt\"\n\
-         certificate_file = \"node{id}.crt\"\nprivate_key_file = \"node{id}.key\"\n[http]\nlisten = \"127.0.0.1:0\"\n\
-         url = \"http://127.0.0.1:{id}\"\nplain = true\n[admin]\nuser = \"admin\"\npassword = \"benchmark only\"\n",
-        first = id == 1,
-    );
-    for (member, port) in (1..).zip(ports) {
-        write!(
-            text,
-            "[[members]]\nid = {member}\ncluster = \"127.0.0.1:{port}\"\nhttp = \"http://127.0.0.1:{member}\"\n"
-        )
-        .unwrap();
-    }
-    NodeConfig::parse(&text, folder, []).unwrap()
-}
-
-async fn start(folder: &Path) -> Vec<Node> {
-    ClusterKeys::generate().unwrap().create(&folder.join("cluster.key")).unwrap();
-    let ca = tls::new_ca(CLUSTER).unwrap();
-    ca.create(&folder.join("ca.crt"), &folder.join("ca.key")).unwrap();
-    let listeners: Vec<_> = (0..NODES).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    let ports: Vec<u16> = listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect();
-    drop(listeners);
-    let mut nodes = Vec::new();
-    for id in 1..=NODES {
-        let names = ["127.0.0.1".to_owned()];
-        let node = tls::new_node(&ca, CLUSTER, u64::try_from(id).unwrap(), &names).unwrap();
-        node.create(&folder.join(format!("node{id}.crt")), &folder.join(format!("node{id}.key"))).unwrap();
-        nodes.push(Node::start(config(folder, id, &ports)).await.unwrap());
-    }
-    while nodes.iter().any(|node| node.readiness().is_err()) {
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    nodes
-}
-
 const PEER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 4711);
 
-/// An administrator at one node.
+/// An administrator session on one node.
 struct Admin {
     router: Routes,
     cookies: String,
@@ -140,52 +101,54 @@ async fn value(reply: Response<Body>) -> Value {
     json["result"]["value"].clone()
 }
 
-/// Users, their realm, and copies of one enrolled token for them.
-async fn fill(folder: &Path, node: &Node, admin: &Admin, tokens: usize) {
+/// Creates the users and their realm, and gives them copies of one enrolled token.
+async fn fill(dir: &Path, node: &Node, admin: &Admin, tokens: usize) {
     let mut passwd = String::new();
     for user in 0..USERS {
         writeln!(passwd, "user{user}:x:{user}:100:User {user},,,,user{user}@example.com:/:/bin/sh").unwrap();
     }
-    let file = folder.join("passwd");
+    let file = dir.join("passwd");
     std::fs::write(&file, passwd).unwrap();
     let parameters = format!("name=pwres&type=passwdresolver&fileName={}", file.display());
     admin.set("/system/setResolver", &parameters).await;
     admin.set("/system/setRealm", &format!("realm=staff&resolvers={RESOLVER}")).await;
     admin.set("/admin/init", "type=hmac&genkey=1&serial=ZERO").await;
     let store = node.store();
-    let model = store.view().record(&Key::Token("ZERO".into())).unwrap().record;
-    let Record::Token(model) = model else { unreachable!("a token stands under its key") };
+    let template = store.view().record(&Key::Token("ZERO".into())).unwrap().record;
+    let Record::Token(template) = template else { unreachable!("a token key always holds a token record") };
     for first in (0..tokens).step_by(BATCH) {
         let numbers = first..(first + BATCH).min(tokens);
-        let writes = numbers.flat_map(|number| records(&model, number)).collect();
+        let writes = numbers.flat_map(|number| records(&template, number)).collect();
         let txn = Txn { now: store.now(), writes, ..Txn::default() };
         assert!(matches!(store.commit(txn).await.unwrap(), Outcome::Committed(_)));
     }
 }
 
-/// A token and its usage. The serials are in no order, so neither are the tokens of a page.
-fn records(model: &TokenV1, number: usize) -> [(Key, Option<Record>); 2] {
-    let mixed = number.wrapping_mul(7919) % 1_000_003;
-    let serial = Serial::from(format!("OATH{mixed:08}"));
+/// Builds a token and its usage record. Serials are scrambled so that a page's tokens are not adjacent in
+/// storage.
+fn records(template: &TokenV1, number: usize) -> [(Key, Option<Record>); 2] {
+    let scrambled = number.wrapping_mul(7919) % 1_000_003;
+    let serial = Serial::from(format!("OATH{scrambled:08}"));
     let token = TokenV1 {
-        description: format!("{} {mixed}", ["key ring", "spare", "phone", "Hardware Key"][number % 4]).into(),
+        description: format!("{} {scrambled}", ["key ring", "spare", "phone", "Hardware Key"][number % 4])
+            .into(),
         owner: (!number.is_multiple_of(5)).then(|| Owner {
             resolver: ResolverSpec::from(RESOLVER),
-            user_id: UserId::from((mixed % USERS).to_string()),
+            user_id: UserId::from((scrambled % USERS).to_string()),
         }),
         realms: if number.is_multiple_of(5) { Vec::new() } else { vec![RealmName::from("staff")] },
         active: !number.is_multiple_of(10),
-        ..model.clone()
+        ..template.clone()
     };
-    let usage = UsageV1 { fail_count: u32::try_from(mixed % 7).unwrap(), ..UsageV1::default() };
+    let usage = UsageV1 { fail_count: u32::try_from(scrambled % 7).unwrap(), ..UsageV1::default() };
     [
         (Key::Token(serial.clone()), Some(Record::Token(Arc::new(token)))),
         (Key::Usage(serial), Some(Record::Usage(Arc::new(usage)))),
     ]
 }
 
-/// Processor time of this process so far. The kernel counts it in hundredths of a second.
-fn processor_time() -> Duration {
+/// Returns this process's CPU time, which the kernel reports in hundredths of a second.
+fn cpu_time() -> Duration {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
     let fields: Vec<&str> = stat.rsplit_once(") ").unwrap().1.split(' ').collect();
     let ticks: u64 = fields[11..13].iter().map(|field| field.parse::<u64>().unwrap()).sum();
@@ -195,36 +158,36 @@ fn processor_time() -> Duration {
 async fn measure(admin: &Admin, name: &str, query: &str) {
     let mut times = Histogram::<u64>::new(3).unwrap();
     let found = admin.show(query).await;
-    let busy = processor_time();
+    let cpu = cpu_time();
     for _ in 0..REPEATS {
-        let begun = Instant::now();
+        let start = Instant::now();
         admin.show(query).await;
-        times.record(u64::try_from(begun.elapsed().as_micros()).unwrap()).unwrap();
+        times.record(u64::try_from(start.elapsed().as_micros()).unwrap()).unwrap();
     }
-    let busy = (processor_time() - busy) / u32::try_from(REPEATS).unwrap();
+    let cpu = (cpu_time() - cpu) / u32::try_from(REPEATS).unwrap();
     println!(
-        "{name:26} {:>6} of {:>6} tokens, p50 {:>6} us, p99 {:>6} us, max {:>6} us, processor {:>6} us",
+        "{name:26} {:>6} of {:>6} tokens, p50 {:>6} us, p99 {:>6} us, max {:>6} us, CPU {:>6} us",
         found["data"].as_array().unwrap().len(),
         found["resultset"]["tokens"],
         times.value_at_quantile(0.5),
         times.value_at_quantile(0.99),
         times.max(),
-        busy.as_micros(),
+        cpu.as_micros(),
     );
 }
 
 fn main() {
-    let wanted = std::env::var("TESSERA_BENCH_TOKENS").ok().and_then(|text| text.parse().ok());
-    let tokens: usize = wanted.unwrap_or(100_000);
+    let requested = std::env::var("TESSERA_BENCH_TOKENS").ok().and_then(|text| text.parse().ok());
+    let tokens: usize = requested.unwrap_or(100_000);
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let folder = tempfile::tempdir().unwrap();
-        let nodes = start(folder.path()).await;
+        let dir = tempfile::tempdir().unwrap();
+        let nodes = cluster::start(dir.path(), "").await;
         let leader = nodes[0].store().status().leader.unwrap();
         let node = &nodes[usize::try_from(leader).unwrap() - 1];
         let api = Api { node: node.clone(), settings: ApiSettings::default() };
         let admin = Admin::login(router(api).unwrap()).await;
-        fill(folder.path(), node, &admin, tokens).await;
-        println!("{tokens} tokens of {USERS} users, {REPEATS} requests each, one after the other");
+        fill(dir.path(), node, &admin, tokens).await;
+        println!("{tokens} tokens of {USERS} users, {REPEATS} requests each, sent sequentially");
         for (name, query) in PAGES {
             measure(&admin, name, query).await;
         }

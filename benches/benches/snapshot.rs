@@ -1,16 +1,17 @@
-//! Cost of a snapshot to concurrent logins: three durable nodes in this process, connected as usual, with a state of a
-//! million tokens.
+//! Measures how a snapshot affects login latency, on three durable in-process nodes with a million tokens.
 //!
-//! `cargo bench -p tessera-benches --bench snapshot`, with `TESSERA_BENCH_TOKENS=100000` for a smaller state.
+//! Run `cargo bench -p tessera-benches --bench snapshot`. Set `TESSERA_BENCH_TOKENS=100000` for a smaller
+//! state.
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,
     clippy::indexing_slicing,
-    reason = "a benchmark prints its figures and stops at the first surprise"
+    reason = "a benchmark prints its results and panics on any failure"
 )]
 
-use std::net::TcpListener;
-use std::path::Path;
+#[path = "support/cluster.rs"]
+mod cluster;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -20,77 +21,27 @@ use tessera_core::decide::login::validate::{Check, CheckSerial};
 use tessera_core::facts::Caller;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
-use tessera_node::keys::ClusterKeys;
-use tessera_node::{Node, NodeConfig, tls};
+use tessera_node::Node;
 use tokio::task::JoinSet;
 
-const CLUSTER: &str = "6a4f5b0e-2c53-4d2f-9a0d-6f6c1f0d1a01";
+/// Disables automatic snapshots, so that only the requested ones run.
+const NO_AUTOMATIC_SNAPSHOTS: &str = "snapshot_transactions = 100000000\nsnapshot_log_mib = 65536";
 /// The seed of RFC 4226 appendix D, and the OTPs of its first counters.
 const SEED: &str = "3132333435363738393031323334353637383930";
 const OTPS: [&str; 8] = ["755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583"];
-const NODES: usize = 3;
-const ENROLLING: u64 = 192;
+const ENROLLMENT_WORKERS: u64 = 192;
 const CLIENTS: u64 = 64;
 const ROUNDS: usize = 4;
-const QUIET: Duration = Duration::from_secs(10);
-
-fn config(folder: &Path, id: usize, http: &[u16], raft: &[u16]) -> NodeConfig {
-    let members: String = (0..NODES)
-        .map(|n| {
-            format!(
-                "[[members]]\nid = {}\ncluster = \"127.0.0.1:{}\"\nhttp = \"http://127.0.0.1:{}\"\n",
-                n + 1,
-                raft[n],
-                http[n]
-            )
-        })
-        .collect();
-    // This run makes only the snapshots it asks for.
-    let text = format!(
-        "[node]\nid = {id}\ndata_dir = \"data-{id}\"\n[cluster]\nid = \"{CLUSTER}\"\nlisten = \"127.0.0.1:{raft}\"\n\
-         advertise = \"127.0.0.1:{raft}\"\nbootstrap = {first}\nkey_file = \"cluster.key\"\nca_file = \"ca.crt\"\n\
-         certificate_file = \"node{id}.crt\"\nprivate_key_file = \"node{id}.key\"\nsnapshot_transactions = 100000000\n\
-         snapshot_log_mib = 65536\n[http]\nlisten = \"127.0.0.1:{http}\"\nurl = \"http://127.0.0.1:{http}\"\nplain = true\n\
-         [admin]\nuser = \"admin\"\npassword = \"benchmark only\"\n{members}",
-        raft = raft[id - 1],
-        http = http[id - 1],
-        first = id == 1,
-    );
-    NodeConfig::parse(&text, folder, []).unwrap()
-}
-
-fn free_ports() -> Vec<u16> {
-    let listeners: Vec<_> = (0..NODES).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect()
-}
-
-async fn start(folder: &Path) -> Vec<Node> {
-    ClusterKeys::generate().unwrap().create(&folder.join("cluster.key")).unwrap();
-    let ca = tls::new_ca(CLUSTER).unwrap();
-    ca.create(&folder.join("ca.crt"), &folder.join("ca.key")).unwrap();
-    let (http, raft) = (free_ports(), free_ports());
-    let mut nodes = Vec::new();
-    for id in 1..=NODES {
-        let names = ["127.0.0.1".to_owned()];
-        let node = tls::new_node(&ca, CLUSTER, u64::try_from(id).unwrap(), &names).unwrap();
-        node.create(&folder.join(format!("node{id}.crt")), &folder.join(format!("node{id}.key"))).unwrap();
-        let config = config(folder, id, &http, &raft);
-        nodes.push(Node::start(config).await.unwrap());
-    }
-    while nodes.iter().any(|node| node.readiness().is_err()) {
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    nodes
-}
+const BASELINE_DURATION: Duration = Duration::from_secs(10);
 
 fn caller(action: &str) -> Caller {
     Caller { action: action.to_owned(), ..Caller::default() }
 }
 
-async fn enrol(nodes: &[Node], tokens: u64) {
+async fn enroll(nodes: &[Node], tokens: u64) {
     let next = Arc::new(AtomicU64::new(0));
     let mut workers = JoinSet::new();
-    for (node, _) in nodes.iter().cycle().zip(0..ENROLLING) {
+    for (node, _) in nodes.iter().cycle().zip(0..ENROLLMENT_WORKERS) {
         let (node, next) = (node.clone(), next.clone());
         workers.spawn(async move {
             loop {
@@ -107,8 +58,8 @@ async fn enrol(nodes: &[Node], tokens: u64) {
             }
         });
     }
-    while let Some(ended) = workers.join_next().await {
-        ended.unwrap();
+    while let Some(result) = workers.join_next().await {
+        result.unwrap();
     }
 }
 
@@ -116,7 +67,7 @@ fn serial(number: u64) -> String {
     format!("B{number:07}")
 }
 
-/// Clients that log in with one fresh OTP after another until stopped. Each has its own tokens.
+/// Clients that keep logging in with fresh OTPs until stopped. Each client has its own tokens.
 struct Load {
     stop: Arc<AtomicBool>,
     workers: JoinSet<Vec<(Instant, Duration)>>,
@@ -130,7 +81,7 @@ impl Load {
         for client in 0..CLIENTS {
             let (nodes, stop) = (nodes.to_vec(), stop.clone());
             workers.spawn(async move {
-                let mut seen = Vec::new();
+                let mut samples = Vec::new();
                 let own = (client..tokens).step_by(usize::try_from(CLIENTS).unwrap());
                 for (number, node) in own.zip(nodes.iter().cycle()) {
                     if stop.load(Ordering::Relaxed) {
@@ -141,12 +92,12 @@ impl Load {
                         pass: Some(SecretText::from(OTPS[round])),
                         ..Check::default()
                     });
-                    let begun = Instant::now();
+                    let start = Instant::now();
                     let verdict = node.run(check, caller("validate/check_s")).await.unwrap().unwrap();
                     assert!(verdict.accepted, "{}", serial(number));
-                    seen.push((begun, begun.elapsed()));
+                    samples.push((start, start.elapsed()));
                 }
-                seen
+                samples
             });
         }
         Self { stop, workers }
@@ -155,14 +106,14 @@ impl Load {
     async fn end(mut self) -> Vec<(Instant, Duration)> {
         self.stop.store(true, Ordering::Relaxed);
         let mut all = Vec::new();
-        while let Some(seen) = self.workers.join_next().await {
-            all.extend(seen.unwrap());
+        while let Some(samples) = self.workers.join_next().await {
+            all.extend(samples.unwrap());
         }
         all
     }
 }
 
-fn line(name: &str, latencies: impl Iterator<Item = Duration>, time: Duration) -> u64 {
+fn print_latencies(name: &str, latencies: impl Iterator<Item = Duration>, time: Duration) -> u64 {
     let mut histogram = Histogram::<u64>::new(3).unwrap();
     for latency in latencies {
         histogram.record(u64::try_from(latency.as_micros()).unwrap().max(1)).unwrap();
@@ -178,40 +129,44 @@ fn line(name: &str, latencies: impl Iterator<Item = Duration>, time: Duration) -
     p99
 }
 
-/// One round: logins for a while, then logins while all nodes make a snapshot. Returns the p99 of both.
+/// Measures logins without a snapshot, then while all nodes take one. Returns both p99 latencies.
 async fn round(nodes: &[Node], tokens: u64, round: usize) -> (u64, u64) {
     let load = Load::start(nodes, tokens, round);
-    let begun = Instant::now();
-    tokio::time::sleep(QUIET).await;
-    let asked = Instant::now();
+    let start = Instant::now();
+    tokio::time::sleep(BASELINE_DURATION).await;
+    let requested_at = Instant::now();
     let before: Vec<u64> = nodes.iter().map(|node| node.store().status().snapshot_index).collect();
     for node in nodes {
         node.store().snapshot().await.unwrap();
     }
-    let made = |(node, before): (&Node, &u64)| node.store().status().snapshot_index > *before;
-    while !nodes.iter().zip(&before).all(made) {
+    let has_new_snapshot = |(node, before): (&Node, &u64)| node.store().status().snapshot_index > *before;
+    while !nodes.iter().zip(&before).all(has_new_snapshot) {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     let done = Instant::now();
-    let seen = load.end().await;
-    let quiet = seen.iter().filter(|(at, time)| *at + *time < asked).map(|(_, time)| *time);
-    let during = seen.iter().filter(|(at, time)| *at < done && *at + *time > asked).map(|(_, time)| *time);
-    (line("without snapshot", quiet, asked - begun), line("while snapshots are made", during, done - asked))
+    let samples = load.end().await;
+    let baseline = samples.iter().filter(|(at, time)| *at + *time < requested_at).map(|(_, time)| *time);
+    let during =
+        samples.iter().filter(|(at, time)| *at < done && *at + *time > requested_at).map(|(_, time)| *time);
+    (
+        print_latencies("without snapshot", baseline, requested_at - start),
+        print_latencies("during snapshots", during, done - requested_at),
+    )
 }
 
 fn main() {
-    let wanted = std::env::var("TESSERA_BENCH_TOKENS").ok().and_then(|text| text.parse().ok());
-    let tokens: u64 = wanted.unwrap_or(1_000_000);
+    let requested = std::env::var("TESSERA_BENCH_TOKENS").ok().and_then(|text| text.parse().ok());
+    let tokens: u64 = requested.unwrap_or(1_000_000);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
-        let folder = tempfile::tempdir().unwrap();
-        let nodes = start(folder.path()).await;
-        let begun = Instant::now();
-        enrol(&nodes, tokens).await;
-        println!("{tokens} tokens enrolled in {} s", begun.elapsed().as_secs());
+        let dir = tempfile::tempdir().unwrap();
+        let nodes = cluster::start(dir.path(), NO_AUTOMATIC_SNAPSHOTS).await;
+        let start = Instant::now();
+        enroll(&nodes, tokens).await;
+        println!("{tokens} tokens enrolled in {} s", start.elapsed().as_secs());
         for number in 0..ROUNDS {
-            let (quiet, during) = round(&nodes, tokens, number).await;
-            println!("ratio of the p99: {}.{:02}", during / quiet, during % quiet * 100 / quiet);
+            let (baseline, during) = round(&nodes, tokens, number).await;
+            println!("p99 ratio: {}.{:02}", during / baseline, during % baseline * 100 / baseline);
         }
         for node in &nodes {
             node.shutdown().await;

@@ -1,1 +1,1 @@
-//! Benchmarks of Tessera: the load generator `tessera-bench` and the micro-benchmarks under `benches/`.
+//! Tessera's benchmarks: the load generator `tessera-bench` and the micro-benchmarks in `benches/`.

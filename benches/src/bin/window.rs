@@ -1,12 +1,12 @@
-//! Searching a window of counters for an OTP that is not there, beside two yardsticks of the same run: OpenSSL's HMAC, and
-//! nothing but the compressions that the window needs.
+//! Measures a failed OTP search over a counter window against two baselines: OpenSSL's HMAC, and the bare
+//! hash compressions that the window requires.
 //!
-//! `cargo run --release -p tessera-benches --bin window`; needs the program `openssl`.
+//! Run `cargo run --release -p tessera-benches --bin window`. Requires `openssl` on the `PATH`.
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,
     clippy::float_arithmetic,
-    reason = "a benchmark stops at the first surprise, and prints ratios"
+    reason = "a benchmark prints ratios and panics on any failure"
 )]
 
 use std::hint::black_box;
@@ -19,31 +19,32 @@ use tessera_core::algo::hotp::Hotp;
 const ROUNDS: usize = 151;
 const COUNTERS_IN_A_ROUND: u32 = 10_000;
 
-/// Microseconds for a window, in one round.
+/// Times one round, and returns microseconds per window.
 fn time(window: u32, work: impl Fn()) -> f64 {
-    let times = COUNTERS_IN_A_ROUND / window;
-    let begin = Instant::now();
-    (0..times).for_each(|_| work());
-    begin.elapsed().as_secs_f64() * 1e6 / f64::from(times)
+    let iterations = COUNTERS_IN_A_ROUND / window;
+    let start = Instant::now();
+    (0..iterations).for_each(|_| work());
+    start.elapsed().as_secs_f64() * 1e6 / f64::from(iterations)
 }
 
-/// Microseconds of both in the round with the median ratio. They take turns, so that a busy host slows both alike.
-fn in_turns(window: u32, one: impl Fn(), other: impl Fn()) -> (f64, f64) {
+/// Times both functions in alternation, so that a busy host slows them equally. Returns the microseconds of
+/// the round with the median ratio.
+fn time_interleaved(window: u32, one: impl Fn(), other: impl Fn()) -> (f64, f64) {
     let mut rounds: Vec<_> = (0..ROUNDS).map(|_| (time(window, &one), time(window, &other))).collect();
     rounds.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
     *rounds.get(ROUNDS / 2).unwrap()
 }
 
-/// Microseconds for OpenSSL's HMAC of eight bytes, with the key absorbed before.
+/// Returns the microseconds that OpenSSL needs for an HMAC of eight bytes, excluding key setup.
 fn openssl(hash: &str) -> f64 {
     let arguments = ["speed", "-mr", "-seconds", "1", "-bytes", "8", "-hmac", hash];
-    let said = String::from_utf8(Command::new("openssl").args(arguments).output().unwrap().stdout).unwrap();
-    let result = said.lines().find(|line| line.starts_with("+F:")).unwrap();
+    let output = String::from_utf8(Command::new("openssl").args(arguments).output().unwrap().stdout).unwrap();
+    let result = output.lines().find(|line| line.starts_with("+F:")).unwrap();
     let bytes_per_second: f64 = result.rsplit(':').next().unwrap().parse().unwrap();
     8e6 / bytes_per_second
 }
 
-/// Two compressions for the key and two for each counter. None waits for another, so that nothing can be faster.
+/// Runs two compressions for the key and two per counter. They are independent, so this is a lower bound.
 fn compressions(hash: HashAlgorithm, window: u32) {
     for _ in 0..2 + 2 * window {
         match hash {
@@ -59,18 +60,18 @@ fn compressions(hash: HashAlgorithm, window: u32) {
 }
 
 fn main() {
-    println!("| hash | counters | Tessera | OpenSSL | compressions alone | Tessera to the better one |");
+    println!("| hash | counters | Tessera | OpenSSL | compressions only | Tessera / best baseline |");
     for (name, hash) in
         [("sha1", HashAlgorithm::Sha1), ("sha256", HashAlgorithm::Sha256), ("sha512", HashAlgorithm::Sha512)]
     {
-        let one_of_theirs = openssl(name);
+        let openssl_per_hmac = openssl(name);
         for window in [10, 100, 1000] {
             let search = || {
                 let hotp = Hotp::new(black_box(b"12345678901234567890"), hash, 6).unwrap();
                 assert_eq!(hotp.find(black_box("000000"), 0..window.into()), None);
             };
-            let (ours, bare) = in_turns(window, search, || compressions(hash, window));
-            let theirs = one_of_theirs * f64::from(window);
+            let (ours, bare) = time_interleaved(window, search, || compressions(hash, window));
+            let theirs = openssl_per_hmac * f64::from(window);
             let ratio = ours / theirs.min(bare);
             println!("| {name} | {window} | {ours:.2} µs | {theirs:.2} µs | {bare:.2} µs | {ratio:.2} |");
         }

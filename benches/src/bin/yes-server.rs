@@ -1,4 +1,4 @@
-//! `yes-server PORT`: says yes to every request on 127.0.0.1. The yardstick for what HTTP alone costs.
+//! `yes-server PORT` accepts every request on 127.0.0.1. It is the baseline for the cost of HTTP alone.
 
 use anyhow::Context as _;
 use bytes::Bytes;

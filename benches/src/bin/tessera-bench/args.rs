@@ -1,4 +1,4 @@
-//! Command line.
+//! Command-line arguments.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -6,16 +6,16 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use clap::{Parser, ValueEnum};
 
-/// What is sent.
+/// The kind of OTP to send.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Mode {
-    /// The next OTP of a token; must be accepted.
+    /// A token's next OTP, which must be accepted.
     Fresh,
-    /// An OTP that is not in the window; must be refused.
+    /// An OTP outside the look-ahead window, which must be rejected.
     Wrong,
-    /// Every OTP twice, the second time at another node; must be accepted, then refused.
+    /// Every OTP twice, the second time to another node; must be accepted, then rejected.
     Replay,
-    /// Eight fresh OTPs, a wrong one, a replay.
+    /// A cycle of eight fresh OTPs, one wrong OTP and one replay.
     Mixed,
 }
 
@@ -33,92 +33,92 @@ impl Mode {
 /// How clients choose a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Spread {
-    /// A client changes node with each request.
+    /// Switch to the next node after each request.
     Request,
-    /// A client stays with one node as long as it answers.
+    /// Stay with one node as long as it responds.
     Client,
 }
 
-/// Other servers to measure against. Nothing is enrolled there.
+/// A baseline server to compare with. No tokens are enrolled on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Yardstick {
-    /// Members of etcd: each login is a put of 256 bytes instead.
+pub(crate) enum Baseline {
+    /// etcd members; each login is replaced with a 256-byte put.
     Etcd,
-    /// `yes-server`, which accepts every login without looking at it.
+    /// `yes-server`, which accepts every request without checking it.
     Yes,
 }
 
-/// Load generator for /validate/check of a running server or cluster.
+/// Generate /validate/check load against a running server or cluster.
 #[derive(Debug, Parser)]
 #[command(name = "tessera-bench", version)]
 pub(crate) struct Args {
-    /// Base URL of a node; repeat it for a cluster.
+    /// Base URL of a node; repeat for each node of a cluster.
     #[arg(long = "url", required = true, value_name = "URL")]
     pub(crate) urls: Vec<String>,
-    /// Log in by RADIUS at this address; one for each --url.
+    /// Send logins over RADIUS to this address; give one per --url.
     #[arg(long, value_name = "IP:PORT")]
     pub(crate) radius: Vec<SocketAddr>,
-    /// The URLs are those of this kind of server.
+    /// Measure a baseline server of this kind at the URLs instead.
     #[arg(long, value_enum, conflicts_with_all = ["radius", "mode", "cleanup"])]
-    pub(crate) yardstick: Option<Yardstick>,
-    /// Administrator who enrols the tokens.
+    pub(crate) yardstick: Option<Baseline>,
+    /// Administrator account used to enroll the tokens.
     #[arg(long, value_name = "NAME", default_value = "admin")]
     pub(crate) admin: String,
     /// Password of the administrator.
     #[arg(long, env = "TESSERA_ADMIN_PASSWORD", hide_env_values = true, value_name = "PASSWORD")]
     #[arg(required_unless_present = "yardstick")]
     pub(crate) admin_password: Option<Password>,
-    /// Clients, each with one open request; every client holds a connection to every node.
+    /// Number of concurrent clients; each has one request in flight and a connection to every node.
     #[arg(long, default_value_t = 64)]
     pub(crate) connections: usize,
-    /// Measured time.
+    /// Duration of the measurement, in seconds.
     #[arg(long, default_value_t = 10)]
     pub(crate) seconds: u64,
-    /// Time before the measured time, in seconds.
+    /// Warm-up time before the measurement, in seconds.
     #[arg(long, default_value_t = 1)]
     pub(crate) warmup: u64,
-    /// What is sent.
+    /// The kind of OTP to send.
     #[arg(long, value_enum, default_value_t = Mode::Fresh)]
     pub(crate) mode: Mode,
-    /// Users, each with one HOTP token; at least one per client.
+    /// Number of users, each with one HOTP token; at least one per client.
     #[arg(long, default_value_t = 256)]
     pub(crate) users: usize,
     /// How clients choose a node.
     #[arg(long, value_enum, default_value_t = Spread::Request)]
     pub(crate) spread: Spread,
-    /// Open loop: requests per second over all clients.
+    /// Run open-loop at this many requests per second across all clients.
     #[arg(long, value_name = "R")]
     pub(crate) rate: Option<u32>,
-    /// Count latency from the moment a request was due, so that a stalled server cannot hide its stall.
+    /// Measure latency from each request's scheduled time, to avoid coordinated omission.
     #[arg(long, requires = "rate")]
     pub(crate) latency_from_due: bool,
     /// Print one JSON object instead of the table.
     #[arg(long)]
     pub(crate) json: bool,
-    /// Time limit of a request, in seconds.
+    /// Request timeout, in seconds.
     #[arg(long, default_value_t = 10)]
     pub(crate) timeout: u64,
-    /// Beginning of the serial numbers.
+    /// Prefix for token serial numbers.
     #[arg(long, default_value = "BENCH")]
     pub(crate) serial_prefix: String,
-    /// User file to write; every server must be able to read it at this path.
+    /// Where to write the user file; every server must be able to read it at this path.
     #[arg(long, value_name = "PATH")]
     pub(crate) passwd_file: Option<PathBuf>,
     /// Remove tokens, realm, resolver and user file afterwards.
     #[arg(long)]
     pub(crate) cleanup: bool,
-    /// Trust these certification authorities (PEM file).
+    /// Trust the CA certificates in this PEM file.
     #[arg(long, value_name = "FILE")]
     pub(crate) ca: Option<PathBuf>,
-    /// Accept every server certificate.
+    /// Do not verify server certificates.
     #[arg(long)]
     pub(crate) insecure: bool,
-    /// Threads of the load generator; one drives tens of thousands of requests per second.
+    /// Number of threads; one can drive tens of thousands of requests per second.
     #[arg(long, default_value_t = 1)]
     pub(crate) threads: usize,
 }
 
-/// A password that `Debug` does not show.
+/// A password that `Debug` redacts.
 #[derive(Clone)]
 pub(crate) struct Password(pub(crate) String);
 
@@ -135,19 +135,19 @@ impl From<String> for Password {
 }
 
 impl Args {
-    /// Checks what the parser cannot.
+    /// Validates the constraints that clap cannot express.
     pub(crate) fn check(&self) -> anyhow::Result<()> {
         ensure!(self.connections > 0, "--connections must be at least 1");
         ensure!(
             self.radius.is_empty() || self.radius.len() == self.urls.len(),
-            "one --radius is needed for each --url"
+            "--radius must be given once for each --url"
         );
         ensure!(self.seconds > 0, "--seconds must be at least 1");
         ensure!(self.timeout > 0, "--timeout must be at least 1");
         ensure!(self.rate != Some(0), "--rate must be at least 1");
         ensure!(
             self.users >= self.connections,
-            "--users must be at least --connections: no two clients may use one token"
+            "--users must be at least --connections, because clients cannot share a token"
         );
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Puts at members of etcd, by the gRPC call `etcdserverpb.KV/Put`: the yardstick for one replicated write.
+//! A client for etcd's gRPC call `etcdserverpb.KV/Put`, the baseline for one replicated write.
 
 use std::time::Duration;
 
@@ -12,9 +12,9 @@ use tonic_prost::ProstCodec;
 use crate::plan::Outcome;
 use crate::verdict::Verdict;
 
-/// Clients share this many connections to each member, as etcd's own do.
+/// Connections per member, shared by all clients as in etcd's own benchmark.
 const CONNECTIONS: usize = 8;
-/// About what a login writes.
+/// Roughly the number of bytes that a login writes.
 const VALUE_BYTES: usize = 256;
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -25,24 +25,24 @@ struct Put {
     value: Vec<u8>,
 }
 
-/// A connection to a member.
+/// A connection to an etcd member.
 #[derive(Clone)]
 pub(crate) struct Member(Grpc<Channel>);
 
-/// Several sets of connections, each with one to every member.
+/// Opens [`CONNECTIONS`] sets of connections, each with one connection per member.
 pub(crate) async fn connect(urls: &[String]) -> anyhow::Result<Vec<Vec<Member>>> {
     let mut sets = vec![Vec::new(); CONNECTIONS];
     for set in &mut sets {
         for url in urls {
             let channel = Endpoint::from_shared(url.clone())?.connect().await;
-            set.push(Member(Grpc::new(channel.with_context(|| format!("cannot connect to {url}"))?)));
+            set.push(Member(Grpc::new(channel.with_context(|| format!("failed to connect to {url}"))?)));
         }
     }
     Ok(sets)
 }
 
 impl Member {
-    /// A put that has succeeded counts as an accepted login.
+    /// Writes one key. A successful put counts as an accepted login.
     pub(crate) async fn put(&mut self, key: String, limit: Duration) -> Outcome {
         if self.0.ready().await.is_err() {
             return Outcome::Unsent;

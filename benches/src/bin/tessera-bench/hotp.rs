@@ -7,17 +7,18 @@ use sha1::Sha1;
 pub(crate) const SEED_BYTES: usize = 20;
 const MODULUS: u32 = 1_000_000;
 
-/// A seed with its HMAC key schedule done.
+/// A seed with a precomputed HMAC key schedule.
 #[derive(Clone)]
 pub(crate) struct Hotp(Hmac<Sha1>);
 
 impl Hotp {
-    /// Prepares a seed; every length is a valid HMAC key, so `None` does not happen.
+    /// Precomputes the key schedule. Never returns `None` in practice, because HMAC accepts keys of any
+    /// length.
     pub(crate) fn new(seed: &[u8]) -> Option<Self> {
         Hmac::<Sha1>::new_from_slice(seed).ok().map(Self)
     }
 
-    /// The six-digit OTP of a counter as a number (RFC 4226 section 5.3).
+    /// Computes the six-digit OTP for a counter, as a number (RFC 4226 section 5.3).
     pub(crate) fn number(&self, counter: u64) -> u32 {
         let mut mac = self.0.clone();
         mac.update(&counter.to_be_bytes());
@@ -30,14 +31,14 @@ impl Hotp {
         (u32::from_be_bytes(bytes) & 0x7fff_ffff) % MODULUS
     }
 
-    /// The six-digit OTP of a counter.
+    /// Computes the six-digit OTP for a counter, as a string.
     #[cfg(test)]
     pub(crate) fn otp(&self, counter: u64) -> String {
         digits(self.number(counter))
     }
 }
 
-/// An OTP number with its leading zeros.
+/// Formats an OTP with leading zeros.
 pub(crate) fn digits(number: u32) -> String {
     format!("{:06}", number % MODULUS)
 }
@@ -48,7 +49,7 @@ mod tests {
 
     /// RFC 4226 appendix D.
     #[test]
-    fn the_values_of_the_rfc_are_computed() {
+    fn matches_the_rfc_test_vectors() {
         let hotp = Hotp::new(b"12345678901234567890").unwrap();
         let expected = [
             "755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583", "399871",

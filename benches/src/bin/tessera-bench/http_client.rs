@@ -1,4 +1,5 @@
-//! One HTTP/1.1 connection, directly on hyper: a load generator must not need the cores it measures.
+//! A minimal HTTP/1.1 client on plain hyper, so that the load generator leaves the CPU to the servers it
+//! measures.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +24,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 const REPLY_BYTES_MAX: usize = 1024 * 1024;
 const FORM: &str = "application/x-www-form-urlencoded";
 
-/// A node.
+/// A node's address and TLS settings.
 pub(crate) struct Target {
     pub(crate) url: String,
     host: String,
@@ -36,16 +37,16 @@ pub(crate) struct Target {
 
 impl Target {
     pub(crate) fn parse(url: &str, tls: &rustls::ClientConfig) -> anyhow::Result<Self> {
-        let uri: Uri = url.parse().with_context(|| format!("{url} is not a URL"))?;
+        let uri: Uri = url.parse().with_context(|| format!("invalid URL {url}"))?;
         let authority = uri.authority().with_context(|| format!("{url} has no host"))?;
         let host = authority.host().trim_start_matches('[').trim_end_matches(']').to_owned();
         let (port, tls) = match uri.scheme_str() {
             Some("http") => (80, None),
             Some("https") => {
-                let name = ServerName::try_from(host.clone()).context("not a host name")?;
+                let name = ServerName::try_from(host.clone()).context("invalid host name in --url")?;
                 (443, Some((TlsConnector::from(Arc::new(tls.clone())), name)))
             }
-            _ => bail!("{url} is neither http nor https"),
+            _ => bail!("invalid URL {url}: the scheme must be http or https"),
         };
         Ok(Self {
             url: url.to_owned(),
@@ -72,7 +73,7 @@ where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let (sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    // The waiting request learns of a connection failure.
+    // Connection errors surface through the pending request.
     tokio::spawn(connection);
     Ok(sender)
 }
@@ -82,7 +83,7 @@ where
 pub(crate) struct Connection(Option<SendRequest<Full<Bytes>>>);
 
 impl Connection {
-    /// Sends a check and waits for the verdict.
+    /// Sends a check and waits for its result.
     pub(crate) async fn check(&mut self, target: &Target, body: String, limit: Duration) -> Outcome {
         let Some(sender) = self.ready(target).await else { return Outcome::Unsent };
         let request = Request::post(target.path.as_str())
@@ -92,7 +93,7 @@ impl Connection {
         let Ok(request) = request else { return Outcome::Unsent };
         let outcome = timeout(limit, exchange(sender, request)).await.unwrap_or(None);
         if outcome.is_none() {
-            // A late reply on this connection would be taken for the next request's.
+            // Drop the connection: a late reply would be mistaken for the reply to the next request.
             self.0 = None;
         }
         outcome.unwrap_or(Outcome::Unknown)
@@ -110,7 +111,7 @@ impl Connection {
     }
 }
 
-/// `None` if the connection cannot be used any more.
+/// Sends one request. Returns `None` if the connection is no longer usable.
 async fn exchange(sender: &mut SendRequest<Full<Bytes>>, request: Request<Full<Bytes>>) -> Option<Outcome> {
     let response = sender.send_request(request).await.ok()?;
     let status = response.status();

@@ -1,9 +1,10 @@
-//! `tessera-bench`: a load generator for `/validate/check` of a running server or cluster.
+//! `tessera-bench`: a load generator for `/validate/check` on a running server or cluster.
 //!
-//! It enrols its own HOTP tokens through the web API, computes the OTPs itself and counts a reply as good only if it is
-//! HTTP 200 with the verdict the OTP deserves. Exit status: 0 all verdicts right, 2 some verdict wrong, 1 it could
-//! not be run. `benches/README.md` is the manual. Reading order: `plan.rs` (which OTP is sent and what must come
-//! back), `worker.rs` (the loop of one client), `stats.rs`.
+//! It enrolls its own HOTP tokens through the web API, computes the OTPs itself, and counts a reply as good
+//! only if it is HTTP 200 with the expected verdict. See `benches/README.md` for usage and exit codes.
+//!
+//! Start with `plan.rs` (which OTP to send and what to expect), then `worker.rs` (one client's loop) and
+//! `stats.rs`.
 
 #![forbid(unsafe_code)]
 
@@ -30,18 +31,18 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use crate::args::{Args, Yardstick};
+use crate::args::{Args, Baseline};
 use crate::plan::Plan;
 use crate::report::Report;
 use crate::setup::Prepared;
 use crate::stats::{GapMeter, Stats};
-use crate::worker::{Clock, Worker};
+use crate::worker::{Schedule, Worker};
 
 fn main() -> ExitCode {
     let args = match Args::try_parse() {
         Ok(args) => args,
         Err(message) => {
-            // Status 2, which clap would use, means wrong verdicts here.
+            // Avoid clap's exit status 2, which this program uses for unexpected verdicts.
             let failed = message.use_stderr();
             return if message.print().is_ok() && !failed { ExitCode::SUCCESS } else { ExitCode::from(1) };
         }
@@ -51,7 +52,7 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::from(2),
         Err(error) => {
-            report::complain(&format!("tessera-bench: {error:#}"));
+            report::print_error(&format!("tessera-bench: {error:#}"));
             ExitCode::from(1)
         }
     }
@@ -59,14 +60,16 @@ fn main() -> ExitCode {
 
 fn runtime(threads: usize) -> anyhow::Result<Runtime> {
     let mut builder = if threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
-    builder.worker_threads(threads.max(1)).enable_all().build().context("cannot start the runtime")
+    builder.worker_threads(threads.max(1)).enable_all().build().context("failed to start the runtime")
 }
 
-/// Returns whether all verdicts were right.
+/// Runs the benchmark. Returns true if all verdicts were as expected.
 async fn run(args: &Args) -> anyhow::Result<bool> {
     args.check()?;
     let ca_pem = match &args.ca {
-        Some(path) => Some(std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?),
+        Some(path) => {
+            Some(std::fs::read(path).with_context(|| format!("failed to read {}", path.display()))?)
+        }
         None => None,
     };
     let tls = tessera_client::tls_config(ca_pem.as_deref(), args.insecure)?;
@@ -76,54 +79,57 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         .map(|url| http_client::Target::parse(url, &tls))
         .collect::<anyhow::Result<Vec<_>>>()?;
     if args.yardstick.is_some() {
-        return drive(args, targets.into(), setup::imagine(args)?, &Secret::new("")).await;
+        return run_clients(args, targets.into(), setup::dummy_tokens(args)?, &Secret::new("")).await;
     }
     let admin = setup::connect(args, ca_pem.as_deref()).await?;
     let prepared = setup::prepare(args, &admin).await?;
     let secret = match args.radius.first() {
-        Some(node) => radius_client::register(&admin, *node).await.context("cannot add the RADIUS client")?,
+        Some(node) => {
+            radius_client::register(&admin, *node).await.context("failed to add the RADIUS client")?
+        }
         None => Secret::new(""),
     };
-    let were_right = drive(args, targets.into(), prepared, &secret).await?;
+    let all_expected = run_clients(args, targets.into(), prepared, &secret).await?;
     if !args.radius.is_empty() {
-        admin.remove_radius_client(radius_client::GATEWAY).await?;
+        admin.remove_radius_client(radius_client::CLIENT_NAME).await?;
     }
     if args.cleanup {
         setup::clean_up(args, &admin).await?;
     }
-    Ok(were_right)
+    Ok(all_expected)
 }
 
-/// Runs all clients for the warm-up and the measured time, and prints the result. Returns whether all verdicts were right.
-async fn drive(
+/// Runs all clients through the warm-up and the measurement, and prints the report. Returns true if all
+/// verdicts were as expected.
+async fn run_clients(
     args: &Args,
     targets: Arc<[http_client::Target]>,
-    Prepared { tokens, window, enrolment }: Prepared,
+    Prepared { tokens, window, enrollment }: Prepared,
     secret: &Secret,
 ) -> anyhow::Result<bool> {
     let members = match args.yardstick {
-        Some(Yardstick::Etcd) => etcd_client::connect(&args.urls).await?,
-        Some(Yardstick::Yes) | None => Vec::new(),
+        Some(Baseline::Etcd) => etcd_client::connect(&args.urls).await?,
+        Some(Baseline::Yes) | None => Vec::new(),
     };
-    let first = Instant::now();
-    let begin = first.checked_add(Duration::from_secs(args.warmup)).context("--warmup is too long")?;
-    let end = begin.checked_add(Duration::from_secs(args.seconds)).context("--seconds is too long")?;
-    let clock = Clock { first, begin, end };
+    let warmup_start = Instant::now();
+    let start = warmup_start.checked_add(Duration::from_secs(args.warmup)).context("--warmup is too long")?;
+    let end = start.checked_add(Duration::from_secs(args.seconds)).context("--seconds is too long")?;
+    let schedule = Schedule { warmup_start, start, end };
     let gap = Arc::new(GapMeter::default());
     let mut workers = JoinSet::new();
-    for (index, tokens) in plan::deal(tokens, args.connections).into_iter().enumerate() {
+    for (index, tokens) in plan::distribute(tokens, args.connections).into_iter().enumerate() {
         let plan = Plan::new(args.mode, tokens, window, u64::try_from(index)?);
         let mut worker = Worker::new(index, args, Arc::clone(&targets), plan, Arc::clone(&gap));
         for node in &args.radius {
-            worker.lines.push(radius_client::Line::open(*node, secret).await?);
+            worker.radius_sockets.push(radius_client::RadiusSocket::open(*node, secret).await?);
         }
         worker.members = members.iter().cycle().nth(index).cloned().unwrap_or_default();
-        workers.spawn(worker.run(clock));
+        workers.spawn(worker.run(schedule));
     }
     let mut total = Stats::new(targets.len())?;
     while let Some(stats) = workers.join_next().await {
         total.merge(&stats.context("a client task failed")??)?;
     }
-    Report::new(args, &total, gap.finish(Duration::from_secs(args.seconds)), enrolment).print(args.json)?;
+    Report::new(args, &total, gap.finish(Duration::from_secs(args.seconds)), enrollment).print(args.json)?;
     Ok(total.unexpected == 0)
 }

@@ -1,22 +1,22 @@
-//! Which OTP a client sends next and what must come back. No I/O and no clock here.
+//! Decides which OTP a client sends next and which verdict to expect. This module has no I/O and no clock.
 //!
-//! When the fate of a request is unknown (broken connection, timeout, 503) its OTP may or may not have been used. The
-//! next request of that token sends the same OTP again and takes either verdict: afterwards it has been used
-//! for certain. So lost replies never push a token out of the server's look-ahead window, and never count as wrong
-//! verdicts.
+//! After a request with an unknown outcome (lost connection, timeout, 503), its OTP may or may not have been
+//! consumed. The token's next request resends that OTP and accepts either verdict, after which the OTP is
+//! known to be consumed. Lost replies therefore never push a token out of the server's look-ahead window, and
+//! never count as unexpected verdicts.
 
 use crate::args::Mode;
 use crate::hotp::{Hotp, digits};
 use crate::verdict::Verdict;
 
-/// A token of the load generator.
+/// The client-side state of one enrolled token.
 pub(crate) struct BenchToken {
     pub(crate) login: String,
     hotp: Hotp,
     next_counter: u64,
-    /// The OTP of `next_counter` was sent, but its fate is unknown.
+    /// The OTP for `next_counter` was sent, but the outcome is unknown.
     unsettled: bool,
-    /// OTPs around the counter for which it was computed.
+    /// A cache of the OTPs in the window, with the counter it was computed for.
     window: Option<(u64, Vec<u32>)>,
 }
 
@@ -25,14 +25,15 @@ impl BenchToken {
         Self { login, hotp, next_counter: 0, unsettled: false, window: None }
     }
 
-    /// Whether the token has this OTP again within the window, by chance. The server then rightly accepts it once more.
-    fn has_again(&self, otp: &str, look_ahead: u64) -> bool {
+    /// Returns true if this OTP happens to recur within the window, in which case the server correctly
+    /// accepts it again.
+    fn recurs_in_window(&self, otp: &str, look_ahead: u64) -> bool {
         let mut ahead = self.next_counter..=self.next_counter.saturating_add(look_ahead);
         otp.parse().is_ok_and(|number: u32| ahead.any(|counter| self.hotp.number(counter) == number))
     }
 
-    /// An OTP that matches no counter in or just after the window.
-    fn wrong(&mut self, random: u64, look_ahead: u64) -> u32 {
+    /// Returns an OTP that matches no counter in or just after the window.
+    fn wrong_otp(&mut self, random: u64, look_ahead: u64) -> u32 {
         let counter = self.next_counter;
         if self.window.as_ref().is_none_or(|(at, _)| *at != counter) {
             let range = counter.saturating_sub(1)..=counter.saturating_add(look_ahead);
@@ -49,11 +50,11 @@ impl BenchToken {
     }
 }
 
-/// What a request is for.
+/// The purpose of a request, which determines the expected verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum RequestKind {
     Fresh,
-    /// The same OTP again, because the fate of its first request is unknown.
+    /// A resend of an OTP whose first outcome is unknown.
     Settle,
     Wrong,
     Replay,
@@ -62,22 +63,22 @@ pub(crate) enum Kind {
 /// A request to be sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Step {
-    pub(crate) kind: Kind,
+    pub(crate) kind: RequestKind,
     token: usize,
     pub(crate) otp: String,
 }
 
-/// What became of a request.
+/// The outcome of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
     Verdict(Verdict),
-    /// It was certainly not sent.
+    /// The request was definitely not sent.
     Unsent,
-    /// It may have been carried out.
+    /// The request may have been processed.
     Unknown,
 }
 
-/// How a request is counted.
+/// The statistics bucket for a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Count {
     Good,
@@ -86,98 +87,104 @@ pub(crate) enum Count {
     Error,
 }
 
-/// The requests of one client; no other client uses its tokens.
+/// The request sequence of one client. No other client uses its tokens.
 pub(crate) struct Plan {
     mode: Mode,
     tokens: Vec<BenchToken>,
     look_ahead: u64,
-    turn: usize,
+    next_token: usize,
     position: u32,
-    /// Token and OTP whose replay is due (`replay`) or possible (`mixed`).
+    /// The last accepted token and OTP, available for a replay.
     accepted: Option<(usize, String)>,
     random: u64,
 }
 
 impl Plan {
     pub(crate) fn new(mode: Mode, tokens: Vec<BenchToken>, look_ahead: u64, seed: u64) -> Self {
-        // Any non-zero start will do for xorshift.
+        // Xorshift needs a non-zero state.
         let random = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
-        Self { mode, tokens, look_ahead, turn: 0, position: 0, accepted: None, random }
+        Self { mode, tokens, look_ahead, next_token: 0, position: 0, accepted: None, random }
     }
 
-    /// The next request, `None` if there are no tokens.
+    /// Returns the next request, or `None` if there are no tokens.
     pub(crate) fn next(&mut self) -> Option<Step> {
-        let wanted = self.wanted();
-        if wanted == Kind::Replay
+        let next_kind = self.next_kind();
+        if next_kind == RequestKind::Replay
             && let Some((token, otp)) = self.accepted.clone()
-            && self.tokens.get(token).is_some_and(|token| !token.has_again(&otp, self.look_ahead))
+            && self.tokens.get(token).is_some_and(|token| !token.recurs_in_window(&otp, self.look_ahead))
         {
-            return Some(Step { kind: Kind::Replay, token, otp });
+            return Some(Step { kind: RequestKind::Replay, token, otp });
         }
-        let index = self.turn % self.tokens.len().max(1);
-        self.turn = self.turn.wrapping_add(1);
+        let index = self.next_token % self.tokens.len().max(1);
+        self.next_token = self.next_token.wrapping_add(1);
         let (random, look_ahead) = (self.random(), self.look_ahead);
         let token = self.tokens.get_mut(index)?;
-        let (kind, number) = match wanted {
-            _ if token.unsettled => (Kind::Settle, token.hotp.number(token.next_counter)),
-            Kind::Wrong => (Kind::Wrong, token.wrong(random, look_ahead)),
-            Kind::Fresh | Kind::Replay | Kind::Settle => (Kind::Fresh, token.hotp.number(token.next_counter)),
+        let (kind, number) = match next_kind {
+            _ if token.unsettled => (RequestKind::Settle, token.hotp.number(token.next_counter)),
+            RequestKind::Wrong => (RequestKind::Wrong, token.wrong_otp(random, look_ahead)),
+            RequestKind::Fresh | RequestKind::Replay | RequestKind::Settle => {
+                (RequestKind::Fresh, token.hotp.number(token.next_counter))
+            }
         };
         Some(Step { kind, token: index, otp: digits(number) })
     }
 
-    fn wanted(&mut self) -> Kind {
+    fn next_kind(&mut self) -> RequestKind {
         match self.mode {
-            Mode::Fresh => Kind::Fresh,
-            Mode::Wrong => Kind::Wrong,
-            Mode::Replay if self.accepted.is_some() => Kind::Replay,
-            Mode::Replay => Kind::Fresh,
+            Mode::Fresh => RequestKind::Fresh,
+            Mode::Wrong => RequestKind::Wrong,
+            Mode::Replay if self.accepted.is_some() => RequestKind::Replay,
+            Mode::Replay => RequestKind::Fresh,
             Mode::Mixed => {
                 self.position = self.position.wrapping_add(1) % 10;
                 match self.position {
-                    8 => Kind::Wrong,
-                    9 => Kind::Replay,
-                    _ => Kind::Fresh,
+                    8 => RequestKind::Wrong,
+                    9 => RequestKind::Replay,
+                    _ => RequestKind::Fresh,
                 }
             }
         }
     }
 
-    /// Records the outcome of a request and says how it counts.
-    pub(crate) fn done(&mut self, step: &Step, outcome: Outcome) -> Count {
+    /// Records the outcome of a request and classifies it.
+    pub(crate) fn record(&mut self, step: &Step, outcome: Outcome) -> Count {
         let verdict = match outcome {
             Outcome::Verdict(verdict) => verdict,
             Outcome::Unsent => return Count::Error,
             Outcome::Unknown => {
-                if let (Kind::Fresh, Some(token)) = (step.kind, self.tokens.get_mut(step.token)) {
+                if let (RequestKind::Fresh, Some(token)) = (step.kind, self.tokens.get_mut(step.token)) {
                     token.unsettled = true;
                 }
                 return Count::Error;
             }
         };
         match (step.kind, verdict) {
-            (Kind::Fresh, Verdict::Accepted) => self.used(step, Count::Good),
-            (Kind::Fresh, Verdict::Refused | Verdict::Unreadable) => {
-                self.used(step, Count::Unexpected);
-                // It was not accepted, so there is nothing to replay.
+            (RequestKind::Fresh, Verdict::Accepted) => self.mark_consumed(step, Count::Good),
+            (RequestKind::Fresh, Verdict::Refused | Verdict::Unreadable) => {
+                self.mark_consumed(step, Count::Unexpected);
+                // The OTP was not accepted, so there is nothing to replay.
                 self.accepted = None;
                 Count::Unexpected
             }
-            (Kind::Settle, Verdict::Accepted | Verdict::Refused) => self.used(step, Count::Settled),
-            (Kind::Settle, Verdict::Unreadable) => Count::Unexpected,
-            (Kind::Wrong, Verdict::Refused) => Count::Good,
-            (Kind::Wrong, Verdict::Accepted | Verdict::Unreadable) => Count::Unexpected,
-            (Kind::Replay, Verdict::Refused) => self.replayed(Count::Good),
-            (Kind::Replay, Verdict::Accepted | Verdict::Unreadable) => self.replayed(Count::Unexpected),
+            (RequestKind::Settle, Verdict::Accepted | Verdict::Refused) => {
+                self.mark_consumed(step, Count::Settled)
+            }
+            (RequestKind::Settle, Verdict::Unreadable) => Count::Unexpected,
+            (RequestKind::Wrong, Verdict::Refused) => Count::Good,
+            (RequestKind::Wrong, Verdict::Accepted | Verdict::Unreadable) => Count::Unexpected,
+            (RequestKind::Replay, Verdict::Refused) => self.replayed(Count::Good),
+            (RequestKind::Replay, Verdict::Accepted | Verdict::Unreadable) => {
+                self.replayed(Count::Unexpected)
+            }
         }
     }
 
-    /// The login name for the token of a request.
+    /// Returns the login name of the request's token owner.
     pub(crate) fn login(&self, step: &Step) -> &str {
         self.tokens.get(step.token).map_or("", |token| token.login.as_str())
     }
 
-    fn used(&mut self, step: &Step, count: Count) -> Count {
+    fn mark_consumed(&mut self, step: &Step, count: Count) -> Count {
         if let Some(token) = self.tokens.get_mut(step.token) {
             token.next_counter = token.next_counter.saturating_add(1);
             token.unsettled = false;
@@ -200,15 +207,15 @@ impl Plan {
     }
 }
 
-/// Deals the tokens out to the clients, as evenly as possible.
-pub(crate) fn deal(tokens: Vec<BenchToken>, clients: usize) -> Vec<Vec<BenchToken>> {
-    let mut hands: Vec<Vec<BenchToken>> = (0..clients).map(|_| Vec::new()).collect();
+/// Distributes the tokens across the clients as evenly as possible.
+pub(crate) fn distribute(tokens: Vec<BenchToken>, clients: usize) -> Vec<Vec<BenchToken>> {
+    let mut batches: Vec<Vec<BenchToken>> = (0..clients).map(|_| Vec::new()).collect();
     for (index, token) in tokens.into_iter().enumerate() {
-        if let Some(hand) = hands.get_mut(index % clients.max(1)) {
-            hand.push(token);
+        if let Some(batch) = batches.get_mut(index % clients.max(1)) {
+            batch.push(token);
         }
     }
-    hands
+    batches
 }
 
 #[cfg(test)]
@@ -219,69 +226,69 @@ mod tests {
     const REFUSED: Outcome = Outcome::Verdict(Verdict::Refused);
     const UNREADABLE: Outcome = Outcome::Verdict(Verdict::Unreadable);
 
-    /// One token with the seed of RFC 4226 appendix D.
+    /// Creates a plan with one token, using the seed from RFC 4226 appendix D.
     fn plan(mode: Mode) -> Plan {
         let hotp = Hotp::new(b"12345678901234567890").unwrap();
         Plan::new(mode, vec![BenchToken::new("alice".to_owned(), hotp)], 32, 0)
     }
 
     #[track_caller]
-    fn check(plan: &mut Plan, kind: Kind, otp: &str, outcome: Outcome, count: Count) {
+    fn check(plan: &mut Plan, kind: RequestKind, otp: &str, outcome: Outcome, count: Count) {
         let step = plan.next().unwrap();
         assert_eq!((step.kind, step.otp.as_str()), (kind, otp));
-        assert_eq!(plan.done(&step, outcome), count);
+        assert_eq!(plan.record(&step, outcome), count);
     }
 
     #[test]
     fn fresh_otps_follow_the_counter_whatever_the_verdict() {
         let mut plan = plan(Mode::Fresh);
-        check(&mut plan, Kind::Fresh, "755224", ACCEPTED, Count::Good);
-        check(&mut plan, Kind::Fresh, "287082", REFUSED, Count::Unexpected);
-        check(&mut plan, Kind::Fresh, "359152", UNREADABLE, Count::Unexpected);
-        check(&mut plan, Kind::Fresh, "969429", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "287082", REFUSED, Count::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "359152", UNREADABLE, Count::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "969429", ACCEPTED, Count::Good);
     }
 
     #[test]
     fn an_otp_that_was_not_sent_is_sent_again_and_must_be_accepted() {
         let mut plan = plan(Mode::Fresh);
-        check(&mut plan, Kind::Fresh, "755224", Outcome::Unsent, Count::Error);
-        check(&mut plan, Kind::Fresh, "755224", REFUSED, Count::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unsent, Count::Error);
+        check(&mut plan, RequestKind::Fresh, "755224", REFUSED, Count::Unexpected);
     }
 
     #[test]
-    fn an_otp_of_unknown_fate_is_settled_with_either_verdict() {
+    fn an_otp_with_an_unknown_outcome_is_resent_and_either_verdict_is_accepted() {
         for verdict in [ACCEPTED, REFUSED] {
             let mut plan = plan(Mode::Fresh);
-            check(&mut plan, Kind::Fresh, "755224", Outcome::Unknown, Count::Error);
-            check(&mut plan, Kind::Settle, "755224", Outcome::Unknown, Count::Error);
-            check(&mut plan, Kind::Settle, "755224", Outcome::Unsent, Count::Error);
-            check(&mut plan, Kind::Settle, "755224", verdict, Count::Settled);
-            check(&mut plan, Kind::Fresh, "287082", ACCEPTED, Count::Good);
+            check(&mut plan, RequestKind::Fresh, "755224", Outcome::Unknown, Count::Error);
+            check(&mut plan, RequestKind::Settle, "755224", Outcome::Unknown, Count::Error);
+            check(&mut plan, RequestKind::Settle, "755224", Outcome::Unsent, Count::Error);
+            check(&mut plan, RequestKind::Settle, "755224", verdict, Count::Settled);
+            check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, Count::Good);
         }
     }
 
     #[test]
     fn every_accepted_otp_is_replayed_once_and_must_be_refused() {
         let mut plan = plan(Mode::Replay);
-        check(&mut plan, Kind::Fresh, "755224", ACCEPTED, Count::Good);
-        check(&mut plan, Kind::Replay, "755224", REFUSED, Count::Good);
-        check(&mut plan, Kind::Fresh, "287082", ACCEPTED, Count::Good);
-        check(&mut plan, Kind::Replay, "287082", ACCEPTED, Count::Unexpected);
-        check(&mut plan, Kind::Fresh, "359152", Outcome::Unknown, Count::Error);
-        check(&mut plan, Kind::Settle, "359152", REFUSED, Count::Settled);
-        check(&mut plan, Kind::Replay, "359152", Outcome::Unknown, Count::Error);
-        check(&mut plan, Kind::Replay, "359152", REFUSED, Count::Good);
-        check(&mut plan, Kind::Fresh, "969429", REFUSED, Count::Unexpected);
-        check(&mut plan, Kind::Fresh, "338314", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Replay, "755224", REFUSED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, Count::Good);
+        check(&mut plan, RequestKind::Replay, "287082", ACCEPTED, Count::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "359152", Outcome::Unknown, Count::Error);
+        check(&mut plan, RequestKind::Settle, "359152", REFUSED, Count::Settled);
+        check(&mut plan, RequestKind::Replay, "359152", Outcome::Unknown, Count::Error);
+        check(&mut plan, RequestKind::Replay, "359152", REFUSED, Count::Good);
+        check(&mut plan, RequestKind::Fresh, "969429", REFUSED, Count::Unexpected);
+        check(&mut plan, RequestKind::Fresh, "338314", ACCEPTED, Count::Good);
     }
 
-    /// By oathtool, the counters 2386 and 2394 of this seed have the same OTP.
+    /// According to oathtool, counters 2386 and 2394 of this seed have the same OTP.
     #[test]
-    fn an_otp_that_comes_again_within_the_window_is_not_sent_as_a_replay() {
+    fn an_otp_that_recurs_in_the_window_is_not_replayed() {
         let mut plan = plan(Mode::Replay);
         plan.tokens[0].next_counter = 2386;
-        check(&mut plan, Kind::Fresh, "709847", ACCEPTED, Count::Good);
-        assert_eq!(plan.next().unwrap().kind, Kind::Fresh);
+        check(&mut plan, RequestKind::Fresh, "709847", ACCEPTED, Count::Good);
+        assert_eq!(plan.next().unwrap().kind, RequestKind::Fresh);
     }
 
     #[test]
@@ -291,21 +298,21 @@ mod tests {
         let window: Vec<String> = (0..=10).map(|counter| reference.otp(counter)).collect();
         for _ in 0..1000 {
             let step = plan.next().unwrap();
-            assert_eq!(step.kind, Kind::Wrong);
+            assert_eq!(step.kind, RequestKind::Wrong);
             assert!(!window.contains(&step.otp), "{}", step.otp);
-            assert_eq!(plan.done(&step, REFUSED), Count::Good);
+            assert_eq!(plan.record(&step, REFUSED), Count::Good);
         }
         let step = plan.next().unwrap();
-        assert_eq!(plan.done(&step, ACCEPTED), Count::Unexpected);
-        assert_eq!(plan.done(&step, UNREADABLE), Count::Unexpected);
+        assert_eq!(plan.record(&step, ACCEPTED), Count::Unexpected);
+        assert_eq!(plan.record(&step, UNREADABLE), Count::Unexpected);
     }
 
-    /// The number drawn is itself a valid OTP of the window: 755224 belongs to counter 0.
+    /// The random candidate is itself in the window: 755224 is the OTP for counter 0.
     #[test]
-    fn a_drawn_otp_of_the_window_is_not_sent_as_wrong() {
+    fn a_random_otp_inside_the_window_is_not_sent_as_wrong() {
         let mut token = BenchToken::new("alice".to_owned(), Hotp::new(b"12345678901234567890").unwrap());
-        assert_eq!(token.wrong(755_224, 32), 755_225);
-        assert_eq!(token.wrong(123, 32), 123);
+        assert_eq!(token.wrong_otp(755_224, 32), 755_225);
+        assert_eq!(token.wrong_otp(123, 32), 123);
     }
 
     #[test]
@@ -314,21 +321,24 @@ mod tests {
         let mut kinds = Vec::new();
         for _ in 0..100 {
             let step = plan.next().unwrap();
-            let outcome = if step.kind == Kind::Fresh { ACCEPTED } else { REFUSED };
-            assert_eq!(plan.done(&step, outcome), Count::Good);
+            let outcome = if step.kind == RequestKind::Fresh { ACCEPTED } else { REFUSED };
+            assert_eq!(plan.record(&step, outcome), Count::Good);
             kinds.push(step.kind);
         }
         let count = |kind| kinds.iter().filter(|found| **found == kind).count();
-        assert_eq!((count(Kind::Fresh), count(Kind::Wrong), count(Kind::Replay)), (80, 10, 10));
+        assert_eq!(
+            (count(RequestKind::Fresh), count(RequestKind::Wrong), count(RequestKind::Replay)),
+            (80, 10, 10)
+        );
     }
 
     #[test]
-    fn no_token_is_dealt_twice() {
+    fn each_token_goes_to_exactly_one_client() {
         let hotp = Hotp::new(b"x").unwrap();
         let tokens = (0..7).map(|n| BenchToken::new(n.to_string(), hotp.clone())).collect();
-        let hands = deal(tokens, 3);
-        assert_eq!(hands.iter().map(Vec::len).collect::<Vec<_>>(), [3, 2, 2]);
-        let mut logins: Vec<_> = hands.iter().flatten().map(|token| token.login.clone()).collect();
+        let batches = distribute(tokens, 3);
+        assert_eq!(batches.iter().map(Vec::len).collect::<Vec<_>>(), [3, 2, 2]);
+        let mut logins: Vec<_> = batches.iter().flatten().map(|token| token.login.clone()).collect();
         logins.sort();
         logins.dedup();
         assert_eq!(logins.len(), 7);

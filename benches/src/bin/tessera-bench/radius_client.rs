@@ -1,4 +1,4 @@
-//! Logins by RADIUS, as a gateway sends them.
+//! A minimal RADIUS client for sending logins.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
@@ -14,16 +14,16 @@ use tokio::time::timeout;
 use crate::plan::Outcome;
 use crate::verdict::Verdict;
 
-/// The name under which the load generator is a RADIUS client.
-pub(crate) const GATEWAY: &str = "tessera-bench";
+/// The name under which the load generator registers as a RADIUS client.
+pub(crate) const CLIENT_NAME: &str = "tessera-bench";
 
-/// Makes this machine a RADIUS client, and returns the secret.
+/// Registers this machine as a RADIUS client, and returns the shared secret.
 pub(crate) async fn register(admin: &Client, node: SocketAddr) -> anyhow::Result<Secret> {
     let secret = Secret::new(format!("{:032x}", u128::from_le_bytes(random()?)));
     let addresses = Some(connect(node).await?.local_addr()?.ip().to_string());
     let change =
         RadiusClientChange { addresses, secret: Some(secret.clone()), ..RadiusClientChange::default() };
-    admin.set_radius_client(GATEWAY, &change).await?;
+    admin.set_radius_client(CLIENT_NAME, &change).await?;
     Ok(secret)
 }
 
@@ -36,29 +36,29 @@ async fn connect(node: SocketAddr) -> std::io::Result<UdpSocket> {
 
 fn random() -> anyhow::Result<[u8; 16]> {
     let mut bytes = [0; 16];
-    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("no random bytes: {error}"))?;
+    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("failed to get random bytes: {error}"))?;
     Ok(bytes)
 }
 
-/// One client's way to one node.
-pub(crate) struct Line {
+/// One client's socket for one node.
+pub(crate) struct RadiusSocket {
     socket: UdpSocket,
     secret: Secret,
     identifier: u8,
-    room: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
-impl Line {
+impl RadiusSocket {
     pub(crate) async fn open(node: SocketAddr, secret: &Secret) -> anyhow::Result<Self> {
         Ok(Self {
             socket: connect(node).await?,
             secret: secret.clone(),
             identifier: 0,
-            room: vec![0; PACKET_MAX],
+            buffer: vec![0; PACKET_MAX],
         })
     }
 
-    /// Sends a login once, and waits for a reply that is signed.
+    /// Sends a login without retransmission, and waits for a correctly signed reply.
     pub(crate) async fn check(&mut self, user: &str, otp: &str, limit: Duration) -> Outcome {
         let verdict = timeout(limit, self.exchange(user, otp)).await.ok().and_then(Result::ok);
         verdict.map_or(Outcome::Unknown, Outcome::Verdict)
@@ -72,8 +72,8 @@ impl Line {
         request.add_password(otp.as_bytes())?;
         self.socket.send(&request.finish()).await?;
         loop {
-            let length = self.socket.recv(&mut self.room).await?;
-            let reply = self.room.get(..length).and_then(Packet::read);
+            let length = self.socket.recv(&mut self.buffer).await?;
+            let reply = self.buffer.get(..length).and_then(Packet::read);
             match reply
                 .filter(|reply| reply.signature(&authenticator, secret) == Signature::Right)
                 .map(|reply| reply.code)
@@ -81,7 +81,7 @@ impl Line {
                 Some(ACCESS_ACCEPT) => return Ok(Verdict::Accepted),
                 Some(ACCESS_REJECT) => return Ok(Verdict::Refused),
                 Some(_) => return Ok(Verdict::Unreadable),
-                // The late reply to an earlier request.
+                // A late reply to an earlier request.
                 None => {}
             }
         }

@@ -1,4 +1,4 @@
-//! The result, as a table or as JSON.
+//! Formats the results as a table or as JSON.
 
 use std::io::{self, Write as _};
 use std::time::Duration;
@@ -8,14 +8,14 @@ use serde::Serialize;
 use crate::args::Args;
 use crate::stats::{Stats, microseconds};
 
-/// The result of a run. The field names are those of the JSON output.
+/// The results of a run. The field names are part of the JSON output.
 #[derive(Debug, Serialize)]
 pub(crate) struct Report {
     mode: &'static str,
     connections: usize,
     users: usize,
     seconds: u64,
-    /// Right verdicts per second.
+    /// Expected verdicts per second.
     throughput: f64,
     good: u64,
     unexpected: u64,
@@ -25,7 +25,7 @@ pub(crate) struct Report {
     latency_us: Latency,
     longest_gap_us: u64,
     enrolments_per_second: f64,
-    urls: Vec<Node>,
+    urls: Vec<NodeReport>,
     unexpected_samples: Vec<String>,
 }
 
@@ -38,14 +38,14 @@ struct Latency {
 }
 
 #[derive(Debug, Serialize)]
-struct Node {
+struct NodeReport {
     url: String,
     good: u64,
     errors: u64,
 }
 
 impl Report {
-    pub(crate) fn new(args: &Args, stats: &Stats, longest_gap: Duration, enrolment: Duration) -> Self {
+    pub(crate) fn new(args: &Args, stats: &Stats, longest_gap: Duration, enrollment: Duration) -> Self {
         let latency = &stats.latency;
         let nodes = args.urls.iter().zip(&stats.nodes);
         Self {
@@ -66,9 +66,13 @@ impl Report {
                 max: latency.max(),
             },
             longest_gap_us: microseconds(longest_gap),
-            enrolments_per_second: per_second(u64::try_from(args.users).unwrap_or(u64::MAX), enrolment),
+            enrolments_per_second: per_second(u64::try_from(args.users).unwrap_or(u64::MAX), enrollment),
             urls: nodes
-                .map(|(url, counts)| Node { url: url.clone(), good: counts.good, errors: counts.errors })
+                .map(|(url, counts)| NodeReport {
+                    url: url.clone(),
+                    good: counts.good,
+                    errors: counts.errors,
+                })
                 .collect(),
             unexpected_samples: stats.samples.clone(),
         }
@@ -99,9 +103,9 @@ impl Report {
             format!("unexpected      {}", self.unexpected),
             format!("errors          {} ({} settled afterwards)", self.errors, self.settled),
             format!("late            {}", self.late),
-            format!("enrolments      {:.1} /s", self.enrolments_per_second),
+            format!("enrollments     {:.1} /s", self.enrolments_per_second),
         ];
-        let node = |node: &Node| format!("{}  good {}  errors {}", node.url, node.good, node.errors);
+        let node = |node: &NodeReport| format!("{}  good {}  errors {}", node.url, node.good, node.errors);
         lines.extend(self.urls.iter().map(node));
         lines.extend(self.unexpected_samples.iter().map(|sample| format!("unexpected: {sample}")));
         lines.push(String::new());
@@ -109,8 +113,8 @@ impl Report {
     }
 }
 
-/// Prints a message on standard error; if that is closed, nobody is listening.
-pub(crate) fn complain(message: &str) {
+/// Prints a message to standard error, ignoring write errors.
+pub(crate) fn print_error(message: &str) {
     let _ = writeln!(io::stderr().lock(), "{message}");
 }
 
@@ -118,7 +122,7 @@ fn ms(microseconds: u64) -> String {
     format!("{}.{:03} ms", microseconds / 1000, microseconds % 1000)
 }
 
-#[expect(clippy::float_arithmetic, reason = "a figure for people, not replicated state")]
+#[expect(clippy::float_arithmetic, reason = "used only for display, not for replicated state")]
 fn per_second(count: u64, time: Duration) -> f64 {
     let seconds = time.as_secs_f64();
     if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
@@ -129,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rates_and_times_are_written_for_people() {
+    fn formats_rates_and_durations() {
         assert_eq!(ms(1_234_567), "1234.567 ms");
         assert_eq!(ms(42), "0.042 ms");
         assert_eq!(format!("{:.1}", per_second(25, Duration::from_secs(10))), "2.5");

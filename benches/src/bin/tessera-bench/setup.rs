@@ -1,4 +1,4 @@
-//! Users, realm and tokens for the load, created through the web API.
+//! Creates the users, realm and tokens for a run through the web API.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -12,29 +12,28 @@ use crate::args::Args;
 use crate::hotp::{Hotp, SEED_BYTES};
 use crate::plan::BenchToken;
 
-/// The realm of the users.
 pub(crate) const REALM: &str = "bench";
 const RESOLVER: &str = "benchres";
-/// Fail counter limit of new tokens.
+/// The setting for the fail counter limit of new tokens.
 const FAIL_LIMIT_KEY: &str = "DefaultMaxFailCount";
 const FAIL_LIMIT: &str = "1000000000";
-/// Look-ahead window of new tokens.
+/// The setting for the look-ahead window of new tokens.
 const WINDOW_KEY: &str = "DefaultCountWindow";
-/// Wrong OTPs avoid at least this window.
+/// The minimum window that wrong OTPs must avoid.
 const WINDOW_MIN: u64 = 32;
 /// Above this window, computing wrong OTPs would cost more than sending them.
 const WINDOW_MAX: u64 = 10_000;
-const ENROLMENTS_AT_ONCE: usize = 8;
-/// Enrolling a user involves directories and policies; it may take longer than a check.
+const CONCURRENT_ENROLLMENTS: usize = 8;
+/// Enrollment involves resolvers and policies, so it may take longer than a check.
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What the load runs on.
+/// The enrolled tokens for a run.
 pub(crate) struct Prepared {
     pub(crate) tokens: Vec<BenchToken>,
-    /// Counters ahead that a wrong OTP must not hit.
+    /// The number of upcoming counters that a wrong OTP must not match.
     pub(crate) window: u64,
-    /// How long all enrolments took together.
-    pub(crate) enrolment: Duration,
+    /// Total time spent enrolling.
+    pub(crate) enrollment: Duration,
 }
 
 /// Logs in as administrator.
@@ -45,46 +44,49 @@ pub(crate) async fn connect(args: &Args, ca_pem: Option<&[u8]>) -> anyhow::Resul
         builder = builder.ca_certificate_pem(pem);
     }
     let client = builder.build()?;
-    let password = args.admin_password.as_ref().context("the administrator's password is missing")?;
-    client.login(&args.admin, &password.0).await.context("cannot log in")?;
+    let password = args
+        .admin_password
+        .as_ref()
+        .context("missing password: set --admin-password or TESSERA_ADMIN_PASSWORD")?;
+    client.login(&args.admin, &password.0).await.context("failed to log in")?;
     Ok(client)
 }
 
-/// Tokens for a server that does not look at their OTPs.
-pub(crate) fn imagine(args: &Args) -> anyhow::Result<Prepared> {
+/// Creates client-side tokens for a baseline server, which does not check OTPs.
+pub(crate) fn dummy_tokens(args: &Args) -> anyhow::Result<Prepared> {
     let token =
-        |index| Ok(BenchToken::new(login(index), Hotp::new(&[0; SEED_BYTES]).context("unusable seed")?));
+        |index| Ok(BenchToken::new(login(index), Hotp::new(&[0; SEED_BYTES]).context("invalid seed")?));
     let tokens = (0..args.users).map(token).collect::<anyhow::Result<_>>()?;
-    Ok(Prepared { tokens, window: WINDOW_MIN, enrolment: Duration::ZERO })
+    Ok(Prepared { tokens, window: WINDOW_MIN, enrollment: Duration::ZERO })
 }
 
-/// Creates users, resolver and realm, and enrols one token per user.
+/// Creates users, resolver and realm, and enrolls one token per user.
 ///
-/// The fail counter limit is a default for new tokens, so it is raised only during enrolment.
+/// The fail counter limit is a default for new tokens, so it is raised only during enrollment.
 pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<Prepared> {
     let path = passwd_path(args);
     std::fs::write(&path, passwd_lines(args.users))
-        .with_context(|| format!("cannot write {}", path.display()))?;
-    let path = path.canonicalize().with_context(|| format!("cannot resolve {}", path.display()))?;
+        .with_context(|| format!("failed to write {}", path.display()))?;
+    let path = path.canonicalize().with_context(|| format!("failed to resolve {}", path.display()))?;
     let file_name = path.to_str().context("the path of the user file is not UTF-8")?;
-    client.set_passwd_resolver(RESOLVER, file_name).await.context("cannot make the resolver")?;
+    client.set_passwd_resolver(RESOLVER, file_name).await.context("failed to create the resolver")?;
     let spec = passwd_resolver_spec(RESOLVER);
-    client.set_realm(REALM, &[spec.as_str()]).await.context("cannot make the realm")?;
-    let window = client.config_entry(WINDOW_KEY).await.context("cannot read the configuration")?;
+    client.set_realm(REALM, &[spec.as_str()]).await.context("failed to create the realm")?;
+    let window = client.config_entry(WINDOW_KEY).await.context("failed to read the configuration")?;
     let window = window.and_then(|text| text.trim().parse().ok()).unwrap_or(WINDOW_MIN);
 
-    let before = client.config_entry(FAIL_LIMIT_KEY).await.context("cannot read the configuration")?;
-    client.set_config(FAIL_LIMIT_KEY, FAIL_LIMIT, None).await.context("cannot raise the fail limit")?;
+    let before = client.config_entry(FAIL_LIMIT_KEY).await.context("failed to read the configuration")?;
+    client.set_config(FAIL_LIMIT_KEY, FAIL_LIMIT, None).await.context("failed to raise the fail limit")?;
     let started = Instant::now();
-    let enrolled = enrol_all(args, client).await;
-    let enrolment = started.elapsed();
+    let enrolled = enroll_all(args, client).await;
+    let enrollment = started.elapsed();
     let restored = match before {
         Some(limit) => client.set_config(FAIL_LIMIT_KEY, &limit, None).await,
         None => client.delete_config(FAIL_LIMIT_KEY).await,
     };
     let tokens = enrolled?;
-    restored.with_context(|| format!("cannot restore {FAIL_LIMIT_KEY}"))?;
-    Ok(Prepared { tokens, window: window.clamp(WINDOW_MIN, WINDOW_MAX), enrolment })
+    restored.with_context(|| format!("failed to restore {FAIL_LIMIT_KEY}"))?;
+    Ok(Prepared { tokens, window: window.clamp(WINDOW_MIN, WINDOW_MAX), enrollment })
 }
 
 /// Removes what [`prepare`] created.
@@ -93,24 +95,24 @@ pub(crate) async fn clean_up(args: &Args, client: &Client) -> anyhow::Result<()>
         client
             .remove_tokens(&TokenSelector::serial(serial(args, index)))
             .await
-            .context("cannot remove a token")?;
+            .context("failed to remove a token")?;
     }
-    client.delete_realm(REALM).await.context("cannot delete the realm")?;
-    client.delete_resolver(RESOLVER).await.context("cannot delete the resolver")?;
+    client.delete_realm(REALM).await.context("failed to delete the realm")?;
+    client.delete_resolver(RESOLVER).await.context("failed to delete the resolver")?;
     let path = passwd_path(args);
-    std::fs::remove_file(&path).with_context(|| format!("cannot remove {}", path.display()))
+    std::fs::remove_file(&path).with_context(|| format!("failed to remove {}", path.display()))
 }
 
-async fn enrol_all(args: &Args, client: &Client) -> anyhow::Result<Vec<BenchToken>> {
+async fn enroll_all(args: &Args, client: &Client) -> anyhow::Result<Vec<BenchToken>> {
     let mut tokens = Vec::with_capacity(args.users);
     let mut running = JoinSet::new();
     for index in 0..args.users {
-        if running.len() >= ENROLMENTS_AT_ONCE
+        if running.len() >= CONCURRENT_ENROLLMENTS
             && let Some(token) = running.join_next().await
         {
             tokens.push(token??);
         }
-        running.spawn(enrol(client.clone(), serial(args, index), login(index)));
+        running.spawn(enroll(client.clone(), serial(args, index), login(index)));
     }
     while let Some(token) = running.join_next().await {
         tokens.push(token??);
@@ -118,9 +120,9 @@ async fn enrol_all(args: &Args, client: &Client) -> anyhow::Result<Vec<BenchToke
     Ok(tokens)
 }
 
-async fn enrol(client: Client, serial: String, login: String) -> anyhow::Result<BenchToken> {
+async fn enroll(client: Client, serial: String, login: String) -> anyhow::Result<BenchToken> {
     let mut seed = [0_u8; SEED_BYTES];
-    getrandom::fill(&mut seed).map_err(|error| anyhow::anyhow!("no random bytes: {error}"))?;
+    getrandom::fill(&mut seed).map_err(|error| anyhow::anyhow!("failed to get random bytes: {error}"))?;
     let hex = seed.iter().fold(String::new(), |mut text, byte| {
         // Writing to a string cannot fail.
         let _ = write!(text, "{byte:02x}");
@@ -136,8 +138,8 @@ async fn enrol(client: Client, serial: String, login: String) -> anyhow::Result<
         description: Some("tessera-bench".to_owned()),
         ..InitRequest::default()
     };
-    client.init_token(&request).await.with_context(|| format!("cannot enrol {serial}"))?;
-    let hotp = Hotp::new(&seed).context("unusable seed")?;
+    client.init_token(&request).await.with_context(|| format!("failed to enroll {serial}"))?;
+    let hotp = Hotp::new(&seed).context("invalid seed")?;
     Ok(BenchToken::new(login, hotp))
 }
 
@@ -145,7 +147,7 @@ fn passwd_path(args: &Args) -> PathBuf {
     args.passwd_file.clone().unwrap_or_else(|| Path::new(&std::env::temp_dir()).join("tessera-bench.passwd"))
 }
 
-/// Lines of a passwd file; nobody can log in with their passwords.
+/// Generates a passwd file in which all passwords are disabled.
 fn passwd_lines(users: usize) -> String {
     (0..users).fold(String::new(), |mut lines, index| {
         let (login, id) = (login(index), index.saturating_add(100_000));

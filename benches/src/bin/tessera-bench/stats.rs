@@ -1,4 +1,4 @@
-//! Counters, latencies and the longest time without a success.
+//! Counters, latencies and the longest gap between successes.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -6,32 +6,32 @@ use std::time::Duration;
 use anyhow::Context as _;
 use hdrhistogram::Histogram;
 
-/// Latencies above this are counted as this (microseconds).
+/// Latencies are clamped to this many microseconds.
 const LATENCY_MAX_US: u64 = 600_000_000;
-/// Unexpected verdicts described in the report; all are counted.
+/// Maximum number of unexpected verdicts described in the report. All of them are counted.
 const SAMPLES_MAX: usize = 5;
 
-/// Counts of one node.
+/// Request counts for one node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct NodeCounts {
     pub(crate) good: u64,
     pub(crate) errors: u64,
 }
 
-/// What one client, or all of them, saw.
+/// Statistics for one client, or merged across all clients.
 pub(crate) struct Stats {
-    /// Right verdicts in the measured time.
+    /// Expected verdicts during the measurement.
     pub(crate) good: u64,
-    /// Wrong verdicts, also during the warm-up.
+    /// Unexpected verdicts, including those during the warm-up.
     pub(crate) unexpected: u64,
-    /// Requests without a verdict in the measured time: no connection, broken, timeout, 503.
+    /// Requests without a verdict during the measurement: connection failures, timeouts and 503s.
     pub(crate) errors: u64,
-    /// OTPs sent again because their first fate was unknown; either verdict is right for them.
+    /// OTPs resent after an unknown outcome, for which either verdict is acceptable.
     pub(crate) settled: u64,
-    /// Right verdicts that came after the end of the measured time.
+    /// Expected verdicts that arrived after the measurement ended.
     pub(crate) late: u64,
     pub(crate) nodes: Vec<NodeCounts>,
-    /// Latencies of the right verdicts, in microseconds.
+    /// Latencies of the expected verdicts, in microseconds.
     pub(crate) latency: Histogram<u64>,
     /// Descriptions of the first unexpected verdicts.
     pub(crate) samples: Vec<String>,
@@ -39,7 +39,7 @@ pub(crate) struct Stats {
 
 impl Stats {
     pub(crate) fn new(nodes: usize) -> anyhow::Result<Self> {
-        let latency = Histogram::new_with_bounds(1, LATENCY_MAX_US, 3).context("histogram bounds")?;
+        let latency = Histogram::new_with_bounds(1, LATENCY_MAX_US, 3).context("invalid histogram bounds")?;
         Ok(Self {
             good: 0,
             unexpected: 0,
@@ -84,13 +84,14 @@ impl Stats {
             mine.good = mine.good.saturating_add(theirs.good);
             mine.errors = mine.errors.saturating_add(theirs.errors);
         }
-        let room = SAMPLES_MAX.saturating_sub(self.samples.len());
-        self.samples.extend(other.samples.iter().take(room).cloned());
-        self.latency.add(&other.latency).context("histograms differ in bounds")
+        let remaining = SAMPLES_MAX.saturating_sub(self.samples.len());
+        self.samples.extend(other.samples.iter().take(remaining).cloned());
+        self.latency.add(&other.latency).context("failed to merge histograms with different bounds")
     }
 }
 
-/// The longest time without a success over all clients, in a measured time that starts at 0.
+/// Tracks the longest gap between successes across all clients. Times are relative to the start of the
+/// measurement.
 #[derive(Debug, Default)]
 pub(crate) struct GapMeter {
     last_us: AtomicU64,
@@ -98,14 +99,14 @@ pub(crate) struct GapMeter {
 }
 
 impl GapMeter {
-    /// Notes a success.
+    /// Records a success at the given time.
     pub(crate) fn success(&self, at: Duration) {
         let at = microseconds(at);
         let before = self.last_us.fetch_max(at, Ordering::Relaxed);
         self.longest_us.fetch_max(at.saturating_sub(before), Ordering::Relaxed);
     }
 
-    /// The longest gap, when the measured time was this long.
+    /// Returns the longest gap in a measurement that ended at `end`.
     pub(crate) fn finish(&self, end: Duration) -> Duration {
         self.success(end);
         Duration::from_micros(self.longest_us.load(Ordering::Relaxed))
@@ -139,15 +140,16 @@ mod tests {
     }
 
     #[test]
-    fn successes_noted_out_of_order_make_no_gap() {
+    fn out_of_order_successes_do_not_create_a_gap() {
         let gap = GapMeter::default();
         [300, 100, 200, 600, 500].iter().for_each(|at| gap.success(ms(*at)));
         assert_eq!(gap.finish(ms(700)), ms(300));
     }
 
-    /// The quantiles of 1000 values 1 ms ... 1000 ms are known; three significant digits are kept.
+    /// The quantiles of 1 ms, 2 ms, ... 1000 ms are known exactly; the histogram keeps three significant
+    /// digits.
     #[test]
-    fn quantiles_are_those_of_all_clients_together() {
+    fn quantiles_cover_all_clients() {
         let (mut odd, mut even) = (Stats::new(2).unwrap(), Stats::new(2).unwrap());
         for latency in 1..=1000 {
             if latency % 2 == 0 { &mut even } else { &mut odd }.add_good(latency % 2, ms(latency as u64));

@@ -1,4 +1,4 @@
-//! What a reply to `/validate/check` says.
+//! Parses replies from `/validate/check`.
 
 use serde::Deserialize;
 
@@ -22,7 +22,7 @@ struct ResultMember {
     value: bool,
 }
 
-/// Reads the verdict of a body.
+/// Extracts the verdict from a response body.
 pub(crate) fn parse(body: &[u8]) -> Verdict {
     match serde_json::from_slice::<Envelope>(body) {
         Ok(Envelope { result: ResultMember { status: true, value: true } }) => Verdict::Accepted,
@@ -44,7 +44,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_else_is_no_verdict() {
+    fn other_bodies_are_unreadable() {
         for body in [
             "",
             "true",

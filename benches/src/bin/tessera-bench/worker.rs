@@ -1,4 +1,4 @@
-//! The loop of one client: one request open at a time.
+//! One client's request loop, with one request in flight at a time.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,37 +8,37 @@ use tokio::time::{Instant, sleep, sleep_until};
 use crate::args::{Args, Spread};
 use crate::etcd_client::Member;
 use crate::http_client::{Connection, Target};
-use crate::plan::{Count, Kind, Outcome, Plan, Step};
-use crate::radius_client::Line;
+use crate::plan::{Count, Outcome, Plan, RequestKind, Step};
+use crate::radius_client::RadiusSocket;
 use crate::setup::REALM;
 use crate::stats::{GapMeter, Stats};
 
-/// Pause after a request without a verdict, so that a dead node is not hammered.
-const PAUSE: Duration = Duration::from_millis(20);
+/// Delay after a request without a verdict, to avoid hammering a dead node.
+const ERROR_BACKOFF: Duration = Duration::from_millis(20);
 
-/// Start of the warm-up, start and end of the measured time.
+/// The start of the warm-up, and the start and end of the measurement.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Clock {
-    pub(crate) first: Instant,
-    pub(crate) begin: Instant,
+pub(crate) struct Schedule {
+    pub(crate) warmup_start: Instant,
+    pub(crate) start: Instant,
     pub(crate) end: Instant,
 }
 
-/// One client.
+/// One simulated client.
 pub(crate) struct Worker {
     targets: Arc<[Target]>,
     connections: Vec<Connection>,
-    /// One for each node, if logins go by RADIUS.
-    pub(crate) lines: Vec<Line>,
-    /// One for each node, if these are members of etcd.
+    /// One socket per node, if logins use RADIUS.
+    pub(crate) radius_sockets: Vec<RadiusSocket>,
+    /// One connection per member, if the target is etcd.
     pub(crate) members: Vec<Member>,
-    /// The node of the next request.
+    /// Index of the node that receives the next request.
     node: usize,
     spread: Spread,
     plan: Plan,
     gap: Arc<GapMeter>,
     timeout: Duration,
-    /// Open loop: time between two requests of this client, and of its first one after the start.
+    /// In open-loop mode: this client's request interval, and the offset of its first request.
     pace: Option<(Duration, Duration)>,
     latency_from_due: bool,
 }
@@ -53,7 +53,7 @@ impl Worker {
     ) -> Self {
         Self {
             connections: targets.iter().map(|_| Connection::default()).collect(),
-            lines: Vec::new(),
+            radius_sockets: Vec::new(),
             members: Vec::new(),
             node: index % targets.len().max(1),
             targets,
@@ -66,26 +66,26 @@ impl Worker {
         }
     }
 
-    /// Sends requests until the end of the measured time.
-    pub(crate) async fn run(mut self, clock: Clock) -> anyhow::Result<Stats> {
+    /// Sends requests until the measurement ends.
+    pub(crate) async fn run(mut self, schedule: Schedule) -> anyhow::Result<Stats> {
         let mut stats = Stats::new(self.targets.len())?;
-        let mut due = self.pace.map(|(_, offset)| clock.first + offset);
+        let mut due = self.pace.map(|(_, offset)| schedule.warmup_start + offset);
         loop {
             if let Some(due) = due {
-                sleep_until(due.min(clock.end)).await;
+                sleep_until(due.min(schedule.end)).await;
             }
             let sent = Instant::now();
-            if sent >= clock.end {
+            if sent >= schedule.end {
                 return Ok(stats);
             }
             let Some(step) = self.plan.next() else { return Ok(stats) };
             let since = due.filter(|_| self.latency_from_due).unwrap_or(sent);
             let node = self.node_of(&step);
             let outcome = self.send(node, &step).await;
-            self.record(&mut stats, clock, (node, since), &step, outcome);
+            self.record(&mut stats, schedule, (node, since), &step, outcome);
             self.choose_next(outcome);
             if !matches!(outcome, Outcome::Verdict(_)) {
-                sleep(PAUSE).await;
+                sleep(ERROR_BACKOFF).await;
             }
             if let (Some(at), Some((interval, _))) = (&mut due, self.pace) {
                 *at += interval;
@@ -95,15 +95,15 @@ impl Worker {
 
     fn node_of(&self, step: &Step) -> usize {
         let count = self.targets.len().max(1);
-        // A client that stays with one node must leave it for a replay.
-        let elsewhere = step.kind == Kind::Replay && self.spread == Spread::Client;
-        self.node.saturating_add(usize::from(elsewhere)) % count
+        // A replay must go to a different node, even if the client is pinned.
+        let use_other_node = step.kind == RequestKind::Replay && self.spread == Spread::Client;
+        self.node.saturating_add(usize::from(use_other_node)) % count
     }
 
     async fn send(&mut self, node: usize, step: &Step) -> Outcome {
         let user = format!("{}@{REALM}", self.plan.login(step));
-        if let Some(line) = self.lines.get_mut(node) {
-            return line.check(&user, &step.otp, self.timeout).await;
+        if let Some(socket) = self.radius_sockets.get_mut(node) {
+            return socket.check(&user, &step.otp, self.timeout).await;
         }
         if let Some(member) = self.members.get_mut(node) {
             return member.put(user, self.timeout).await;
@@ -119,11 +119,11 @@ impl Worker {
     }
 
     fn choose_next(&mut self, outcome: Outcome) {
-        let moves = match self.spread {
+        let switch_node = match self.spread {
             Spread::Request => true,
             Spread::Client => !matches!(outcome, Outcome::Verdict(_)),
         };
-        if moves {
+        if switch_node {
             self.node = self.node.saturating_add(1) % self.targets.len().max(1);
         }
     }
@@ -131,21 +131,21 @@ impl Worker {
     fn record(
         &mut self,
         stats: &mut Stats,
-        clock: Clock,
+        schedule: Schedule,
         (node, since): (usize, Instant),
         step: &Step,
         outcome: Outcome,
     ) {
         let now = Instant::now();
-        let count = self.plan.done(step, outcome);
-        let measured = now >= clock.begin && now <= clock.end;
+        let count = self.plan.record(step, outcome);
+        let measured = now >= schedule.start && now <= schedule.end;
         let success = matches!(count, Count::Good | Count::Settled);
         if measured && success {
-            self.gap.success(now.saturating_duration_since(clock.begin));
+            self.gap.success(now.saturating_duration_since(schedule.start));
         }
         match count {
             Count::Good if measured => stats.add_good(node, now.saturating_duration_since(since)),
-            Count::Good if now > clock.end => stats.late = stats.late.saturating_add(1),
+            Count::Good if now > schedule.end => stats.late = stats.late.saturating_add(1),
             Count::Settled if measured => stats.settled = stats.settled.saturating_add(1),
             Count::Error if measured => stats.add_error(node),
             Count::Unexpected => {
@@ -158,7 +158,7 @@ impl Worker {
     }
 }
 
-/// Interval of one client and offset of its first request, so that all clients together are spread evenly.
+/// Returns a client's request interval and initial offset, chosen to spread all clients' requests evenly.
 fn pace(index: usize, clients: usize, rate: u32) -> (Duration, Duration) {
     let between = |requests: usize| {
         let nanoseconds = u128::try_from(requests).unwrap_or(u128::MAX).saturating_mul(1_000_000_000);
@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rate_is_that_of_all_clients_together() {
+    fn the_rate_is_shared_across_all_clients() {
         assert_eq!(pace(0, 64, 1000), (Duration::from_millis(64), Duration::ZERO));
         assert_eq!(pace(63, 64, 1000), (Duration::from_millis(64), Duration::from_millis(63)));
         assert_eq!(pace(1, 2, 3).1, Duration::from_nanos(333_333_333));
