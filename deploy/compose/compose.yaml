@@ -1,10 +1,10 @@
-# Three nodes behind HAProxy, watched by Prometheus and Grafana, on one machine, for trying things out:
+# A single-machine demo: three nodes behind HAProxy, monitored by Prometheus and Grafana.
 #
 #   docker build --file deploy/image/Dockerfile --tag tessera:0.2.0 .
 #   cd deploy/compose && sudo ./prepare && docker compose up
 #
 # Clients: https://localhost:8443 (CA: secrets/ca.pem). Prometheus: http://localhost:9090. Grafana: http://localhost:3000.
-# The administrator is `admin`, his password `try tessera`.
+# Log in as `admin` with the password `try tessera`.
 
 name: tessera
 
@@ -25,7 +25,7 @@ x-settings: &settings
   TESSERA_CLUSTER_PRIVATE_KEY_FILE: /run/secrets/tessera/node-key.pem
   TESSERA_HTTP_CERTIFICATE_FILE: /run/secrets/tessera/node.pem
   TESSERA_HTTP_PRIVATE_KEY_FILE: /run/secrets/tessera/node-key.pem
-  # The proxy. The others get their addresses from the lower end.
+  # The proxy's fixed address. Other containers get addresses from the low end of the subnet.
   TESSERA_HTTP_TRUSTED_PROXIES: 172.30.7.250
   TESSERA_MEMBERS: >-
     [{id = 1, cluster = "otp1:7580", http = "https://otp1:7480"}, {id = 2, cluster = "otp2:7580", http = "https://otp2:7480"},

@@ -1,7 +1,7 @@
 # docker build --file deploy/image/Dockerfile --tag tessera:0.2.0 .
 #
-# The final stage holds one program and no shell, and runs as user 65532 with a read-only root. Its parts are scripts, so that
-# they can be tried without a container engine: deploy/tests/pods.py does.
+# The final image contains a single binary and no shell, and runs as user 65532 with a read-only root filesystem. The build
+# steps are scripts so that deploy/tests/pods.py can test them without a container engine.
 
 FROM rust:1.95-slim-bookworm AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates python3 \
@@ -21,7 +21,7 @@ USER 65532:65532
 VOLUME /var/lib/tessera
 EXPOSE 7480 7580 1812/udp 2083
 STOPSIGNAL SIGTERM
-# Asks the node itself. Kubernetes has probes of its own.
+# Checks the local node. Kubernetes ignores this and uses its own probes.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s \
     CMD ["/usr/bin/tessera", "server", "--config=/etc/tessera/node.toml", "--check-ready"]
 ENTRYPOINT ["/usr/bin/tessera"]

@@ -1,6 +1,6 @@
 # Prometheus alert rules for Tessera clusters. The thresholds are starting points: adjust them to your load.
-# The job is expected to be named "tessera" (see prometheus.example.yml). Nodes belong together when they have the same job,
-# `cluster`, `namespace` and `service`; the latter two are there on Kubernetes.
+# The job must be named "tessera" (see prometheus.example.yml). Nodes are grouped into clusters by the labels `job`,
+# `cluster`, `namespace` and `service`; the last two are set on Kubernetes.
 groups:
   - name: tessera-availability
     rules:
@@ -10,56 +10,56 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Tessera node {{ $labels.instance }} cannot be read"
-          description: "The node is down or its /metrics cannot be reached: one failure less to spare."
+          summary: "Tessera node {{ $labels.instance }} is unreachable"
+          description: "The node is down or its /metrics cannot be scraped. The cluster can tolerate one failure fewer."
       - alert: TesseraNoMajority
         expr: sum by (job, cluster, namespace, service) (up{job="tessera"}) <= count by (job, cluster, namespace, service) (up{job="tessera"}) / 2
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "Only {{ $value }} nodes of a cluster can be read: no majority"
-          description: "Nobody can log in, unless it is only their /metrics that cannot be reached."
+          summary: "Only {{ $value }} nodes of the cluster are reachable, too few for a quorum"
+          description: "All logins fail, unless only the nodes' /metrics endpoints are unreachable. Restore the missing nodes."
       - alert: TesseraNoQuorum
         expr: tessera_raft_quorum == 0
         for: 5s
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} has no majority"
-          description: "The node cannot decide anything; its clients get 503."
+          summary: "{{ $labels.instance }} has lost quorum"
+          description: "The node cannot process requests and returns 503. Check the other nodes and the network between them."
       - alert: TesseraNoLeader
         expr: sum by (job, cluster, namespace, service) (tessera_raft_leader * tessera_raft_quorum) != 1
         for: 10s
         labels:
           severity: critical
         annotations:
-          summary: "There is not exactly one leader"
-          description: "Nobody leads, or the leader's metrics cannot be read."
+          summary: "The cluster does not have exactly one leader"
+          description: "No leader is elected, or the leader's metrics cannot be scraped. Run tessera cluster status."
       - alert: TesseraUnavailableReplies
         expr: sum without (endpoint, result) (rate(tessera_api_requests_total{result="unavailable"}[1m])) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "Clients of {{ $labels.instance }} get 503"
-          description: "Requests cannot be committed. Look at leader, quorum and disk."
+          summary: "{{ $labels.instance }} is returning 503"
+          description: "Requests cannot be committed. Check the leader, the quorum and the disks."
       - alert: TesseraOverload
         expr: increase(tessera_raft_refused_total[5m]) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} refuses requests"
-          description: "More transactions are waiting than the leader can take."
+          summary: "{{ $labels.instance }} is overloaded and rejects requests"
+          description: "More transactions are queued than the leader can accept."
       - alert: TesseraSlowLogins
         expr: histogram_quantile(0.99, rate(tessera_api_request_duration_seconds_bucket{endpoint="/validate/check"}[5m])) > 0.25
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "Logins at {{ $labels.instance }} are slow"
-          description: "1 % of /validate/check takes more than 250 ms."
+          summary: "Logins on {{ $labels.instance }} are slow"
+          description: "The p99 latency of /validate/check is above 250 ms."
   - name: tessera-consistency
     rules:
       - alert: TesseraStatesDiffer
@@ -68,22 +68,22 @@ groups:
           severity: critical
         annotations:
           summary: "The state of {{ $labels.instance }} differs from another node's"
-          description: "One of the nodes does not hold what was committed. See \"Nodes that differ\" in docs/operations.md."
+          description: "One node's state has diverged from the committed log. See \"Nodes that differ\" in docs/operations.md."
       - alert: TesseraAuditContradiction
         expr: increase(tessera_raft_history_contradictions_total[10m]) > 0
         labels:
           severity: critical
         annotations:
-          summary: "A row of the audit trail on {{ $labels.instance }} does not fit the chain"
-          description: "Run tessera audit verify."
+          summary: "An audit log row on {{ $labels.instance }} does not match the hash chain"
+          description: "The audit log may be corrupt or tampered with. Run tessera audit verify."
       - alert: TesseraAuditIncomplete
         expr: tessera_raft_history_rows - tessera_raft_history_complete_rows > 1000
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "Rows of the audit trail are missing on {{ $labels.instance }}"
-          description: "The node fetches them from the others; it has not succeeded for ten minutes."
+          summary: "Audit log rows are missing on {{ $labels.instance }}"
+          description: "The node has been unable to fetch the missing rows from other nodes for ten minutes."
       - alert: TesseraClockOff
         expr: abs(tessera_node_clock_offset_seconds) > 1
         for: 1m
@@ -98,7 +98,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The stored time is {{ $value }} s ahead: time-based tokens fail"
+          summary: "Cluster time is {{ $value }} s ahead, so time-based tokens fail"
           description: "See \"Clocks\" in docs/operations.md."
       - alert: TesseraMixedVersions
         expr: max by (job, cluster, namespace, service) (tessera_raft_supported_format_level) > min by (job, cluster, namespace, service) (tessera_raft_format_level)
@@ -106,8 +106,8 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: "An upgrade is not complete"
-          description: "A node still runs a version that keeps the cluster at its older format level."
+          summary: "A cluster upgrade is incomplete"
+          description: "A node still runs an older version, which keeps the cluster at the older format level. Upgrade that node."
   - name: tessera-nodes
     rules:
       - alert: TesseraNodeBehind
@@ -116,55 +116,55 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is {{ $value }} entries behind"
-          description: "It may be catching up after a restart; if it does not, look at its disk and network."
+          summary: "{{ $labels.instance }} is {{ $value }} log entries behind"
+          description: "The node may be catching up after a restart. If the lag persists, check its disk and network."
       - alert: TesseraDiskFull
         expr: tessera_node_disk_free_bytes / tessera_node_disk_bytes < 0.2
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The disk of {{ $labels.instance }} is nearly full"
-          description: "All nodes run full together, and then nobody can log in."
+          summary: "The disk on {{ $labels.instance }} is nearly full"
+          description: "All nodes fill their disks at the same rate, and logins fail once they are full. Free or add disk space."
       - alert: TesseraSlowDisk
         expr: histogram_quantile(0.99, rate(tessera_raft_sync_seconds_bucket[5m])) > 0.1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The log's disk of {{ $labels.instance }} is slow"
-          description: "1 % of the writes take more than 100 ms; every login waits for them."
+          summary: "The Raft log disk on {{ $labels.instance }} is slow"
+          description: "The p99 sync latency is above 100 ms. Every login waits for a sync."
       - alert: TesseraCertificateEnds
         expr: tessera_node_certificate_days < 30
         labels:
           severity: warning
         annotations:
-          summary: "A certificate of {{ $labels.instance }} ends in {{ $value }} days"
-          description: "Make a new one with tessera cert node."
+          summary: "A certificate on {{ $labels.instance }} expires in {{ $value }} days"
+          description: "Issue a new certificate with tessera cert node."
       - alert: TesseraConnectorUnavailable
         expr: sum without (result) (rate(tessera_connector_questions_total{result!="answered"}[5m])) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} gets no answer to {{ $labels.question }}"
-          description: "A user store does not answer; users of it cannot log in."
+          summary: "{{ $labels.question }} requests from {{ $labels.instance }} are failing"
+          description: "A resolver is not responding, so its users cannot log in."
       - alert: TesseraServerLeftAlone
         expr: tessera_connector_blocked_servers > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has given up on {{ $value }} servers outside for a while"
-          description: "A directory, database or message gateway fails again and again; the node's log names it."
+          summary: "{{ $labels.instance }} has temporarily stopped contacting {{ $value }} external servers"
+          description: "A directory, database or message gateway keeps failing. The node's log names the server."
       - alert: TesseraPasswdFilesDiffer
         expr: max by (job, cluster, namespace, service, resolver) (tessera_passwd_file_hash) != min by (job, cluster, namespace, service, resolver) (tessera_passwd_file_hash)
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The nodes have different files for the resolver {{ $labels.resolver }}"
-          description: "Copy the file to all nodes, or keep it in the cluster: tessera resolver add --in-cluster."
+          summary: "The passwd file of resolver {{ $labels.resolver }} differs between nodes"
+          description: "Copy the file to all nodes, or store it in the cluster with tessera resolver add --in-cluster."
   - name: tessera-attacks
     rules:
       - alert: TesseraManyRejectedLogins
@@ -174,4 +174,4 @@ groups:
           severity: warning
         annotations:
           summary: "More than half of the logins are rejected"
-          description: "Somebody guesses OTPs, or a user store or a clock is wrong."
+          description: "An attacker may be guessing OTPs, or a resolver or clock may be misconfigured."

@@ -1,4 +1,4 @@
-# A scrape configuration for Prometheus. All nodes are read by one Prometheus: maxima are since the last reading.
+# An example scrape configuration. Use one Prometheus for all nodes, because maximum values reset at each scrape.
 global:
   scrape_interval: 15s
 rule_files:
@@ -6,10 +6,10 @@ rule_files:
 scrape_configs:
   - job_name: tessera
     scheme: https
-    # Needed from outside of the nodes' http.metrics_clients, and for the metrics that are not for everybody:
+    # An API key is required from outside the nodes' http.metrics_clients, and for restricted metrics. Create it with:
     # `tessera admin api-key create prometheus --scope monitoring:read`
     #authorization: { credentials_file: /etc/prometheus/tessera.key }
-    # Another cluster, such as one for tests: targets of its own, with the line `labels: { cluster: test }`.
+    # To monitor another cluster, add a separate group of targets with a label such as `labels: { cluster: test }`.
     static_configs:
       - targets:
           - otp1.example.com:7480

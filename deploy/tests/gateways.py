@@ -147,7 +147,7 @@ def story(program, folder, package):
     nodes.lead(1)
     outages(nodes, host, radius, direct)
     log = host.log()
-    assert 'user "alice": option relam: there is no such option' in log and "no node can decide" in log, log
+    assert 'user "alice": option relam: unknown option' in log and "cluster unavailable" in log, log
     assert PIN not in log and PASSWORD not in log
     for file in [*folder.glob("127.*.log"), *folder.glob("nodes/*/data/**/*")]:
         assert not file.is_file() or direct.secret.encode() not in file.read_bytes(), file

@@ -1,196 +1,204 @@
-# Every key with its default. `# --` lines are the table in README.md; deploy/tests/chart.py writes it.
+# All values with their defaults. `deploy/tests/chart.py readme` generates the table in README.md from the `# --` comments.
 
-# -- Nodes of the cluster. 3 survive the loss of one, 5 of two; an even number is no safer than the one below it.
+# -- Number of nodes. 3 tolerate one failure and 5 tolerate two; an even number tolerates no more than the odd number below
+# it.
 replicas: 3
 
 image:
-  # -- The image that deploy/image/Dockerfile makes.
+  # -- Image repository. Build the image from deploy/image/Dockerfile.
   repository: tessera
-  # -- Tag; the chart's `appVersion` unless given.
+  # -- Image tag. Defaults to the chart's `appVersion`.
   tag: ""
-  # -- Digest (`sha256:…`), which goes before the tag.
+  # -- Image digest (`sha256:…`). Takes precedence over the tag.
   digest: ""
-  # -- When the image is loaded.
+  # -- Image pull policy.
   pullPolicy: IfNotPresent
-  # -- Names of secrets for a private registry.
+  # -- Names of the image pull Secrets for a private registry.
   pullSecrets: []
 
-# -- Name of all objects; the release's name unless given.
+# -- Base name for all resources. Defaults to the release name.
 fullnameOverride: ""
 # -- DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
-# -- Listens on IPv6 in any case. Without it the nodes listen on IPv6 and IPv4, and on IPv4 alone where the host has no IPv6.
+# -- Always listen on IPv6. By default, nodes listen on IPv6 and IPv4, and fall back to IPv4 if the host has no IPv6.
 ipv6: false
 
 keys:
-  # -- Secret with `cluster-id`, `cluster.key`, `ca.pem` and `ca-key.pem`. Without it the chart makes one at the first
-  # installation and never changes it. Name one whenever manifests are rendered outside of the cluster (`helm template`,
+  # -- Existing Secret with `cluster-id`, `cluster.key`, `ca.pem` and `ca-key.pem`. If empty, the chart generates one on
+  # first install and never changes it. Always set this if manifests are rendered without cluster access (`helm template`,
   # GitOps).
   existingSecret: ""
   certManager:
-    # -- Lets cert-manager make the CA of the cluster. `cluster-id` and `cluster.key` come from the secret above.
+    # -- Have cert-manager issue the cluster CA. `cluster-id` and `cluster.key` still come from the Secret above.
     enabled: false
-    # -- Issuer of the CA; a self-signed one of its own unless given.
+    # -- Issuer for the CA. Defaults to a self-signed issuer that the chart creates.
     issuerRef: {}
 
 admin:
-  # -- Login of the first administrator, and of the jobs of this chart.
+  # -- Login name of the initial administrator. The chart's jobs also use this account.
   user: admin
-  # -- Secret with `username` and `password`. Without it the chart makes one with a random password.
+  # -- Existing Secret with `username` and `password`. If empty, the chart generates one with a random password.
   existingSecret: ""
 
 http:
   tls:
-    # -- Certificate that clients see: `own` (of the cluster's CA), `secret`, `certManager`, or `off` for plain HTTP.
+    # -- Source of the HTTPS certificate: `own` (issued by the cluster CA), `secret`, `certManager`, or `off` for plain
+    # HTTP.
     mode: own
     # -- Secret of type `kubernetes.io/tls`, for mode `secret`.
     secretName: ""
-    # -- Issuer, for mode `certManager`.
+    # -- cert-manager issuer, for mode `certManager`.
     issuerRef: {}
-    # -- Names under which clients reach the cluster from outside.
+    # -- Host names that external clients use to reach the cluster.
     hosts: []
-  # -- Addresses and networks of proxies whose `X-Forwarded-For` is believed, such as the pods of the ingress controller.
+  # -- Addresses and networks of proxies whose `X-Forwarded-For` header is trusted, such as the ingress controller's pods.
   trustedProxies: []
-  # -- Seconds a node goes on serving after it was told to stop, so that nobody is sent to it any more before it ends.
-  # At least 6: two readiness probes have to fail first.
+  # -- Seconds that a terminating node keeps serving while it is removed from the Service. At least 6, because two readiness
+  # probes must fail first.
   drainSeconds: 10
 
-# -- Further keys of the node's configuration file, by section; see docs/configuration.md.
+# -- Additional keys for the node configuration file, by section; see docs/configuration.md.
 config: {}
 # config:
 #   cluster: { timing: wan }
 #   log: { format: json }
 
-# -- Files for `/srv/tessera`, such as passwd files of resolvers, by name.
+# -- Files to mount in `/srv/tessera`, keyed by name, such as passwd files for resolvers.
 files: {}
 
 service:
-  # -- `ClusterIP`, `LoadBalancer` or `NodePort`. The latter two keep the clients' addresses.
+  # -- `ClusterIP`, `LoadBalancer` or `NodePort`. The last two preserve client addresses.
   type: ClusterIP
-  # -- Port; 443, or 80 for plain HTTP, unless given.
+  # -- Service port. Defaults to 443, or 80 for plain HTTP.
   port: null
-  # -- Annotations.
+  # -- Annotations for the Service.
   annotations: {}
-  # -- Networks that may use a load balancer.
+  # -- Networks allowed to connect to the load balancer.
   loadBalancerSourceRanges: []
 
 radius:
-  # -- Serves RADIUS on UDP port 1812, by a service of its own.
+  # -- Serve RADIUS on UDP port 1812 through a separate Service.
   enabled: false
   # -- `LoadBalancer`, `NodePort` or `ClusterIP`.
   type: LoadBalancer
-  # -- Annotations of that service.
+  # -- Annotations for the RADIUS Service.
   annotations: {}
-  # -- Networks of the gateways; everybody unless given.
+  # -- Networks allowed to send RADIUS requests. Defaults to all.
   sourceRanges: []
-  # -- One of `files`, with the authorities of the gateways: also serves RADIUS over TLS on port 2083.
+  # -- Name of an entry in `files` with the CA certificates of RADIUS clients. Enables RADIUS over TLS on port 2083.
   clientCaFile: ""
 
 ingress:
-  # -- Makes an Ingress. Set `http.trustedProxies` as well, or policies see the controller's address.
+  # -- Create an Ingress. Also set `http.trustedProxies`, or policies will see the controller's address instead of the
+  # client's.
   enabled: false
-  # -- Class of the controller.
+  # -- Ingress class name.
   className: ""
-  # -- Annotations.
+  # -- Annotations for the Ingress.
   annotations: {}
-  # -- Host names.
+  # -- Host names for the Ingress.
   hosts: []
-  # -- Secret with the certificate; none for the controller's default.
+  # -- Secret with the TLS certificate. If empty, the controller's default certificate is used.
   tlsSecret: ""
-  # -- For ingress-nginx that accepts snippets: a login by GET that it sends to a second node is still decided once.
+  # -- Add an ingress-nginx snippet that sets an idempotency key, so that a GET login retried on another node is processed
+  # only once. The controller must allow snippets.
   snippets: false
 
 gateway:
-  # -- Makes an HTTPRoute for the Gateway API.
+  # -- Create an HTTPRoute for the Gateway API.
   enabled: false
-  # -- Gateways it belongs to.
+  # -- Gateways to attach the route to.
   parentRefs: []
-  # -- Host names.
+  # -- Host names for the route.
   hosts: []
-  # -- ConfigMap with the cluster's CA (`ca.crt`), by which the gateway trusts the nodes. The chart makes it if it makes
-  # the keys.
+  # -- ConfigMap with the cluster CA (`ca.crt`), which the gateway uses to verify the nodes. The chart creates one if it
+  # generates the keys.
   caConfigMap: ""
 
 persistence:
-  # -- Without it a pod that ends loses its data and comes back as a new node: for trying things out only.
+  # -- Store data on persistent volumes. If disabled, a deleted pod loses its data and rejoins as a new node; use that only
+  # for testing.
   enabled: true
-  # -- Size of each node's volume. Larger ones take more than another value: see docs/kubernetes.md.
+  # -- Size of each node's volume. Changing this value does not resize existing volumes; see docs/kubernetes.md.
   size: 8Gi
-  # -- Storage class; every login waits for this disk. The cluster's default unless given.
+  # -- Storage class. Choose a fast one, because every login waits for this disk. Defaults to the cluster's default class.
   storageClass: ""
 
-# -- Where pods may run together: `hard` never puts two nodes on one host, `soft` avoids it.
+# -- Pod anti-affinity: `hard` never schedules two nodes on one host; `soft` avoids it where possible.
 antiAffinity: hard
-# -- Label of the nodes by which pods are spread over zones; empty for none.
+# -- Topology key for spreading pods across zones. Leave empty to disable spreading.
 spreadOver: topology.kubernetes.io/zone
-# -- Node labels the pods need.
+# -- Node selector for the pods.
 nodeSelector: {}
-# -- Taints the pods tolerate.
+# -- Tolerations for the pods.
 tolerations: []
-# -- Priority class.
+# -- Priority class for the pods.
 priorityClassName: ""
 
-# -- Processor and memory of a node. A million tokens need about a gigabyte.
+# -- CPU and memory for each node. A million tokens need about 1 GB.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
   limits: { memory: 2Gi }
 
 scaleDown:
-  # -- When the job that removes nodes before their pods go is part of an upgrade: `auto` (if `replicas` becomes less), `always`
-  # (for GitOps, which cannot tell), or `never`. But for `never` a rollback has it, too.
+  # -- When an upgrade runs the job that removes nodes from the cluster before their pods are deleted: `auto` (when
+  # `replicas` decreases), `always` (for GitOps, which cannot detect that), or `never`. Rollbacks also run the job, unless
+  # this is `never`.
   job: auto
 
-# -- Lets an upgrade restart pods although others are down, and no majority would be left meanwhile.
+# -- Allow an upgrade to restart pods even if other pods are down and the cluster would temporarily lose quorum.
 upgradeWhileDegraded: false
 
 rbac:
-  # -- Makes a role with which the first pod notes, as a ConfigMap, that the release has a cluster: then lost volumes
-  # never lead to a second, empty one. Without it note that by hand: see docs/kubernetes.md.
+  # -- Create a Role that lets the first pod record in a ConfigMap that this release has a cluster. This prevents a second,
+  # empty cluster from being created if all volumes are lost. If disabled, create the ConfigMap manually; see
+  # docs/kubernetes.md.
   create: true
 
 networkPolicy:
-  # -- Lets only the cluster's own nodes reach the cluster port.
+  # -- Create a NetworkPolicy that restricts the cluster port to the cluster's own nodes.
   enabled: true
-  # -- Who may reach the client port, as in `from` of a NetworkPolicy; everybody unless given.
+  # -- Peers allowed to reach the client port, in the format of a NetworkPolicy's `from`. Defaults to all.
   clients: []
 
 backup:
-  # -- Takes backups by a CronJob.
+  # -- Create a CronJob that takes backups.
   enabled: false
-  # -- When, in the syntax of cron.
+  # -- Backup schedule, in cron syntax.
   schedule: "17 2 * * *"
-  # -- How many are kept.
+  # -- Number of backups to keep.
   keep: 14
-  # -- Secret with `backup.key`. Without it the chart makes one: copy it to another place.
+  # -- Existing Secret with `backup.key`. If empty, the chart generates one; keep a copy of it outside the cluster.
   existingSecret: ""
-  # -- Claim for the backups; one of its own unless given.
+  # -- Existing PersistentVolumeClaim for backups. If empty, the chart creates one.
   existingClaim: ""
-  # -- Size of its own claim.
+  # -- Size of the claim that the chart creates.
   size: 8Gi
-  # -- Storage class of its own claim.
+  # -- Storage class of the claim that the chart creates.
   storageClass: ""
 
 restore:
-  # -- Name of a backup that a new cluster begins with. Only with one replica and keys of its own: see docs/kubernetes.md.
+  # -- Name of a backup file to initialise a new cluster from. Requires one replica and the release's own keys; see
+  # docs/kubernetes.md.
   file: ""
-  # -- Claim with the backup.
+  # -- PersistentVolumeClaim that holds the backup.
   claim: ""
-  # -- Secret with the `backup.key` it was encrypted with.
+  # -- Secret with the `backup.key` that encrypted the backup.
   keySecret: ""
-  # -- OTPs of every token that are given up, because they may have been used after the backup.
+  # -- Number of OTPs to skip on every token, because they may have been used after the backup was taken.
   advanceCounters: 0
 
 monitoring:
-  # -- Makes a ServiceMonitor for the Prometheus operator.
+  # -- Create a ServiceMonitor for the Prometheus operator.
   serviceMonitor: false
-  # -- Makes a PrometheusRule with the alerts of deploy/monitoring.
+  # -- Create a PrometheusRule with the alerts from deploy/monitoring.
   rules: false
-  # -- Makes a ConfigMap with the dashboard, which Grafana's sidecar finds by its label.
+  # -- Create a ConfigMap with the dashboard, labelled for Grafana's sidecar.
   dashboard: false
-  # -- Labels of these objects, by which they are selected.
+  # -- Labels to add to these resources so that Prometheus and Grafana select them.
   labels: {}
 
-# -- Annotations of the pods.
+# -- Annotations for the pods.
 podAnnotations: {}
-# -- Further environment variables of the server, as in a container's `env`.
+# -- Additional environment variables for the server, in the format of a container's `env`.
 extraEnv: []

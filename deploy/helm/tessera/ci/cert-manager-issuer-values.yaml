@@ -1,2 +1,2 @@
-# The CA of the cluster below one of the company, HTTPS by the cluster itself.
+# A company CA issues the cluster CA, which in turn issues the HTTPS certificates.
 keys: { existingSecret: otp-keys, certManager: { enabled: true, issuerRef: { kind: ClusterIssuer, name: company } } }

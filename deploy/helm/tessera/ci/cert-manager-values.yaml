@@ -1,4 +1,4 @@
-# cert-manager makes the CA of the cluster and the certificate that clients see.
+# cert-manager issues the cluster CA and the HTTPS certificate.
 keys: { certManager: { enabled: true } }
 http:
   tls: { mode: certManager, issuerRef: { kind: ClusterIssuer, name: letsencrypt }, hosts: [otp.example.com] }

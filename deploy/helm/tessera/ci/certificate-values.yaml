@@ -1,4 +1,4 @@
-# A certificate that was bought, and a load balancer that passes TLS on.
+# A certificate from a public CA, and a load balancer with TLS passthrough.
 http: { tls: { mode: secret, secretName: otp-example-com, hosts: [otp.example.com] } }
 service:
   type: LoadBalancer

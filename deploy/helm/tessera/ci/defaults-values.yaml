@@ -1,2 +1,2 @@
-# Nothing but the defaults.
+# Default values only.
 {}

@@ -1,4 +1,4 @@
-# Scheduling, files, backups and all the rest at once.
+# Scheduling, files, backups and most other options together.
 replicas: 5
 spreadOver: ""
 nodeSelector: { disk: nvme }

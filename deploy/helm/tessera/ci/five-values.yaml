@@ -1,4 +1,4 @@
-# Five nodes on fast local disks, for several zones.
+# Five nodes on fast local disks, spread across zones.
 replicas: 5
 persistence: { storageClass: local-nvme, size: 50Gi }
 config:

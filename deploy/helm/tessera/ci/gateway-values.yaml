@@ -1,4 +1,4 @@
-# A gateway ends TLS and speaks HTTPS to the nodes.
+# A gateway terminates TLS and connects to the nodes over HTTPS.
 http: { trustedProxies: [10.42.0.0/16] }
 gateway:
   enabled: true

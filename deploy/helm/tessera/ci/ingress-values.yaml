@@ -1,4 +1,4 @@
-# An ingress controller ends TLS and speaks HTTPS to the nodes.
+# An ingress controller terminates TLS and connects to the nodes over HTTPS.
 http: { trustedProxies: [10.42.0.0/16] }
 ingress:
   enabled: true

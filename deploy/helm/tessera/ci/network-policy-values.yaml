@@ -1,4 +1,4 @@
-# Only the RADIUS servers and the ingress controller may be clients.
+# Only the RADIUS servers and the ingress controller may connect as clients.
 networkPolicy:
   clients:
     - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: ingress-nginx } }

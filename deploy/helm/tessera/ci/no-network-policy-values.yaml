@@ -1,4 +1,4 @@
-# No network policy, host names of another domain, a private registry.
+# No network policy, a custom cluster domain and a private registry.
 fullnameOverride: authentication
 clusterDomain: k8s.example.com
 networkPolicy: { enabled: false }

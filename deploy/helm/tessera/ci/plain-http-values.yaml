@@ -1,4 +1,4 @@
-# Plain HTTP within the cluster, for a service mesh that encrypts by itself.
+# Plain HTTP inside Kubernetes, for a service mesh that provides encryption.
 http: { tls: { mode: "off" }, trustedProxies: [10.42.0.0/16] }
 gateway:
   enabled: true

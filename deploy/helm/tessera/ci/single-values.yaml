@@ -1,4 +1,4 @@
-# One node, for trying things out on one host.
+# A single node, for evaluation on one host.
 replicas: 1
 antiAffinity: soft
 persistence: { enabled: false }

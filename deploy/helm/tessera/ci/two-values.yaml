@@ -1,2 +1,2 @@
-# Two nodes: both are needed, so none may be disturbed.
+# Two nodes: quorum needs both, so neither may be evicted.
 replicas: 2

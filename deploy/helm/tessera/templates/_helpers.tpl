@@ -35,12 +35,12 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
-{{/* Where clients within Kubernetes reach whichever node is ready. */}}
+{{/* The URL of the Service, which routes to any ready node. */}}
 {{- define "tessera.url" -}}
 {{ include "tessera.scheme" . }}://{{ include "tessera.name" . }}.{{ include "tessera.domain" . }}:{{ include "tessera.port" . }}
 {{- end -}}
 
-{{/* Where the nodes reach each other, separated by commas. */}}
+{{/* The nodes' cluster addresses, separated by commas. */}}
 {{- define "tessera.peers" -}}
 {{- $peers := list -}}
 {{- range $ordinal := until (int .Values.replicas) -}}
@@ -65,7 +65,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ ternary (printf "%s-https" (include "tessera.name" .)) .Values.http.tls.secretName (eq .Values.http.tls.mode "certManager") }}
 {{- end -}}
 
-{{/* The ConfigMap by which a gateway trusts the nodes, if it has to and there is one. */}}
+{{/* The name of the ConfigMap with the CA that a gateway uses to verify the nodes, if one is needed and available. */}}
 {{- define "tessera.gatewayTrust" -}}
 {{- if and .Values.gateway.enabled (ne .Values.http.tls.mode "off") -}}
 {{- if .Values.gateway.caConfigMap -}}
@@ -76,7 +76,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 {{- end -}}
 
-{{/* The configuration file of every node. Call with a dict of `root` and `join`, a list. */}}
+{{/* The node configuration file. Takes a dict with `root` and the list `join`. */}}
 {{- define "tessera.config" -}}
 {{- $values := .root.Values -}}
 {{- $state := "/var/lib/tessera" -}}
@@ -95,7 +95,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
     "certificate_file" (printf "%s/node.pem" $state) "private_key_file" (printf "%s/node-key.pem" $state))
   "http" $http
   "log" (dict "format" "json") -}}
-{{- /* An ingress or a gateway ends TLS for browsers. */ -}}
+{{- /* An ingress or a gateway terminates TLS for browsers. */ -}}
 {{- if and (eq $values.http.tls.mode "off") (not $values.ingress.enabled) (not $values.gateway.enabled) -}}
 {{- $_ := set $own "session" (dict "cookie_secure" false) -}}
 {{- end -}}
@@ -106,7 +106,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- if ($values.radius).enabled -}}
 {{- $_ := set $own "radius" (dict "listen" ":1812") -}}
 {{- with $values.radius.clientCaFile -}}
-{{- $_ := required "radius.clientCaFile has to name one of files" (get $values.files .) -}}
+{{- $_ := required "radius.clientCaFile must be the name of an entry in files" (get $values.files .) -}}
 {{- $_ := merge $own.radius (dict "tls_listen" ":2083" "client_ca_file" (printf "/srv/tessera/%s" .)) -}}
 {{- end -}}
 {{- end -}}
@@ -123,7 +123,7 @@ runAsNonRoot: true
 runAsUser: 65532
 runAsGroup: 65532
 fsGroup: 65532
-# Files keep the access rights that the server gives them.
+# Keep the file permissions that the server sets.
 fsGroupChangePolicy: OnRootMismatch
 seccompProfile: { type: RuntimeDefault }
 {{- end -}}
@@ -134,7 +134,7 @@ readOnlyRootFilesystem: true
 capabilities: { drop: [ALL] }
 {{- end -}}
 
-{{/* What a job needs to talk to the cluster as its administrator. */}}
+{{/* The environment that a job needs to connect to the cluster as the administrator. */}}
 {{- define "tessera.clientEnv" -}}
 - name: TESSERA_URL
   value: {{ include "tessera.url" . | quote }}
@@ -144,7 +144,9 @@ capabilities: { drop: [ALL] }
   valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: password } }
 {{- end -}}
 
-{{/* The cluster key and the CA's certificate, but not its private key. Call with the name of the volume and the root. */}}
+{{/*
+A volume with the cluster key and the CA certificate, but not the CA's private key. Takes the volume name and the root.
+*/}}
 {{- define "tessera.keysVolume" -}}
 {{- $caSecret := printf "%s-ca" (include "tessera.name" .) -}}
 name: keys
@@ -166,7 +168,7 @@ projected:
     {{- end }}
 {{- end -}}
 
-{{/* The CA's certificate alone, for the jobs. */}}
+{{/* A volume with only the CA certificate, for jobs. */}}
 {{- define "tessera.caVolume" -}}
 name: ca
 secret:
@@ -183,8 +185,8 @@ secret:
 {{- end -}}
 
 {{/*
-A pod that runs one command as the cluster's administrator. Call with a dict of `root`, `command`, `mounts`, `volumes`, and `early` if
-it may run before there is a CA.
+A pod that runs one command as the administrator. Takes a dict with `root`, `command`, `mounts` and `volumes`; set `early`
+if the pod may run before the CA exists.
 */}}
 {{- define "tessera.job" -}}
 restartPolicy: Never
@@ -226,8 +228,8 @@ volumes:
   {{- end }}
 {{- end -}}
 
-{{/* The value, which must not be empty. Call with a list of it and what it is. */}}
-{{- define "tessera.given" -}}
+{{/* Renders a required value. Takes a list of the value and the error message to show if it is empty. */}}
+{{- define "tessera.required" -}}
 {{- if not (first .) }}{{ fail (last .) }}{{ end -}}
 {{- toYaml (first .) -}}
 {{- end -}}

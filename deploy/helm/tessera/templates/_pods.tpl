@@ -1,11 +1,11 @@
-{{/* The pods of the nodes, as `template` of the StatefulSet. What changes here restarts them. */}}
+{{/* The StatefulSet's pod template. Any change to it restarts the pods. */}}
 {{- define "tessera.pods" -}}
 {{- $name := include "tessera.name" . -}}
 {{- $scheme := include "tessera.scheme" . -}}
 {{- $tls := .Values.http.tls -}}
 {{- $mounted := or (eq $tls.mode "secret") (eq $tls.mode "certManager") -}}
 {{- $restore := .Values.restore -}}
-{{- /* `helm upgrade --reuse-values` does not know a new key. */ -}}
+{{- /* New keys are missing after `helm upgrade --reuse-values`. */ -}}
 {{- $account := and .Values.persistence.enabled (dig "create" true (default dict .Values.rbac)) -}}
 {{- $hosts := list $name (printf "%s.%s" $name .Release.Namespace) (printf "%s.%s.svc" $name .Release.Namespace) (printf "%s.%s" $name (include "tessera.domain" .)) "localhost" "127.0.0.1" -}}
 metadata:
@@ -13,19 +13,19 @@ metadata:
     {{- include "tessera.labels" . | nindent 4 }}
     app.kubernetes.io/component: node
   annotations:
-    # Without the list of nodes, which counts for a new node only: scaling restarts nobody.
+    # Excludes the node list, which matters only to new nodes, so that scaling restarts no pods.
     checksum/config: {{ include "tessera.config" (dict "root" . "join" list) | sha256sum }}
     {{- with .Values.podAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  # Never left out: Kubernetes would keep the former one.
+  # Always set this: if omitted, Kubernetes keeps the previous value.
   serviceAccountName: {{ ternary $name "default" $account }}
-  # Only `provision` gets the account's token.
+  # Only the `provision` container gets the service account token.
   automountServiceAccountToken: false
   enableServiceLinks: false
-  # The server hands over leadership and sends its clients elsewhere by itself when it is told to stop. Their last requests may
-  # take as long as a commit.
+  # On SIGTERM the server transfers leadership and drains its clients. The last requests may take as long as the commit
+  # timeout.
   {{- $commit := divf (dig "cluster" "commit_timeout_ms" 5000 .Values.config) 1000 | ceil }}
   terminationGracePeriodSeconds: {{ add (dig "http" "drain_seconds" .Values.http.drainSeconds .Values.config) $commit 15 }}
   {{- with .Values.priorityClassName }}
@@ -77,7 +77,7 @@ spec:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   initContainers:
-    # Has what the server does not need: the CA's private key.
+    # Only this container gets the CA's private key; the server does not need it.
     - name: provision
       image: {{ include "tessera.image" . }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -97,7 +97,7 @@ spec:
         - --backup-key=/run/secrets/backup/backup.key
         - --advance-counters={{ $restore.advanceCounters }}
         {{- end }}
-      # What the mark says, should the Kubernetes API not answer: see founded.yaml.
+      # The marker's contents, as a fallback if the Kubernetes API is unavailable; see founded.yaml.
       envFrom: [{ configMapRef: { name: {{ $name }}-founded, optional: true } }]
       env:
         - name: POD_NAME
@@ -113,7 +113,7 @@ spec:
         {{- include "tessera.containerSecurity" . | nindent 8 }}
       resources:
         {{- if $restore.file }}
-        # The state of the backup is in memory as a whole.
+        # Restoring loads the backup's whole state into memory.
         {{- toYaml .Values.resources | nindent 8 }}
         {{- else }}
         requests: { cpu: 50m, memory: 64Mi }
@@ -147,7 +147,7 @@ spec:
           valueFrom: { secretKeyRef: { name: {{ include "tessera.keysSecret" . }}, key: cluster-id } }
         - name: TESSERA_CLUSTER_ADVERTISE
           value: $(POD_NAME).{{ $name }}-nodes.{{ include "tessera.domain" . }}:7580
-        # The first administrator, made together with the cluster.
+        # The initial administrator, created together with the cluster.
         - name: TESSERA_ADMIN_USER
           valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: username } }
         - name: TESSERA_ADMIN_PASSWORD
@@ -162,18 +162,18 @@ spec:
         - { name: radius, containerPort: 1812, protocol: UDP }
         - { name: radsec, containerPort: 2083 }
         {{- end }}
-      # Reading a long log comes before the first answer.
+      # The server does not respond until it has replayed its log, which can take a while.
       startupProbe:
         httpGet: { path: /healthz, port: clients, scheme: {{ upper $scheme }} }
         periodSeconds: 2
         failureThreshold: 300
-      # The process answers. Whether the cluster has a majority is no reason to restart anything.
+      # Checks only that the process responds. Loss of quorum is no reason to restart a pod.
       livenessProbe:
         httpGet: { path: /healthz, port: clients, scheme: {{ upper $scheme }} }
         periodSeconds: 10
         timeoutSeconds: 5
         failureThreshold: 6
-      # The node has a vote, and a leader with a majority.
+      # Ready means that the node is a voter and has a leader with a quorum.
       readinessProbe:
         httpGet: { path: /readyz, port: clients, scheme: {{ upper $scheme }} }
         periodSeconds: 2
@@ -208,7 +208,7 @@ spec:
         items: [{ key: ca-key.pem, path: ca-key.pem }]
         {{- end }}
     {{- if $account }}
-    # What Kubernetes would mount into every container.
+    # The files that Kubernetes would otherwise mount into every container.
     - name: account
       projected:
         defaultMode: 0440

@@ -1,6 +1,6 @@
 {{/*
-Refuses an upgrade that would take the majority away. Kubernetes restarts the pods from the highest number down, and goes on when
-those above are ready; it does not look at those below. Call with a dict of `root` and `pods`, the checksum of the new pods.
+Fails an upgrade that would lose quorum. Kubernetes restarts pods from the highest ordinal down, waiting only for the higher
+ones to be ready and ignoring the lower ones. Takes a dict with `root` and `pods`, the checksum of the new pod template.
 */}}
 {{- define "tessera.checkUpgrade" -}}
 {{- $root := .root -}}
@@ -22,7 +22,7 @@ those above are ready; it does not look at those below. Call with a dict of `roo
 {{- if $isReady }}{{ $below = $down }}{{ else }}{{ $down = append $down $pod }}{{ end -}}
 {{- end -}}
 {{- if and $below (lt (int (sub (sub $replicas 1) (len $below))) $majority) -}}
-{{- fail (printf "%s not ready: with one pod more restarted there would be no majority, and no login. Mend or delete that pod first, or set upgradeWhileDegraded=true" (join ", " $below)) -}}
+{{- fail (printf "%s not ready: restarting another pod would lose quorum and fail all logins. Fix or delete the unready pod first, or set upgradeWhileDegraded=true" (join ", " $below)) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -1,6 +1,6 @@
 {{- /*
-`provision` makes the mark that there is a cluster, and reads whose it is. Kubernetes cannot limit the making to one name. The
-server has no account.
+Lets `provision` create the ConfigMap that marks the cluster as existing, and read who created it. RBAC cannot restrict
+`create` to one name. The server container gets no token.
 */ -}}
 {{- if and .Values.persistence.enabled (dig "create" true (default dict .Values.rbac)) }}
 {{- $name := include "tessera.name" . -}}
@@ -11,8 +11,8 @@ metadata:
   labels:
     {{- include "tessera.labels" . | nindent 4 }}
   annotations:
-    # Pods go on naming it after a rollback to a chart that names none, because Kubernetes copies the name into a former field
-    # (`serviceAccount`) and back. Without the account no pod could be made.
+    # Keep the account after a rollback to a chart that has none. Pods still refer to it, because Kubernetes copies the name
+    # to the deprecated `serviceAccount` field and back, and they could not be created without it.
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false
 automountServiceAccountToken: false

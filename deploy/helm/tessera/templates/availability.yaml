@@ -1,4 +1,4 @@
-{{- /* One node has nothing to lose but itself; of two both are needed. */ -}}
+{{- /* A single node has no quorum to protect; with two nodes, both are required. */ -}}
 {{- if gt (int .Values.replicas) 1 }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -7,9 +7,9 @@ metadata:
   labels:
     {{- include "tessera.labels" . | nindent 4 }}
 spec:
-  # One at a time, so that with five nodes another one may fail meanwhile.
+  # Evict one pod at a time, so that a five-node cluster can still tolerate a failure.
   maxUnavailable: {{ ternary 1 0 (ge (int .Values.replicas) 3) }}
-  # A pod that cannot start does not keep a host from being emptied.
+  # A pod that cannot start must not block draining its host.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

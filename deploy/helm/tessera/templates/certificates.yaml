@@ -42,8 +42,8 @@ metadata:
 spec:
   secretName: {{ $name }}-https
   dnsNames:
-    {{- include "tessera.given" (list .Values.http.tls.hosts "http.tls.hosts: the names that clients use") | nindent 4 }}
+    {{- include "tessera.required" (list .Values.http.tls.hosts "http.tls.hosts is required when http.tls.mode is certManager; list the host names that clients use") | nindent 4 }}
   privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Always }
   issuerRef:
-    {{- include "tessera.given" (list .Values.http.tls.issuerRef "http.tls.issuerRef: the issuer of the certificate") | nindent 4 }}
+    {{- include "tessera.required" (list .Values.http.tls.issuerRef "http.tls.issuerRef is required when http.tls.mode is certManager; set it to the certificate's issuer") | nindent 4 }}
 {{- end }}

@@ -1,8 +1,8 @@
 {{- /*
-A mark that outlives the volumes: the release has had a cluster. With it no pod makes a new one, whatever is lost; they look for the
-old one instead, and whoever runs it finds out. The first pod makes it before it makes the cluster (`provision --mark`). An upgrade
-puts one in its place that needs no Kubernetes API to be heeded, nor a version that knows of it. A hook, because `helm rollback` takes
-back everything else.
+A marker that outlives the volumes and records that this release has had a cluster. While it exists, no pod creates a new
+cluster, whatever data is lost; pods keep looking for the old one, so the operator notices. The first pod creates the marker
+before it creates the cluster (`provision --mark`). An upgrade replaces it with one that works without the Kubernetes API
+and with versions that predate the marker. It is a hook because `helm rollback` reverts all other resources.
 */ -}}
 {{- $name := include "tessera.name" . -}}
 {{- $mark := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-founded" $name) -}}
@@ -19,7 +19,7 @@ metadata:
     {{- include "tessera.labels" . | nindent 4 }}
   annotations:
     {{- if $old }}
-    # That of a release which was uninstalled goes.
+    # Deletes the marker left by an uninstalled release.
     helm.sh/hook: pre-install
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- else }}
@@ -27,6 +27,6 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation
     {{- end }}
 data:
-  # The first machine in this list may make a cluster. It is none of the pods.
+  # Only the first host in this list may create a cluster, and this host is none of the pods.
   TESSERA_CLUSTER_JOIN: the-former-cluster.invalid:7580
 {{- end }}

@@ -10,19 +10,19 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  # Every node, also one that is not ready.
+  # Scrape every node, including those that are not ready.
   selector:
     matchLabels:
       {{- include "tessera.selector" . | nindent 6 }}
       app.kubernetes.io/component: node
-  # The rules look for the job `tessera`.
+  # The alert rules expect the job name `tessera`.
   jobLabel: app.kubernetes.io/name
   endpoints:
     - port: clients
       path: /metrics
       interval: 15s
       scheme: {{ include "tessera.scheme" . }}
-      # The name of the port would hide the label of metrics that have one of that name.
+      # The label for the port name would otherwise shadow a metric label with the same name.
       relabelings: [{ action: labeldrop, regex: endpoint }]
       {{- if ne .Values.http.tls.mode "off" }}
       tlsConfig:
@@ -49,7 +49,7 @@ metadata:
     {{- end }}
 spec:
   {{- .Files.Get "files/alerts.yml" | trim | nindent 2 }}
-    # What only Kubernetes knows, of this release.
+    # Alerts for this release that are based on Kubernetes state.
     - name: {{ $name }}-kubernetes
       rules:
         - alert: TesseraGone
@@ -58,8 +58,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "There is no pod of {{ $name }} in {{ .Release.Namespace }}"
-            description: "It was scaled to 0, or no pod finds a host."
+            summary: "{{ $name }} in {{ .Release.Namespace }} has no pods"
+            description: "The StatefulSet was scaled to 0, or no pod can be scheduled."
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---

@@ -21,7 +21,7 @@ spec:
     - ports: [{ port: 7480 }]
       {{- with .Values.networkPolicy.clients }}
       from:
-        # The jobs of this release, and nodes that look for their cluster.
+        # This release's jobs, and nodes that are discovering their cluster.
         - podSelector:
             matchLabels:
               {{- include "tessera.selector" $ | nindent 14 }}

@@ -1,9 +1,9 @@
 {{- $name := include "tessera.name" . -}}
 {{- $tls := .Values.http.tls -}}
 {{- $restore := .Values.restore -}}
-{{- if and $restore.file (gt (int .Values.replicas) 1) }}{{ fail "restore.file: begin with one replica, and scale up afterwards" }}{{ end -}}
-{{- if and $restore.file (not (and $restore.claim $restore.keySecret)) }}{{ fail "restore.file: restore.claim and restore.keySecret are missing" }}{{ end -}}
-{{- if and (eq $tls.mode "secret") (not $tls.secretName) }}{{ fail "http.tls.secretName: the secret with the certificate" }}{{ end -}}
+{{- if and $restore.file (gt (int .Values.replicas) 1) }}{{ fail "restore.file requires replicas=1; scale up after the restore" }}{{ end -}}
+{{- if and $restore.file (not (and $restore.claim $restore.keySecret)) }}{{ fail "restore.file requires both restore.claim and restore.keySecret" }}{{ end -}}
+{{- if and (eq $tls.mode "secret") (not $tls.secretName) }}{{ fail "http.tls.secretName is required when http.tls.mode is secret; set it to the Secret with the certificate" }}{{ end -}}
 {{- $pods := include "tessera.pods" . -}}
 {{- $print := sha256sum $pods -}}
 {{- include "tessera.checkUpgrade" (dict "root" . "pods" $print) -}}
@@ -14,17 +14,17 @@ metadata:
   labels:
     {{- include "tessera.labels" . | nindent 4 }}
   annotations:
-    # Tells an upgrade whether it restarts the pods.
+    # Lets the next upgrade detect whether it will restart the pods.
     tessera/pods: {{ $print }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-nodes
-  # The first nodes need each other to know that there is no cluster yet.
+  # The initial nodes must reach each other to confirm that no cluster exists yet.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }
   minReadySeconds: 3
   {{- if .Values.persistence.enabled }}
-  # `kubectl scale` takes pods away whose nodes still belong to the cluster: they need their data when they come back.
+  # `kubectl scale` deletes pods whose nodes are still cluster members. They need their data when they return.
   persistentVolumeClaimRetentionPolicy: { whenScaled: Retain, whenDeleted: Retain }
   {{- end }}
   selector:

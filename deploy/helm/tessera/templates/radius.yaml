@@ -13,7 +13,7 @@ metadata:
 spec:
   type: {{ $type }}
   {{- if ne $type "ClusterIP" }}
-  # A gateway is known by its address.
+  # Preserve source addresses, which identify RADIUS clients.
   externalTrafficPolicy: Local
   {{- end }}
   {{- if and (eq $type "LoadBalancer") .Values.radius.sourceRanges }}

@@ -7,10 +7,13 @@ metadata:
   labels:
     {{- include "tessera.labels" . | nindent 4 }}
   annotations:
-    {{- /* How ingress-nginx is told; others read `appProtocol` of the service. The size is that of token files the server takes. */}}
+    {{- /*
+    Settings for ingress-nginx; other controllers read the Service's `appProtocol`. The body size matches the server's limit
+    for token files.
+    */}}
     {{- $nginx := dict "backend-protocol" (include "tessera.scheme" . | upper) "proxy-body-size" "256m" }}
     {{- if .Values.ingress.snippets }}
-    {{- $_ := set $nginx "configuration-snippet" (include "tessera.onceByIngress" .) }}
+    {{- $_ := set $nginx "configuration-snippet" (include "tessera.idempotencySnippet" .) }}
     {{- end }}
     {{- $annotations := deepCopy .Values.ingress.annotations }}
     {{- range $key, $value := $nginx }}
@@ -23,7 +26,7 @@ spec:
   {{- end }}
   tls:
     - hosts:
-        {{- include "tessera.given" (list .Values.ingress.hosts "ingress.hosts: the names that clients use") | nindent 8 }}
+        {{- include "tessera.required" (list .Values.ingress.hosts "ingress.hosts is required when ingress.enabled is true; list the host names that clients use") | nindent 8 }}
       {{- with .Values.ingress.tlsSecret }}
       secretName: {{ . }}
       {{- end }}
@@ -47,7 +50,7 @@ metadata:
     {{- include "tessera.labels" . | nindent 4 }}
 spec:
   parentRefs:
-    {{- include "tessera.given" (list .Values.gateway.parentRefs "gateway.parentRefs: the gateway") | nindent 4 }}
+    {{- include "tessera.required" (list .Values.gateway.parentRefs "gateway.parentRefs is required when gateway.enabled is true; list the gateways to attach to") | nindent 4 }}
   {{- with .Values.gateway.hosts }}
   hostnames:
     {{- toYaml . | nindent 4 }}
@@ -59,7 +62,7 @@ spec:
 {{- $trust := include "tessera.gatewayTrust" . }}
 {{- if and $trust (.Capabilities.APIVersions.Has "gateway.networking.k8s.io/v1/BackendTLSPolicy") }}
 ---
-# Without it gateways speak plain HTTP to the nodes.
+# Without this policy, gateways connect to the nodes over plain HTTP.
 apiVersion: gateway.networking.k8s.io/v1
 kind: BackendTLSPolicy
 metadata:
@@ -73,8 +76,8 @@ spec:
     hostname: {{ $name }}.{{ include "tessera.domain" . }}
 {{- end }}
 
-{{- /* As in deploy/load-balancers/nginx.conf. */}}
-{{- define "tessera.onceByIngress" -}}
+{{- /* Sets an idempotency key on GET requests, as in deploy/load-balancers/nginx.conf. */}}
+{{- define "tessera.idempotencySnippet" -}}
 set $once $http_idempotency_key;
 set $asked "$request_method $http_idempotency_key";
 if ($asked ~ "^(GET|HEAD) $") { set $once $req_id; }

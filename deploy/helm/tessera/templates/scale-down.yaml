@@ -1,21 +1,21 @@
 {{- /*
-Nodes leave the cluster before Kubernetes ends their pods: a dead member would count for the majority. A rollback runs the job of the
-revision it goes back to, which could not know whether it would be needed. So the job itself finds out what to do when no node
-answers, by the configuration that is still the former one.
+Removes nodes from the cluster before Kubernetes deletes their pods, because a dead member still counts towards the quorum.
+A rollback runs the job of the target revision, which could not know whether the job would be needed. So if no node
+responds, the job itself decides what to do from the previous configuration, which is still in place.
 */ -}}
 {{- $name := include "tessera.name" . -}}
 {{- $job := .Values.scaleDown.job -}}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
-{{- /* Those of the last revision as well: `kubectl scale` has left their nodes in the cluster. */ -}}
+{{- /* Include the previous revision's nodes: `kubectl scale` leaves them in the cluster. */ -}}
 {{- $last := dig "data" "node.toml" "" (lookup "v1" "ConfigMap" .Release.Namespace $name) -}}
 {{- $nodes := max (dig "spec" "replicas" 0 $running) (len (regexFindAll (printf "%s-nodes[.]" $name) $last -1)) -}}
 {{- $fewer := and $running (gt (int $nodes) (int .Values.replicas)) -}}
 {{- if and $fewer (ne $job "never") (eq (int (dig "spec" "replicas" 0 $running)) 0) -}}
-{{- fail (printf "%s is scaled to 0, and %d nodes belong to its cluster: those that do not come back would go on counting for the majority. First `kubectl -n %s scale statefulset %s --replicas=%d`, and upgrade when they are ready; or set scaleDown.job=never" $name (int $nodes) .Release.Namespace $name (int $nodes)) -}}
+{{- fail (printf "%s is scaled to 0 but its cluster still has %d members, and any that do not return would keep counting towards the quorum. Run `kubectl -n %s scale statefulset %s --replicas=%d` and upgrade once the pods are ready, or set scaleDown.job=never" $name (int $nodes) .Release.Namespace $name (int $nodes)) -}}
 {{- end -}}
 {{- $events := list -}}
 {{- if or (eq $job "always") (and $fewer (eq $job "auto")) }}{{ $events = append $events "pre-upgrade" }}{{ end -}}
-{{- /* Manifests made without a Kubernetes cluster (`helm template`) are not rolled back by Helm. */ -}}
+{{- /* Helm never rolls back manifests that were rendered without cluster access (`helm template`). */ -}}
 {{- if or (eq $job "always") (and (eq $job "auto") (.Capabilities.APIVersions.Has "v1/Pod")) }}{{ $events = append $events "pre-rollback" }}{{ end -}}
 {{- if $events }}
 apiVersion: batch/v1
@@ -39,6 +39,6 @@ spec:
       {{- $command := list "cluster" "shrink" (printf "--keep=%s" (include "tessera.peers" .)) "--until-now=/etc/tessera/node.toml" }}
       {{- $mounts := list (dict "name" "config" "mountPath" "/etc/tessera" "readOnly" true) }}
       {{- $volumes := list (dict "name" "config" "configMap" (dict "name" $name "optional" true)) }}
-      {{- /* GitOps tools run it before the first installation as well, when cert-manager has not been asked for a CA yet. */ -}}
+      {{- /* GitOps tools also run this job before the first install, when cert-manager has not issued the CA yet. */ -}}
       {{- include "tessera.job" (dict "root" . "command" $command "mounts" $mounts "volumes" $volumes "early" true) | nindent 6 }}
 {{- end }}

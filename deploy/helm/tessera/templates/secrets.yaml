@@ -1,6 +1,6 @@
 {{- /*
-Made once. `lookup` finds them again at an upgrade. Where it cannot look (`helm template`, GitOps) new ones would be
-rendered, and `immutable` keeps Kubernetes from replacing the cluster key, without which all data is worthless.
+Generated once; `lookup` finds the Secrets again on upgrade. Without cluster access (`helm template`, GitOps) new ones would
+be rendered, so `immutable` stops Kubernetes from replacing the cluster key, without which all data is unusable.
 */ -}}
 {{- $labels := include "tessera.labels" . -}}
 {{- if not .Values.keys.existingSecret }}

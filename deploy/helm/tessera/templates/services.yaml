@@ -1,5 +1,5 @@
 {{- $tls := ne .Values.http.tls.mode "off" -}}
-# Clients: nodes that are ready.
+# The client Service, which routes to ready nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ metadata:
 spec:
   type: {{ .Values.service.type }}
   {{- if ne .Values.service.type "ClusterIP" }}
-  # Policies and the audit trail need the clients' own addresses.
+  # Policies and the audit log need the clients' real addresses.
   externalTrafficPolicy: Local
   {{- end }}
   {{- with .Values.service.loadBalancerSourceRanges }}
@@ -29,7 +29,7 @@ spec:
       targetPort: clients
       appProtocol: {{ include "tessera.scheme" . }}
 ---
-# The nodes by name, ready or not: they have to find each other first.
+# The headless Service. It includes unready nodes, because nodes must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:

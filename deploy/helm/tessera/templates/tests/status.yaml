@@ -1,4 +1,4 @@
-# `helm test`: every node answers, and the cluster can decide.
+# `helm test`: checks that every node responds and that the cluster has a quorum.
 apiVersion: v1
 kind: Pod
 metadata:
