@@ -2,46 +2,46 @@
 
 use tessera_client::ClientError;
 
-/// The command was carried out.
+/// The command succeeded.
 #[cfg(test)]
 pub(crate) const DONE: u8 = 0;
-/// The server refused, or the command failed for another reason.
+/// The server rejected the request, or the command failed for another reason.
 pub(crate) const FAILED: u8 = 1;
-/// The command line is wrong.
+/// The command line is invalid.
 pub(crate) const USAGE: u8 = 2;
-/// No server could be reached, or none could answer.
+/// No server was reachable or able to respond.
 pub(crate) const UNREACHABLE: u8 = 3;
-/// There is no valid session, or the login was refused.
+/// There is no valid session, or the login was rejected.
 pub(crate) const NOT_LOGGED_IN: u8 = 4;
 
 /// Ctrl-C, as shells report it.
 pub(crate) const INTERRUPTED: u8 = 130;
 
-/// The text below the help.
+/// The footer of `tessera --help`.
 pub(crate) const HELP: &str = "\
 Exit codes:
-  0  done
-  1  refused or failed
-  2  wrong command line
-  3  no server could be reached, or none could answer
-  4  not logged in, or the login was refused
-  130  ended by Ctrl-C
+  0  success
+  1  request rejected, or command failed
+  2  invalid command line
+  3  no server reachable or able to respond
+  4  not logged in, or login rejected
+  130  interrupted by Ctrl-C
 
 Environment:
   TESSERA_URL       server URLs, separated by commas
-  TESSERA_USER      administrator's login
-  TESSERA_PASSWORD  administrator's password
-  TESSERA_API_KEY   API key in the place of an administrator
-  TESSERA_CA        PEM file with the certification authorities to trust";
+  TESSERA_USER      administrator login
+  TESSERA_PASSWORD  administrator password
+  TESSERA_API_KEY   API key to use instead of an administrator login
+  TESSERA_CA        PEM file with the CA certificates to trust";
 
-/// The command line is well-formed but does not say enough.
+/// The command line parses, but its arguments are incomplete or inconsistent.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(crate) struct Usage(pub(crate) String);
+pub(crate) struct UsageError(pub(crate) String);
 
-/// There is no session for these servers; names servers that have one.
+/// There is no session for the requested servers. The string lists the servers that have one.
 #[derive(Debug, thiserror::Error)]
-#[error("not logged in{0}: run `tessera login`, or give --user and --password")]
+#[error("not logged in{0}: run `tessera login`, or pass --user and --password")]
 pub(crate) struct NotLoggedIn(pub(crate) String);
 
 /// Ctrl-C while typing a secret.
@@ -49,19 +49,19 @@ pub(crate) struct NotLoggedIn(pub(crate) String);
 #[error("interrupted")]
 pub(crate) struct Interrupted;
 
-/// The check found a problem.
+/// A verification command found a problem.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Failed(pub(crate) String);
 
-/// Not everything could be checked, because a node did not answer.
+/// A verification is incomplete because a node was unreachable.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Incomplete(pub(crate) String);
 
-/// The exit code of an error.
+/// Maps an error to its exit code.
 pub(crate) fn code(error: &anyhow::Error) -> u8 {
-    if error.is::<Usage>() {
+    if error.is::<UsageError>() {
         return USAGE;
     }
     if error.is::<NotLoggedIn>() {
@@ -74,19 +74,14 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
         return UNREACHABLE;
     }
     match error.downcast_ref::<ClientError>() {
-        Some(
-            ClientError::Connect { .. }
-            | ClientError::Timeout { .. }
-            | ClientError::Broken { .. }
-            | ClientError::Status { code: 502..=504 },
-        ) => UNREACHABLE,
+        Some(error) if is_transient(error) => UNREACHABLE,
         Some(ClientError::NotAuthenticated { .. }) => NOT_LOGGED_IN,
         Some(ClientError::NoUrls | ClientError::InvalidUrl { .. }) => USAGE,
         _ => FAILED,
     }
 }
 
-/// The error and its causes on one line.
+/// Formats an error and its causes on one line.
 pub(crate) fn explain(error: &anyhow::Error) -> String {
     let mut text = String::new();
     for cause in error.chain() {
@@ -101,9 +96,20 @@ pub(crate) fn explain(error: &anyhow::Error) -> String {
         text.push_str(&cause);
     }
     if text.contains("UnknownIssuer") {
-        text.push_str("; name the certification authority of the servers with --ca FILE");
+        text.push_str("; specify the servers' CA certificate with --ca FILE");
     }
     text
+}
+
+/// Returns true if no server could answer, as during an election or a restart, so that a retry may succeed.
+pub(crate) const fn is_transient(error: &ClientError) -> bool {
+    matches!(
+        error,
+        ClientError::Connect { .. }
+            | ClientError::Timeout { .. }
+            | ClientError::Broken { .. }
+            | ClientError::Status { code: 502..=504 }
+    )
 }
 
 #[cfg(test)]
@@ -118,7 +124,7 @@ mod tests {
             (Interrupted.into(), INTERRUPTED),
             (Failed("x".to_owned()).into(), FAILED),
             (Incomplete("x".to_owned()).into(), UNREACHABLE),
-            (Usage("x".to_owned()).into(), USAGE),
+            (UsageError("x".to_owned()).into(), USAGE),
             (NotLoggedIn(String::new()).into(), NOT_LOGGED_IN),
             (ClientError::NotAuthenticated { message: String::new() }.into(), NOT_LOGGED_IN),
             (ClientError::Timeout { url: String::new() }.into(), UNREACHABLE),
@@ -134,7 +140,7 @@ mod tests {
         assert!(explain(&wrapped).starts_with("while connecting: "));
         assert!(explain(&anyhow::anyhow!("invalid peer certificate: UnknownIssuer")).ends_with(" --ca FILE"));
         for (code, word) in
-            [(DONE, "done"), (FAILED, "refused"), (USAGE, "command line"), (UNREACHABLE, "reached")]
+            [(DONE, "success"), (FAILED, "rejected"), (USAGE, "command line"), (UNREACHABLE, "reachable")]
         {
             let line = HELP.lines().find(|line| line.trim_start().starts_with(&code.to_string())).unwrap();
             assert!(line.contains(word), "{line}");

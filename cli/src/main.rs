@@ -1,7 +1,7 @@
 //! The `tessera` binary: server, development cluster, and command-line tool for operators and administrators.
 //!
-//! `server` and `dev` are the composition root; every other command is a client of the web API. Only `output.rs` prints.
-//! Start reading at `command/mod.rs`, which has one line per command.
+//! `server` and `dev` are the composition root; every other command is a client of the HTTP API. Only
+//! `output.rs` prints. Start reading at `command.rs`, which has one line per command.
 
 mod command;
 mod exit;
@@ -9,8 +9,8 @@ mod output;
 
 use std::process::ExitCode;
 
-/// A login allocates several hundred small pieces on several threads: a seventh of the processor time with the C library's
-/// allocator.
+/// A login makes several hundred small allocations across threads, which take a seventh of the CPU time with
+/// the C library's allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,4 +1,4 @@
-//! The only place that prints. A closed pipe is not an error: the reader has seen enough.
+//! All printing to standard output and standard error. Write errors such as a closed pipe are ignored.
 
 mod table;
 
@@ -6,6 +6,7 @@ use std::io::{IsTerminal, Write as _};
 use std::os::fd::AsFd;
 
 use serde::Serialize;
+use serde_json::Value;
 
 use self::table::Table;
 
@@ -14,28 +15,31 @@ use self::table::Table;
 pub(crate) enum Format {
     /// Tables and sentences.
     Text,
-    /// JSON.
+    /// Indented JSON, for scripts.
     Json,
 }
 
-/// Terminal width, in columns, from which tables are complete.
-const ROOMY: usize = 120;
+/// How many characters of a hash or digest a table shows.
+pub(crate) const DIGEST_CHARS: usize = 16;
 
-/// Makes hidden characters visible, so that text cannot manipulate the terminal.
+/// The minimum terminal width, in columns, at which tables show all their columns.
+const WIDE_COLUMNS: usize = 120;
+
+/// Escapes control and bidirectional characters, so that text cannot manipulate the terminal.
 ///
-/// Untrusted people choose logins and other values: a line break could forge a line, an escape sequence control the terminal,
-/// and a change of writing direction disguise a value.
-fn visible(text: &str) -> String {
-    let is_hidden = |letter: char| {
-        letter.is_control()
-            || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+/// Logins and other values are untrusted: a line break could forge a line, an escape sequence could control
+/// the terminal, and a change of writing direction could disguise a value.
+fn escaped(text: &str) -> String {
+    let is_hidden = |character: char| {
+        character.is_control()
+            || matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
     };
     let mut shown = String::with_capacity(text.len());
-    for letter in text.chars() {
-        if is_hidden(letter) {
-            shown.extend(letter.escape_default());
+    for character in text.chars() {
+        if is_hidden(character) {
+            shown.extend(character.escape_default());
         } else {
-            shown.push(letter);
+            shown.push(character);
         }
     }
     shown
@@ -43,7 +47,7 @@ fn visible(text: &str) -> String {
 
 /// Prints one line to standard output.
 pub(crate) fn line(text: &str) {
-    let _ = writeln!(std::io::stdout().lock(), "{}", visible(text));
+    let _ = writeln!(std::io::stdout().lock(), "{}", escaped(text));
 }
 
 /// Prints text to standard output unchanged.
@@ -53,106 +57,107 @@ pub(crate) fn raw(text: &[u8]) {
 
 /// Prints an error to standard error. Further lines are indented, so that none can be mistaken for another message.
 pub(crate) fn error(text: &str) {
-    let lines: Vec<String> = text.trim_end().split('\n').map(|line| visible(line.trim())).collect();
-    let text = numbered_once(&lines.join("\n  "));
-    let _ = writeln!(std::io::stderr().lock(), "{}", readable(&format!("tessera: {text}")));
+    let lines: Vec<String> = text.trim_end().split('\n').map(|line| escaped(line.trim())).collect();
+    let text = without_repeated_code(&lines.join("\n  "));
+    let _ = writeln!(std::io::stderr().lock(), "{}", wrapped_for_stderr(&format!("tessera: {text}")));
 }
 
-/// Whether a person is watching standard error.
-pub(crate) fn is_watched() -> bool {
+/// Returns true if standard error is a terminal.
+pub(crate) fn stderr_is_terminal() -> bool {
     std::io::stderr().is_terminal()
 }
 
 /// Shows the progress of long work on one line of standard error, overwriting it each time.
 pub(crate) fn progress(text: &str) {
     let mut stream = std::io::stderr().lock();
-    let _ = write!(stream, "\r\x1b[K{}", visible(text));
+    let _ = write!(stream, "\r\x1b[K{}", escaped(text));
     let _ = stream.flush();
 }
 
-/// A progress bar for [`progress`].
+/// Renders a progress bar for [`progress`].
 pub(crate) fn bar(done: u64, total: u64) -> String {
     const WIDTH: u64 = 30;
     let full = (done.saturating_mul(WIDTH) / total.max(1)).min(WIDTH);
-    let cells: String = (0..WIDTH).map(|place| if place < full { '#' } else { '.' }).collect();
+    let cells: String = (0..WIDTH).map(|index| if index < full { '#' } else { '.' }).collect();
     format!("[{cells}] {done} of {total}")
 }
 
-/// Asks the person at the terminal, who answers on the same line.
+/// Prints a prompt to standard error, without a line break.
 pub(crate) fn question(text: &str) {
     let mut stream = std::io::stderr().lock();
-    let _ = write!(stream, "{}", readable(&visible(text)));
+    let _ = write!(stream, "{}", wrapped_for_stderr(&escaped(text)));
     let _ = stream.flush();
 }
 
-/// Prints a note to standard error, beside the result.
+/// Prints an informational message to standard error.
 pub(crate) fn note(text: &str) {
-    let _ = writeln!(std::io::stderr().lock(), "{}", readable(&numbered_once(&visible(text))));
+    let _ =
+        writeln!(std::io::stderr().lock(), "{}", wrapped_for_stderr(&without_repeated_code(&escaped(text))));
 }
 
-/// Removes the repeated number from server errors such as `error 1102: ERR1102: …`. Programs get them unchanged.
-fn numbered_once(text: &str) -> String {
+/// Removes the repeated code from server errors such as `error 1102: ERR1102: …`. JSON output keeps it.
+fn without_repeated_code(text: &str) -> String {
     const START: &str = "the server reported error ";
-    let once = |piece| {
-        let split = str::split_once(piece, ": ERR");
-        split.filter(|(code, rest)| rest.starts_with(&format!("{code}: "))).map_or(piece, |(_, rest)| rest)
+    let once = |chunk| {
+        let split = str::split_once(chunk, ": ERR");
+        split.filter(|(code, rest)| rest.starts_with(&format!("{code}: "))).map_or(chunk, |(_, rest)| rest)
     };
     text.split(START).map(once).collect::<Vec<&str>>().join(START)
 }
 
 /// Wraps a message for the terminal. Indented lines and long words stay whole, so that they can be copied.
-fn readable(text: &str) -> String {
+fn wrapped_for_stderr(text: &str) -> String {
     let Some(width) = width(&std::io::stderr()) else { return text.to_owned() };
     let is_whole =
         |line: &str| line.starts_with(' ') || line.split(' ').any(|word| word.chars().count() > width);
-    let folded = |line: &str| if is_whole(line) { vec![line.to_owned()] } else { table::fold(line, width) };
-    text.split('\n').flat_map(folded).collect::<Vec<_>>().join("\n")
+    let wrapped = |line: &str| if is_whole(line) { vec![line.to_owned()] } else { table::wrap(line, width) };
+    text.split('\n').flat_map(wrapped).collect::<Vec<_>>().join("\n")
 }
 
-/// Prints a value as indented JSON, for programs: nothing in it is changed.
+/// Prints a value as indented JSON, without the escaping applied to text output.
 pub(crate) fn json(value: &impl Serialize) -> anyhow::Result<()> {
     raw(format!("{}\n", serde_json::to_string_pretty(value)?).as_bytes());
     Ok(())
 }
 
-/// Width of the terminal that shows the results; `None` if they go elsewhere.
-pub(crate) fn room() -> Option<usize> {
+/// Returns the terminal width, or `None` if standard output is not a terminal.
+pub(crate) fn terminal_width() -> Option<usize> {
     width(&std::io::stdout())
 }
 
-/// Width of a stream's terminal.
+/// Returns the terminal width, or `None` if `stream` is not a terminal.
 fn width(stream: &(impl IsTerminal + AsFd)) -> Option<usize> {
     if !stream.is_terminal() {
         return None;
     }
-    // A terminal that does not know its width gets the usual one.
+    // Assume 80 columns if the terminal does not report its width.
     let columns = rustix::termios::tcgetwinsize(stream).map_or(0, |size| size.ws_col);
     Some(if columns == 0 { 80 } else { columns.into() })
 }
 
-/// Whether a table has room for columns that only experts need. Files and programs get everything.
-pub(crate) fn is_roomy() -> bool {
-    room().is_none_or(|width| width >= ROOMY)
+/// Returns true if tables should show all columns: on a wide terminal, or when output is redirected.
+pub(crate) fn is_wide() -> bool {
+    terminal_width().is_none_or(|width| width >= WIDE_COLUMNS)
 }
 
-/// Prints a table; only the head if there are no rows. Terminals get no empty columns.
-pub(crate) fn table(head: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
-    show(&arranged(head, rows, Table::fitted));
+/// Prints a table, or just its header if there are no rows. Empty columns are omitted on a terminal.
+pub(crate) fn table(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
+    show(&lay_out(header, rows, Table::fitted));
 }
 
-/// Like [`table()`], but the last column holds texts, which go below their rows if the terminal is too narrow.
-pub(crate) fn table_of_texts(head: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
-    show(&arranged(head, rows, Table::fitted_above_texts));
+/// Like [`table()`], but the last column holds long text, which moves below its row on a narrow terminal.
+pub(crate) fn table_with_long_text(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
+    show(&lay_out(header, rows, Table::fitted_with_text_below));
 }
 
-fn arranged(
-    head: &[&str],
+fn lay_out(
+    header: &[&str],
     rows: impl IntoIterator<Item = Vec<String>>,
     fitted: fn(Table, usize) -> Vec<String>,
 ) -> Vec<String> {
-    let shown = |row: Vec<String>| row.iter().map(|cell| visible(cell)).collect();
-    let table = Table::new(head, rows.into_iter().map(shown));
-    match room() {
+    let shown = |row: Vec<String>| row.iter().map(|cell| escaped(cell)).collect();
+    let table = Table::new(header, rows.into_iter().map(shown));
+    match terminal_width() {
         Some(width) => fitted(table, width),
         None => table.lines(),
     }
@@ -180,6 +185,11 @@ pub(crate) fn results(
     Ok(())
 }
 
+/// Formats a JSON value as a table cell: strings without quotes, anything else as JSON.
+pub(crate) fn plain(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -192,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_person_reads_the_number_of_an_error_once() {
+    fn a_repeated_error_code_is_printed_once() {
         for (text, read) in [
             (
                 "L1: the server reported error 1102: ERR1102: no token",
@@ -202,15 +212,15 @@ mod tests {
             ("the server reported error 410: no right", "the server reported error 410: no right"),
             ("nothing", "nothing"),
         ] {
-            assert_eq!(numbered_once(text), read);
+            assert_eq!(without_repeated_code(text), read);
         }
     }
 
     #[test]
-    fn what_others_have_chosen_does_nothing_to_the_terminal() {
+    fn untrusted_text_cannot_control_the_terminal() {
         let login = "eve\n7  yes\r\u{1b}[2J\u{9b}1A\u{7f}\u{202e}ecila\u{2066}";
         let shown = r"eve\n7  yes\r\u{1b}[2J\u{9b}1A\u{7f}\u{202e}ecila\u{2066}";
-        assert_eq!(visible(login), shown);
-        assert_eq!(visible(r"Zoë 李 CORP\zoe"), r"Zoë 李 CORP\zoe");
+        assert_eq!(escaped(login), shown);
+        assert_eq!(escaped(r"Zoë 李 CORP\zoe"), r"Zoë 李 CORP\zoe");
     }
 }

@@ -12,16 +12,16 @@ use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Admin {
-    /// Lists the local administrators.
+    /// List local administrators.
     List,
-    /// Makes a local administrator.
+    /// Add a local administrator.
     #[command(after_help = "Example:\n  tessera admin add eve --new-password -")]
     Add(Password),
-    /// Removes a local administrator and ends their sessions; the last one stays.
+    /// Remove a local administrator and end their sessions; the last one cannot be removed.
     Remove(Name),
-    /// Gives a local administrator a new password and ends their sessions.
+    /// Change a local administrator's password and end their sessions.
     SetPassword(Password),
-    /// Makes, lists and revokes keys with which programs call the web interface.
+    /// Manage API keys for scripts and integrations.
     #[command(subcommand)]
     ApiKey(ApiKey),
 }
@@ -36,24 +36,24 @@ pub(crate) struct Name {
 pub(crate) struct Password {
     /// Login name
     login: String,
-    /// The new password, at least 8 characters; `-` reads it from standard input
+    /// New password, at least 8 characters; `-` reads it from standard input
     #[arg(long, env = "TESSERA_NEW_PASSWORD", hide_env_values = true, value_name = "PASSWORD")]
     new_password: String,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ApiKey {
-    /// Makes a key and prints it, once.
+    /// Create an API key and print it once.
     #[command(
         after_help = "Scopes: admin, audit, cluster, gettoken, maintenance, manage, monitoring, reporting, system, tools; \
-        with :read behind it only for calls that change nothing.\n\nExample:\n  \
+        append :read for read-only access.\n\nExample:\n  \
         tessera admin api-key create inventory --expires 90d \\\n    \
         --scope admin:read --scope audit:read"
     )]
     Create(Create),
-    /// Lists the keys, but not their secrets.
+    /// List API keys, without their secrets.
     List,
-    /// Revokes a key.
+    /// Revoke an API key.
     Revoke(KeyName),
 }
 
@@ -65,32 +65,32 @@ pub(crate) struct KeyName {
 
 #[derive(Args, Debug)]
 pub(crate) struct Create {
-    /// Name of the key, under which it stands in policies and in the audit trail
+    /// Name of the key, as used in policies and the audit log
     name: String,
-    /// What it is for; repeat it for several
+    /// Scope to grant; may be repeated
     #[arg(long, required = true, value_name = "SCOPE")]
     scope: Vec<String>,
-    /// When it ends: a number with s, m, h or d; never unless given
-    #[arg(long, value_name = "TIME", value_parser = seconds)]
+    /// Lifetime of the key: a number followed by s, m, h or d [default: no expiry]
+    #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     expires: Option<u64>,
 }
 
-/// `90d` in seconds.
-fn seconds(text: &str) -> Result<u64, String> {
-    let wrong = || "a number with s, m, h or d is needed, such as 90d".to_owned();
-    let (number, unit) = text.split_at_checked(text.len().saturating_sub(1)).ok_or_else(wrong)?;
+/// Parses a duration such as `90d` into seconds.
+fn parse_duration(text: &str) -> Result<u64, String> {
+    let invalid = || "expected a number followed by s, m, h or d, such as 90d".to_owned();
+    let (number, unit) = text.split_at_checked(text.len().saturating_sub(1)).ok_or_else(invalid)?;
     let unit = match unit {
         "s" => 1,
         "m" => 60,
         "h" => 3600,
         "d" => 86_400,
-        _ => return Err(wrong()),
+        _ => return Err(invalid()),
     };
-    number.parse::<u64>().ok().and_then(|number| number.checked_mul(unit)).ok_or_else(wrong)
+    number.parse::<u64>().ok().and_then(|number| number.checked_mul(unit)).ok_or_else(invalid)
 }
 
-/// Seconds since 1970 as a date in UTC.
-fn date(seconds: u64) -> String {
+/// Formats a Unix timestamp as a UTC date and time.
+fn format_date(seconds: u64) -> String {
     let DateTime { year, month, day, hour, minute, .. } = DateTime::of(UnixMillis::from_seconds(seconds));
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}")
 }
@@ -104,15 +104,15 @@ impl Admin {
             Self::List => list(client, format).await?,
             Self::Add(new) => {
                 client.add_admin(&new.login, &new.secret()?).await?;
-                done(format, &new.login, "added")?;
+                print_result(format, &new.login, "added")?;
             }
             Self::Remove(Name { login }) => {
                 client.remove_admin(&login).await?;
-                done(format, &login, "removed")?;
+                print_result(format, &login, "removed")?;
             }
             Self::SetPassword(new) => {
                 client.set_admin_password(&new.login, &new.secret()?).await?;
-                done(format, &new.login, "has a new password")?;
+                print_result(format, &new.login, "updated with a new password")?;
             }
             Self::ApiKey(key) => key.run(client, format).await?,
         }
@@ -120,8 +120,8 @@ impl Admin {
     }
 }
 
-fn done(format: Format, login: &str, what: &str) -> anyhow::Result<()> {
-    output::result(format, &format!("administrator {login} {what}"), &json!({ "login": login }))
+fn print_result(format: Format, login: &str, action: &str) -> anyhow::Result<()> {
+    output::result(format, &format!("administrator {login} {action}"), &json!({ "login": login }))
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
@@ -174,8 +174,8 @@ async fn list_keys(client: &Client, format: Format) -> anyhow::Result<()> {
         return output::json(&keys);
     }
     let rows = keys.into_iter().map(|key| {
-        let expires = key.expires.map_or_else(|| "never".to_owned(), date);
-        vec![key.name, key.scopes.join(","), expires, date(key.created), key.created_by]
+        let expires = key.expires.map_or_else(|| "never".to_owned(), format_date);
+        vec![key.name, key.scopes.join(","), expires, format_date(key.created), key.created_by]
     });
     output::table(&["NAME", "SCOPES", "EXPIRES", "CREATED", "BY"], rows);
     Ok(())
@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_have_a_unit() {
+    fn durations_require_a_unit() {
         for (text, expected) in [
             ("90d", Some(7_776_000)),
             ("12h", Some(43_200)),
@@ -194,12 +194,12 @@ mod tests {
             ("1s", Some(1)),
             ("90", None),
         ] {
-            assert_eq!(seconds(text).ok(), expected, "{text}");
+            assert_eq!(parse_duration(text).ok(), expected, "{text}");
         }
-        for wrong in ["", "d", "-1d", "1w", "99999999999999999999d", "999999999999999999d", "1\u{e9}"] {
-            assert!(seconds(wrong).is_err(), "{wrong}");
+        for invalid in ["", "d", "-1d", "1w", "99999999999999999999d", "999999999999999999d", "1\u{e9}"] {
+            assert!(parse_duration(invalid).is_err(), "{invalid}");
         }
         // date -u -d @1795293016 +'%Y-%m-%d %H:%M'
-        assert_eq!(date(1_795_293_016), "2026-11-21 20:30");
+        assert_eq!(format_date(1_795_293_016), "2026-11-21 20:30");
     }
 }

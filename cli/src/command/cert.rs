@@ -1,4 +1,4 @@
-//! `tessera cert`: the cluster's certification authority and its nodes' certificates.
+//! `tessera cert`: generate the cluster CA and node certificates.
 
 use std::path::{Path, PathBuf};
 
@@ -6,21 +6,21 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use tessera_node::{file, tls};
 
-use crate::exit::Usage;
+use crate::exit::UsageError;
 use crate::output;
 
-/// Larger files are not PEM files.
+/// Size limit for a PEM file.
 const PEM_BYTES_MAX: u64 = 256 * 1024;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cert {
-    /// Makes the certification authority of a new cluster, once.
+    /// Generate the certificate authority (CA) for a new cluster.
     #[command(
         after_help = "Example:\n  tessera cert ca --cluster-id $(uuidgen) --out ca.pem --key-out ca-key.pem\n\n\
-        The CA's private key is needed only to make certificates: keep it away from the nodes."
+        The CA's private key is needed only to issue certificates. Do not store it on the nodes."
     )]
     Ca(Ca),
-    /// Makes the certificate of a node.
+    /// Issue a node certificate.
     #[command(
         after_help = "Example:\n  tessera cert node --cluster-id ID --node-id 1 --host otp1.example.com \\\n    \
         --ca ca.pem --ca-key ca-key.pem --out node.pem --key-out node-key.pem"
@@ -30,38 +30,38 @@ pub(crate) enum Cert {
 
 #[derive(Args, Debug)]
 pub(crate) struct Ca {
-    /// The cluster's id, a UUID
+    /// Cluster ID
     #[arg(long, value_name = "UUID")]
     cluster_id: uuid::Uuid,
-    /// File of the certificate, which every node gets
+    /// Output file for the CA certificate; copy it to every node
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// File of the private key, which no node gets
+    /// Output file for the CA's private key; do not copy it to the nodes
     #[arg(long, value_name = "FILE")]
     key_out: PathBuf,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct NodeCertificate {
-    /// The cluster's id, a UUID
+    /// Cluster ID
     #[arg(long, value_name = "UUID")]
     cluster_id: uuid::Uuid,
-    /// The node's id
+    /// Node ID
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..))]
     node_id: u64,
-    /// Host name or address of the node; may be repeated
+    /// Host name or IP address of the node; may be repeated
     #[arg(long, value_name = "HOST")]
     host: Vec<String>,
-    /// The CA's certificate; `--ca` means the same
+    /// CA certificate; same as `--ca`
     #[arg(long, value_name = "FILE")]
     ca_cert: Option<PathBuf>,
-    /// The CA's private key
+    /// CA private key
     #[arg(long, value_name = "FILE")]
     ca_key: PathBuf,
-    /// File of the certificate
+    /// Output file for the certificate
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// File of the private key
+    /// Output file for the private key
     #[arg(long, value_name = "FILE")]
     key_out: PathBuf,
 }
@@ -79,7 +79,7 @@ impl Cert {
     }
 }
 
-/// The certificate and private key of the cluster's CA.
+/// Reads the certificate and private key of the cluster CA.
 pub(super) fn read_ca(certificate: &Path, private_key: &Path) -> anyhow::Result<tls::Issued> {
     let text = |path: &Path, content: &[u8]| {
         let name = path.display().to_string();
@@ -93,7 +93,7 @@ pub(super) fn read_ca(certificate: &Path, private_key: &Path) -> anyhow::Result<
 
 impl NodeCertificate {
     fn run(self, ca: Option<PathBuf>) -> anyhow::Result<()> {
-        let ca_path = self.ca_cert.or(ca).ok_or_else(|| Usage("--ca FILE is missing".to_owned()))?;
+        let ca_path = self.ca_cert.or(ca).ok_or_else(|| UsageError("--ca FILE is missing".to_owned()))?;
         let ca = read_ca(&ca_path, &self.ca_key)?;
         let cluster = self.cluster_id.to_string();
         tls::new_node(&ca, &cluster, self.node_id, &self.host)?.create(&self.out, &self.key_out)?;

@@ -1,6 +1,6 @@
-//! `tessera completion`: a completion script for a shell, and the names that it requests while you type.
+//! `tessera completion`: print a shell completion script, and look up names for that script.
 
-use clap::{Args, CommandFactory as _, ValueEnum};
+use clap::{Args, ValueEnum};
 use clap_complete::Shell;
 use tessera_client::ShowRequest;
 
@@ -9,21 +9,21 @@ use crate::output;
 
 /// Maximum number of serials offered.
 const TOKENS_MAX: u64 = 100;
-/// People who are typing do not wait longer for names.
+/// Request timeout in seconds; short, because the user is waiting at the prompt.
 const SECONDS: u64 = 2;
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera completion bash > /etc/bash_completion.d/tessera\n  \
     tessera completion zsh > ~/.zfunc/_tessera\n\n\
-    Realms, resolvers and serial numbers are completed while there is a session.")]
+    Realms, resolvers and serial numbers are completed while you are logged in.")]
 pub(crate) struct Completion {
-    /// The shell
+    /// Shell to generate the script for
     #[arg(required_unless_present = "names")]
     shell: Option<Shell>,
-    /// Prints names in the place of a script
+    /// Print matching names instead of a script
     #[arg(long, hide = true)]
     names: Option<Names>,
-    /// How they begin
+    /// Prefix of the names to print
     #[arg(long, hide = true, default_value = "")]
     begin: String,
 }
@@ -36,13 +36,13 @@ enum Names {
 }
 
 impl Completion {
-    pub(super) async fn run(&self, connection: Connection) -> anyhow::Result<()> {
+    pub(super) async fn run(&self, mut cli: clap::Command, connection: Connection) -> anyhow::Result<()> {
         if let Some(names) = self.names {
             return self.print(names, Connection { timeout: SECONDS, ..connection }).await;
         }
         let Some(shell) = self.shell else { return Ok(()) };
         let mut script = Vec::new();
-        clap_complete::generate(shell, &mut super::Cli::command(), "tessera", &mut script);
+        clap_complete::generate(shell, &mut cli, "tessera", &mut script);
         output::raw(with_names(shell, &String::from_utf8_lossy(&script)).as_bytes());
         Ok(())
     }
@@ -69,7 +69,7 @@ impl Completion {
     }
 }
 
-/// The library's script completes what is fixed. The rest is requested by option in `bash` and `fish`, and by value name in
+/// Adds dynamic name completion to clap's static script: by option in `bash` and `fish`, by value name in
 /// `zsh`.
 fn with_names(shell: Shell, script: &str) -> String {
     match shell {

@@ -8,39 +8,39 @@ use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Config {
-    /// Shows all entries, or one.
+    /// Show one configuration entry, or all of them.
     #[command(after_help = "Examples:\n  tessera config get\n  tessera config get DefaultMaxFailCount")]
     Get(Get),
-    /// Sets an entry.
+    /// Set a configuration entry.
     #[command(after_help = "Example:\n  tessera config set DefaultMaxFailCount 5")]
     Set(Set),
-    /// Deletes an entry, so that its default applies.
+    /// Delete a configuration entry, restoring its default.
     Delete(Delete),
-    /// Shows whether the module that encrypts secrets is ready.
+    /// Show the status of the security module that encrypts secrets.
     #[command(name = "security-module")]
     SecurityModule,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Get {
-    /// The key
+    /// Configuration key [default: all keys]
     key: Option<String>,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Set {
-    /// The key
+    /// Configuration key
     key: String,
-    /// The value
+    /// New value
     value: String,
-    /// Stores the value encrypted and never shows it
+    /// Store the value encrypted and never display it
     #[arg(long)]
     secret: bool,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Delete {
-    /// The key
+    /// Configuration key
     key: String,
 }
 
@@ -61,7 +61,7 @@ impl Config {
                     Format::Json => output::json(&entries)?,
                     Format::Text => {
                         // Certificates and ciphertexts are long.
-                        output::table_of_texts(
+                        output::table_with_long_text(
                             &["KEY", "VALUE"],
                             entries.into_iter().map(|(key, value)| vec![key, value]),
                         );
@@ -70,10 +70,11 @@ impl Config {
             }
             Self::Set(set) if set.key == "policy_time_zone" => {
                 let clock = client.set_policy_time_zone(&set.value).await?;
-                let told =
-                    clock.as_ref().map_or(String::new(), |clock| format!("; for policies it is {clock} now"));
+                let suffix = clock
+                    .as_ref()
+                    .map_or(String::new(), |clock| format!("; the current time for policies is {clock}"));
                 let value = json!({ "set": set.key, "policy_clock": clock });
-                output::result(format, &format!("{} set{told}", set.key), &value)?;
+                output::result(format, &format!("{} set{suffix}", set.key), &value)?;
             }
             Self::Set(set) => {
                 client.set_config(&set.key, &set.value, set.secret.then_some("password")).await?;

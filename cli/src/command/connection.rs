@@ -1,4 +1,4 @@
-//! How a command connects to the cluster and authenticates.
+//! Connection options and authentication, shared by all client commands.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,24 +9,24 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use tessera_client::{Client, ClientBuilder, Secret, Session};
 
 use super::prompt;
-use super::session_file::{self, Kept, Sessions};
-use crate::exit::{NotLoggedIn, Usage};
+use super::session_file::{self, SavedSession, Sessions};
+use crate::exit::{NotLoggedIn, UsageError};
 use crate::output::Format;
 
 /// Options of every command that talks to a server.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Connection")]
 pub(crate) struct Connection {
-    /// URL of a node; repeat it for several nodes, which then stand in for each other
+    /// Node URL; repeat to fail over between several nodes
     #[arg(long, global = true, env = "TESSERA_URL", value_delimiter = ',', value_name = "URL")]
     pub(super) url: Vec<String>,
-    /// Administrator's login; without it the session of `tessera login` is used
+    /// Administrator login [default: the session saved by `tessera login`]
     #[arg(long, global = true, env = "TESSERA_USER", value_name = "LOGIN")]
     pub(super) user: Option<String>,
-    /// Administrator's password; `-` reads it from standard input
+    /// Administrator password; `-` reads it from standard input
     #[arg(long, global = true, env = "TESSERA_PASSWORD", hide_env_values = true, value_name = "PASSWORD")]
     pub(super) password: Option<String>,
-    /// API key (`tessera admin api-key create`) in the place of an administrator's login
+    /// API key to use instead of an administrator login (see `tessera admin api-key create`)
     #[arg(
         long,
         global = true,
@@ -36,31 +36,31 @@ pub(crate) struct Connection {
         conflicts_with = "user"
     )]
     pub(super) api_key: Option<String>,
-    /// Prints JSON instead of tables
+    /// Print JSON instead of text
     #[arg(long, global = true)]
     pub(super) json: bool,
-    /// Trusts the certification authorities in this PEM file instead of the public ones; `tessera login` remembers them
+    /// PEM file with CA certificates to trust instead of the public CAs; `tessera login` saves them
     #[arg(long, global = true, value_name = "FILE", value_parser = OsStringValueParser::new().map(PathBuf::from))]
     pub(super) ca: Option<PathBuf>,
-    /// Time limit of a request to one node, in seconds
+    /// Timeout for a request to one node, in seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 10)]
     pub(super) timeout: u64,
 }
 
-/// Runs the client side of a command.
+/// Runs a client command on a single-threaded runtime.
 pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(command)
 }
 
-/// A client, and the saved session it started with, which its renewed session replaces.
+/// An authenticated client, and the saved session to replace if the server renews it.
 pub(super) struct Connected {
     pub(super) client: Client,
-    kept: Option<Session>,
+    saved: Option<Session>,
 }
 
 impl Connection {
-    /// For one server, without a login, with a time limit of seconds.
+    /// Returns options for one server, with no credentials and a short timeout.
     pub(super) fn to(url: &str, ca: Option<PathBuf>) -> Self {
         Self {
             url: vec![url.to_owned()],
@@ -73,16 +73,15 @@ impl Connection {
         }
     }
 
-    /// How results are printed.
     pub(super) const fn format(&self) -> Format {
         if self.json { Format::Json } else { Format::Text }
     }
 
-    /// The given password; `-` reads a line from standard input.
+    /// Returns the `--password` value, reading it from standard input if it is `-`.
     pub(super) fn password(&self) -> anyhow::Result<Option<Secret>> {
         match self.password.as_deref() {
             None => Ok(None),
-            Some("-") => prompt::typed_secret("Password").map(Some),
+            Some("-") => prompt::secret_from_stdin("Password").map(Some),
             Some(password) => Ok(Some(Secret::new(password))),
         }
     }
@@ -102,33 +101,35 @@ impl Connection {
         Ok(builder)
     }
 
-    fn no_server() -> Usage {
+    fn no_server() -> UsageError {
         let sessions = Self::sessions().unwrap_or_default();
-        Usage(match sessions.places().as_slice() {
-            [] => "no server: give --url, set TESSERA_URL, or run `tessera login --url URL`".to_owned(),
-            places => format!(
-                "no server: there are sessions at {}; choose one with --url, or for all commands with `tessera login --use URL`",
-                places.join(" and ")
+        UsageError(match sessions.server_urls().as_slice() {
+            [] => "no server specified: pass --url, set TESSERA_URL, or run `tessera login --url URL`"
+                .to_owned(),
+            server_urls => format!(
+                "no server specified: you have sessions at {}; select one with --url, or set the \
+                 default with `tessera login --use URL`",
+                server_urls.join(" and ")
             ),
         })
     }
 
-    /// The certification authorities to trust instead of the public ones (PEM): those given, or else those of the login at the
-    /// same URLs.
+    /// Returns the PEM CA certificates to trust instead of the public CAs: from the options, or else from a
+    /// login at the same URLs.
     ///
-    /// The node URLs that a cluster reports do not count: it must not be able to vouch for a server that then receives another
-    /// cluster's password.
-    pub(super) fn trusted(&self) -> anyhow::Result<Option<String>> {
+    /// Node URLs reported by a cluster are not considered. Otherwise one cluster could vouch for a server
+    /// that then receives another cluster's password.
+    pub(super) fn trusted_ca(&self) -> anyhow::Result<Option<String>> {
         // An unusable session file must not stop commands that need no session.
         self.given_ca_or(|| Self::sessions().ok()?.named(&self.url)?.ca.clone())
     }
 
-    /// The given certification authorities, or else the known ones.
+    /// Returns the CA certificates from `--ca` or `TESSERA_CA`, falling back to `known`.
     fn given_ca_or(&self, known: impl FnOnce() -> Option<String>) -> anyhow::Result<Option<String>> {
-        // Not through the option itself: `tessera cert` uses the same one for the CA between the nodes.
+        // The variable is not bound to `--ca`, because `tessera cert` uses that option for the cluster CA.
         let set = || std::env::var_os("TESSERA_CA").filter(|path| !path.is_empty()).map(PathBuf::from);
         match self.ca.clone().or_else(set) {
-            // `--ca ''` switches back to the public ones.
+            // `--ca ''` selects the public CAs.
             Some(path) if path.as_os_str().is_empty() => Ok(None),
             Some(path) => std::fs::read_to_string(&path)
                 .map(Some)
@@ -137,84 +138,87 @@ impl Connection {
         }
     }
 
-    /// All saved sessions.
+    /// Loads all saved sessions.
     pub(super) fn sessions() -> anyhow::Result<Sessions> {
         session_file::path().map_or_else(|| Ok(Sessions::default()), |path| session_file::load(&path))
     }
 
-    /// The saved session for the given servers, or else the latest login's.
-    pub(super) fn kept(&self) -> anyhow::Result<Option<Kept>> {
+    /// Returns the saved session for `--url`, or the default session without that option.
+    pub(super) fn saved(&self) -> anyhow::Result<Option<SavedSession>> {
         Ok(Self::sessions()?.at(&self.url).cloned())
     }
 
-    /// The error for a missing session; names servers that have one.
+    /// Builds the error for a missing session, listing the servers that have one.
     pub(super) fn not_logged_in(&self) -> NotLoggedIn {
         let sessions = Self::sessions().unwrap_or_default();
-        match (self.url.first(), sessions.places().as_slice()) {
+        match (self.url.first(), sessions.server_urls().as_slice()) {
             (_, []) => NotLoggedIn(String::new()),
-            (Some(url), known) => NotLoggedIn(format!(" at {url}, but at {}", known.join(" and "))),
-            (None, known) => {
-                NotLoggedIn(format!(" any more; --url chooses a session at {}", known.join(" or ")))
+            (Some(url), known) => {
+                NotLoggedIn(format!(" at {url} (you have sessions at {})", known.join(" and ")))
             }
+            (None, known) => NotLoggedIn(format!(
+                " by default (use --url to select the session at {})",
+                known.join(" or ")
+            )),
         }
     }
 
-    /// The given servers, or else those of the saved session.
+    /// Returns the `--url` values, or else the URLs of the saved session.
     pub(super) fn urls(&self) -> anyhow::Result<Vec<String>> {
         if self.url.is_empty() {
-            return Ok(self.kept()?.map(|kept| kept.urls).unwrap_or_default());
+            return Ok(self.saved()?.map(|saved| saved.urls).unwrap_or_default());
         }
         Ok(self.url.clone())
     }
 
-    /// A client without a session.
+    /// Builds a client without a session.
     pub(super) fn anonymous(&self) -> anyhow::Result<Client> {
-        Ok(self.builder(&self.urls()?, self.trusted()?)?.build()?)
+        Ok(self.builder(&self.urls()?, self.trusted_ca()?)?.build()?)
     }
 
-    /// A client for these servers without a session.
+    /// Builds a client for `urls` without a session.
     pub(super) fn anonymous_at(&self, urls: &[String]) -> anyhow::Result<Client> {
-        Ok(self.builder(urls, self.trusted()?)?.build()?)
+        Ok(self.builder(urls, self.trusted_ca()?)?.build()?)
     }
 
-    /// A client for these servers with another client's session.
+    /// Builds a client for `urls` that reuses another client's session.
     pub(super) fn with_session(&self, urls: &[String], session: Option<Session>) -> anyhow::Result<Client> {
-        let builder = self.builder(urls, self.given_ca_or(|| self.kept().ok()??.ca)?)?;
+        let builder = self.builder(urls, self.given_ca_or(|| self.saved().ok()??.ca)?)?;
         Ok(match session {
             Some(session) => builder.session(session).build()?,
             None => builder.build()?,
         })
     }
 
-    /// A client with a session: a new login with the given name and password, or the saved session.
+    /// Authenticates with the API key, with the login and password, or with the saved session.
     pub(super) async fn connect(&self) -> anyhow::Result<Connected> {
         if self.api_key.is_some() {
-            return Ok(Connected { client: self.anonymous()?, kept: None });
+            return Ok(Connected { client: self.anonymous()?, saved: None });
         }
         match (&self.user, self.password()?) {
             (Some(user), Some(password)) => {
                 let client = self.anonymous()?;
                 client.login(user, password.expose()).await?;
-                Ok(Connected { client, kept: None })
+                Ok(Connected { client, saved: None })
             }
-            (None, Some(_)) => Err(Usage("--password needs --user".to_owned()).into()),
+            (None, Some(_)) => Err(UsageError("--password requires --user".to_owned()).into()),
             (user, None) => self.resume(user.as_deref()),
         }
     }
 
     fn resume(&self, user: Option<&str>) -> anyhow::Result<Connected> {
-        let kept = self.kept()?;
-        let builder = self.builder(&self.urls()?, self.given_ca_or(|| kept.as_ref()?.ca.clone())?)?;
-        let kept = kept.filter(|kept| user.is_none_or(|user| user == kept.session.user));
-        let session = kept.ok_or_else(|| self.not_logged_in())?.session;
-        Ok(Connected { client: builder.session(session.clone()).build()?, kept: Some(session) })
+        let saved = self.saved()?;
+        let builder = self.builder(&self.urls()?, self.given_ca_or(|| saved.as_ref()?.ca.clone())?)?;
+        let saved = saved.filter(|saved| user.is_none_or(|user| user == saved.session.user));
+        let session = saved.ok_or_else(|| self.not_logged_in())?.session;
+        Ok(Connected { client: builder.session(session.clone()).build()?, saved: Some(session) })
     }
 }
 
 impl Connected {
     /// Saves a renewed session, so that a session in use does not expire.
     pub(super) fn finish(self) -> anyhow::Result<()> {
-        match (session_file::path(), self.kept, self.client.session()) {
+        match (session_file::path(), self.saved, self.client.session()) {
             (Some(path), Some(before), Some(after)) if !after.is_same(&before) => {
                 session_file::renew(&path, &before, after)
             }

@@ -1,4 +1,4 @@
-//! `tessera doctor`: the weaknesses of the configuration and the cluster, each with its fix.
+//! `tessera doctor`: report problems in the configuration and the cluster, each with a fix.
 
 use clap::Args;
 use tessera_client::{Finding, Severity};
@@ -8,7 +8,7 @@ use crate::exit::Failed;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
-#[command(after_help = "Exit code 1 if a finding is serious, 0 if there are only warnings or none.\n\n\
+#[command(after_help = "Exits with 1 if any finding is serious, and with 0 otherwise.\n\n\
     Examples:\n  tessera doctor\n  tessera doctor --json")]
 pub(crate) struct Doctor {}
 
@@ -24,7 +24,7 @@ impl Doctor {
             }
         }
         connected.finish()?;
-        if report.ok { Ok(()) } else { Err(Failed("serious weaknesses were found".to_owned()).into()) }
+        if report.ok { Ok(()) } else { Err(Failed("serious problems found".to_owned()).into()) }
     }
 }
 
@@ -44,7 +44,7 @@ fn print(finding: &Finding) {
 
 fn summary(findings: &[Finding]) -> String {
     if findings.is_empty() {
-        return "no weaknesses found".to_owned();
+        return "no problems found".to_owned();
     }
     let serious = findings.iter().filter(|finding| finding.severity == Severity::Serious).count();
     let warnings = findings.len() - serious;

@@ -2,7 +2,7 @@
 
 use clap::Command;
 
-/// Commands that work on files or are the server, including their subcommands.
+/// Commands that do not connect to a server, including their subcommands.
 const LOCAL: [&str; 10] = [
     "server",
     "dev",
@@ -15,19 +15,19 @@ const LOCAL: [&str; 10] = [
     "key show",
     "backup new-key",
 ];
-/// Those that also print JSON.
+/// Offline commands that support `--json`.
 const LOCAL_WITH_JSON: [&str; 2] = ["backup verify", "backup restore"];
-/// Shown below the help of all other commands.
-const CONNECTION: &str = "Also --url, --user, --json and the other options of `tessera --help`.";
-const JSON: &str = "Also --json.";
+/// The help footer of commands that connect to a server.
+const CONNECTION: &str = "See `tessera --help` for global options such as --url, --user and --json.";
+const JSON: &str = "Use --json for machine-readable output.";
 
-/// Shows the connection options only in the help of `tessera`. Every command accepts them, but they would crowd out its own
-/// options.
-pub(super) fn brief(root: Command) -> Command {
+/// Lists the connection options only in the top-level help. Every command accepts them, but they would crowd
+/// out its own options.
+pub(super) fn hide_global_options(root: Command) -> Command {
     let shared: Vec<clap::Arg> =
         root.get_arguments().filter(|option| option.is_global_set()).cloned().collect();
     let hidden: Vec<clap::Arg> = shared.into_iter().map(|option| option.hide(true)).collect();
-    each_subcommand(root, &|name, command| with(command, &hidden, name))
+    each_subcommand(root, &|name, command| decorate(command, &hidden, name))
 }
 
 fn each_subcommand(command: Command, change: &dyn Fn(&str, Command) -> Command) -> Command {
@@ -35,21 +35,22 @@ fn each_subcommand(command: Command, change: &dyn Fn(&str, Command) -> Command) 
     names.iter().fold(command, |command, name| command.mut_subcommand(name, |inner| change(name, inner)))
 }
 
-/// `path` is the command as typed after `tessera`.
-fn with(command: Command, hidden: &[clap::Arg], path: &str) -> Command {
+/// Adds the hidden options and the footer to a command and its subcommands. `path` is the command as typed
+/// after `tessera`.
+fn decorate(command: Command, hidden: &[clap::Arg], path: &str) -> Command {
     let command = command.args(hidden);
     if command.has_subcommands() {
-        return each_subcommand(command, &|name, inner| with(inner, hidden, &format!("{path} {name}")));
+        return each_subcommand(command, &|name, inner| decorate(inner, hidden, &format!("{path} {name}")));
     }
-    let Some(shared) = shared(path) else { return command };
+    let Some(shared) = footer(path) else { return command };
     match command.get_after_help().map(ToString::to_string) {
         None => command.after_help(shared),
         Some(text) => command.after_help(format!("{text}\n\n{shared}")),
     }
 }
 
-/// The note about the options that a command shares with others.
-fn shared(path: &str) -> Option<&'static str> {
+/// Returns the help footer that points to the global options a command supports.
+fn footer(path: &str) -> Option<&'static str> {
     let is_in =
         |local: &&str| path == *local || path.strip_prefix(*local).is_some_and(|rest| rest.starts_with(' '));
     match path {
@@ -67,8 +68,8 @@ mod tests {
     use crate::command::Cli;
 
     #[test]
-    fn commands_take_options_that_their_help_does_not_repeat() {
-        let mut command = brief(Cli::command());
+    fn global_options_are_accepted_but_hidden_in_subcommand_help() {
+        let mut command = hide_global_options(Cli::command());
         command.clone().debug_assert();
         for line in ["tessera token list --url http://a --json", "tessera --url http://a --json token list"] {
             let matches = command.clone().try_get_matches_from(line.split(' ')).unwrap();
@@ -79,7 +80,7 @@ mod tests {
             );
         }
         assert!(command.render_help().to_string().contains("--timeout"));
-        for (line, told) in [
+        for (line, expected) in [
             ("token list", Some(CONNECTION)),
             ("key rotate", Some(CONNECTION)),
             ("backup create", Some(CONNECTION)),
@@ -92,7 +93,11 @@ mod tests {
             let line = format!("tessera {line} --help");
             let text = command.try_get_matches_from_mut(line.split(' ')).unwrap_err().to_string();
             assert!(!text.contains("--timeout"), "{text}");
-            assert_eq!(text.lines().rfind(|line| line.starts_with("Also --")), told, "{line}");
+            assert_eq!(
+                text.lines().rfind(|line| line.contains("--json") && !line.starts_with(' ')),
+                expected,
+                "{line}"
+            );
         }
     }
 }

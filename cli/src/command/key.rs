@@ -1,4 +1,4 @@
-//! `tessera key`: the cluster key file, and the cluster key in use.
+//! `tessera key`: manage the cluster key file and rotate the cluster key.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -11,50 +11,53 @@ use tessera_core::secret::KeyId;
 use tessera_node::keys::ClusterKeys;
 
 use super::connection::{self, Connection};
+use crate::exit::is_transient;
 use crate::output::{self, Format};
 
-/// How often to ask for the progress.
-const POLL: Duration = Duration::from_secs(1);
-/// Gives up on a cluster that is silent for this long; the re-sealing continues by itself.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+/// Interval between status requests.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How long to wait for an unreachable cluster. Re-encryption continues without this command.
+const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the nodes may take to read a changed key file.
-const READING_MAX: Duration = Duration::from_secs(5);
+const KEY_LOAD_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Key {
-    /// Makes the key file of a new cluster, once; copy it to every node.
+    /// Generate the key file for a new cluster; copy it to every node.
     #[command(after_help = "Example:\n  tessera key new /etc/tessera/cluster.key\n\n\
-        Keep a copy in a safe place: without this file nobody can read the seeds in a data folder or backup.")]
+        Keep a copy in a safe place: the seeds in a data directory or backup cannot be decrypted without \
+        this file.")]
     New(KeyFile),
-    /// Adds a new random key to a key file; give the file to every node before `tessera key rotate`.
+    /// Add a random key to a key file; copy the file to every node before `tessera key rotate`.
     #[command(after_help = "Example:\n  tessera key add cluster.key")]
     Add(KeyFile),
-    /// Removes a key from a key file, after `tessera key status` says that nothing needs it.
+    /// Remove a key from a key file once `tessera key status` shows that it is not needed.
     #[command(after_help = "Example:\n  tessera key remove cluster.key 1")]
     Remove(Remove),
-    /// Shows the keys in a key file by their check values, not the keys themselves.
+    /// List the IDs and check values in a key file, without revealing the keys.
     Show(KeyFile),
-    /// Shows which nodes hold which keys, and what is sealed under each.
+    /// Show which nodes hold each key, and how many secrets it encrypts.
     Status(Status),
-    /// Makes a new key current, which all nodes hold, and waits until everything is sealed under it.
+    /// Switch to a new key that all nodes hold, and wait until all secrets are re-encrypted.
     #[command(after_help = "Procedure:\n  1. tessera key add cluster.key\n  \
-        2. copy the file to every node; `tessera key status` says who has read it\n  \
-        3. tessera key rotate\n  4. tessera key remove cluster.key OLD, and copy the file again\n\n\
-        Logins go on meanwhile. The command may be interrupted and repeated: the cluster goes on by itself.")]
+        2. copy the file to every node; `tessera key status` shows who has loaded it\n  3. tessera key \
+        rotate\n  4. tessera key remove cluster.key OLD, and copy the file again\n\nLogins keep working \
+        during the rotation. You can interrupt and rerun the command; the rotation continues in the \
+        background.")]
     Rotate(Rotate),
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct KeyFile {
-    /// The key file
+    /// Cluster key file
     file: PathBuf,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Remove {
-    /// The key file
+    /// Cluster key file
     file: PathBuf,
-    /// Number of the key
+    /// ID of the key to remove
     id: u32,
 }
 
@@ -63,7 +66,7 @@ pub(crate) struct Status {}
 
 #[derive(Args, Debug)]
 pub(crate) struct Rotate {
-    /// Number of the key; the newest one of the asked node unless given
+    /// ID of the key to switch to [default: the newest key on the contacted node]
     #[arg(long, value_name = "NUMBER")]
     to: Option<u64>,
 }
@@ -171,17 +174,17 @@ impl Rotate {
     async fn run(self, connection: Connection) -> anyhow::Result<()> {
         let format = connection.format();
         let connected = connection.connect().await?;
-        let before = after_changes(&connected.client, self.to).await?;
+        let before = status_after_reload(&connected.client, self.to).await?;
         let switch = connected.client.rotate_key(self.to).await?;
         if switch.from == switch.to && before.stale == 0 {
             anyhow::bail!(
-                "key {} is current already and everything is sealed under it: add a new key to the key file of every \
-                 node first (`tessera key add`)",
+                "key {} is already current and encrypts all secrets; first add a new key to every \
+                 node's key file (`tessera key add`)",
                 switch.to
             );
         }
         if format == Format::Text && switch.from != switch.to {
-            output::line(&format!("key {} is current, it was key {}", switch.to, switch.from));
+            output::line(&format!("switched to key {} from key {}", switch.to, switch.from));
         }
         let status = wait(&connected.client, format).await?;
         let held = |id: u64| status.nodes.iter().any(|node| node.keys.contains(&id));
@@ -192,10 +195,10 @@ impl Rotate {
                 output::json(&json!({ "current": switch.to, "stale": 0, "removable": removable }))?;
             }
             Format::Text => {
-                output::line(&format!("everything is sealed under key {}", switch.to));
+                output::line(&format!("all secrets are encrypted with key {}", switch.to));
                 for id in removable {
                     output::line(&format!(
-                        "key {id} is not needed any more: remove it from the key file of every node"
+                        "key {id} is no longer needed; remove it from every node's key file"
                     ));
                 }
             }
@@ -204,25 +207,26 @@ impl Rotate {
     }
 }
 
-/// The status, after a moment's wait for a key that has just been added to the key files: the nodes read them now and then.
-async fn after_changes(client: &Client, to: Option<u64>) -> Result<KeyStatus, ClientError> {
-    let asked = Instant::now();
+/// Fetches the key status, waiting briefly for the nodes to load a newly added key: they poll their key
+/// files.
+async fn status_after_reload(client: &Client, to: Option<u64>) -> Result<KeyStatus, ClientError> {
+    let started = Instant::now();
     loop {
         let status = client.key_status().await?;
         let current = status.current.and_then(|id| u64::try_from(id).ok());
-        let is_wanted = |id: u64| to.map_or(Some(id) > current, |wanted| wanted == id);
-        let is_read = |id: u64| status.nodes.iter().all(|node| !node.reachable || node.keys.contains(&id));
+        let is_target = |id: u64| to.map_or(Some(id) > current, |target| target == id);
+        let is_loaded = |id: u64| status.nodes.iter().all(|node| !node.reachable || node.keys.contains(&id));
         if status.stale > 0
-            || status.keys.iter().any(|key| is_wanted(key.id) && is_read(key.id))
-            || asked.elapsed() > READING_MAX
+            || status.keys.iter().any(|key| is_target(key.id) && is_loaded(key.id))
+            || started.elapsed() > KEY_LOAD_TIMEOUT
         {
             return Ok(status);
         }
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Waits until nothing is sealed under another key, and shows progress.
+/// Waits until all secrets are sealed under the current key, printing progress.
 async fn wait(client: &Client, format: Format) -> anyhow::Result<KeyStatus> {
     let (mut answered, mut shown) = (Instant::now(), None);
     loop {
@@ -230,32 +234,23 @@ async fn wait(client: &Client, format: Format) -> anyhow::Result<KeyStatus> {
             Ok(status) => {
                 answered = Instant::now();
                 if format == Format::Text && shown != Some(status.stale) && status.stale > 0 {
-                    output::note(&format!("{} secrets are still to be sealed again", status.stale));
+                    output::note(&format!("{} secrets left to re-encrypt", status.stale));
                     shown = Some(status.stale);
                 }
                 if status.stale == 0 {
                     return Ok(status);
                 }
             }
-            Err(error) if is_transient(&error) && answered.elapsed() < SILENCE_MAX => {}
+            Err(error) if is_transient(&error) && answered.elapsed() < UNREACHABLE_TIMEOUT => {}
             Err(error) => {
-                return Err(error)
-                    .context("the cluster goes on by itself; look again with `tessera key status`");
+                return Err(error).context(
+                    "cannot get the key status; the rotation continues in the background, see `tessera \
+                     key status`",
+                );
             }
         }
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-/// A change of leader, or a node that is restarting.
-const fn is_transient(error: &ClientError) -> bool {
-    matches!(
-        error,
-        ClientError::Connect { .. }
-            | ClientError::Timeout { .. }
-            | ClientError::Broken { .. }
-            | ClientError::Status { code: 502..=504 }
-    )
 }
 
 #[cfg(test)]
@@ -265,7 +260,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_status_tells_who_holds_a_key_and_whether_it_is_needed() {
+    fn the_status_shows_key_holders_and_whether_a_key_is_needed() {
         let key = |id, needed| KeyState { id, sealed: 7, pins: 2, needed, ..KeyState::default() };
         let status = KeyStatus {
             current: Some(2),

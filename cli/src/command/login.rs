@@ -9,28 +9,28 @@ use tessera_client::{Client, ClientError, Secret};
 
 use super::connection::Connection;
 use super::prompt;
-use super::session_file::{self, Kept};
-use crate::exit::Usage;
+use super::session_file::{self, SavedSession};
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// How long a server may take to name its cluster's nodes; the login does not need them.
+/// Timeout for fetching the node URLs, which the login can do without.
 const NODES_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How a server begins that wants the OTP of the administrator's own token, too.
+/// The start of the server's error message when the administrator must also supply an OTP.
 const NEEDS_OTP: &str = "The OTP of your token is needed";
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera login --url https://otp1:7480 --url https://otp2:7480\n  \
     tessera login --user admin --password - < password.txt\n  tessera login --list\n  \
     tessera login --use https://otp1:7480\n\n\
-    Asks for what is not given. The session is kept in $XDG_STATE_HOME/tessera/session.json or \
-    ~/.local/state/tessera/session.json, one for each cluster: later commands use that of the last login, or with --url that \
-    of the cluster the URL belongs to.")]
+    Prompts for missing credentials. One session per cluster is saved in \
+    $XDG_STATE_HOME/tessera/session.json or ~/.local/state/tessera/session.json. Later commands use the \
+    most recent login, or with --url the session for that cluster.")]
 pub(crate) struct Login {
-    /// Lists the kept sessions
+    /// List saved sessions
     #[arg(long)]
     list: bool,
-    /// Goes on with the kept session at this server, without a new login
+    /// Make the saved session for this server the default, without logging in again
     #[arg(long = "use", value_name = "URL", conflicts_with = "list")]
     chosen: Option<String>,
 }
@@ -46,48 +46,50 @@ impl Login {
         if let Some(url) = &self.chosen {
             return choose(url, &connection);
         }
-        if !prompt::is_possible() && (connection.user.is_none() || connection.password.is_none()) {
-            let text = "login needs --user and --password (`-` reads it from standard input)";
-            return Err(Usage(text.to_owned()).into());
+        if !prompt::is_interactive() && (connection.user.is_none() || connection.password.is_none()) {
+            let text =
+                "without a terminal, login requires --user and --password (`-` reads it from standard input)";
+            return Err(UsageError(text.to_owned()).into());
         }
-        let path = session_file::path().context("there is no HOME to keep the session in")?;
-        // Makes sure that there is a server before anybody types a password.
+        let path = session_file::path()
+            .context("cannot save the session: neither HOME nor XDG_STATE_HOME is set")?;
+        // Check that a server is specified before prompting for a password.
         let client = connection.anonymous()?;
         let (user, password) = credentials(&connection)?;
         let session = match client.login(&user, password.expose()).await {
             Err(ClientError::NotAuthenticated { message }) if message.starts_with(NEEDS_OTP) => {
-                anyhow::ensure!(prompt::is_possible(), "{message}");
-                let otp = prompt::ask_secret(&format!("OTP of {user}"))?;
+                anyhow::ensure!(prompt::is_interactive(), "{message}");
+                let otp = prompt::ask_secret(&format!("OTP for {user}"))?;
                 client.login_with_otp(&user, password.expose(), otp.expose()).await?
             }
             other => other?,
         };
         let nodes = nodes(&client).await;
-        let kept = Kept { urls: connection.urls()?, nodes, ca: connection.trusted()?, session };
-        session_file::add(&path, kept)?;
+        let saved = SavedSession { urls: connection.urls()?, nodes, ca: connection.trusted_ca()?, session };
+        session_file::add(&path, saved)?;
         output::result(connection.format(), &format!("logged in as {user}"), &json!({ "user": user }))
     }
 }
 
-/// Login and password, given or asked for.
+/// Returns the login and password from the options, prompting for missing ones.
 fn credentials(connection: &Connection) -> anyhow::Result<(String, Secret)> {
     let user = match &connection.user {
         Some(user) => user.clone(),
         None => {
-            // An unusable file is replaced.
-            let last = connection.kept().ok().flatten().map(|kept| kept.session.user);
+            // Ignore an unreadable session file: the login replaces it.
+            let last = connection.saved().ok().flatten().map(|saved| saved.session.user);
             prompt::ask("Administrator", last.as_deref().unwrap_or("admin"))?
         }
     };
     let password = match connection.password()? {
         Some(password) => password,
-        None => prompt::ask_secret(&format!("Password of {user}"))?,
+        None => prompt::ask_secret(&format!("Password for {user}"))?,
     };
     Ok((user, password))
 }
 
-/// The nodes' own URLs, so that the session is found for each of them. Other servers do not report them, and Tessera only to
-/// some users.
+/// Fetches the node URLs, so that the session can be found by any of them. Returns none for LinOTP servers
+/// and for administrators who may not see the cluster status.
 async fn nodes(client: &Client) -> Vec<String> {
     match tokio::time::timeout(NODES_TIMEOUT, client.cluster_status()).await {
         Ok(Ok(status)) => {
@@ -99,25 +101,31 @@ async fn nodes(client: &Client) -> Vec<String> {
 
 /// Makes the session at a server the default for commands without a URL.
 fn choose(url: &str, connection: &Connection) -> anyhow::Result<()> {
-    let path = session_file::path().context("there is no HOME with a session")?;
+    let path = session_file::path()
+        .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;
     if !session_file::choose(&path, &[url.to_owned()])? {
         return Err(Connection { url: vec![url.to_owned()], ..connection.clone() }.not_logged_in().into());
     }
-    output::result(connection.format(), &format!("commands use the session at {url}"), &json!({ "url": url }))
+    output::result(
+        connection.format(),
+        &format!("using the session at {url} by default"),
+        &json!({ "url": url }),
+    )
 }
 
 fn list(format: Format) -> anyhow::Result<()> {
     let sessions = Connection::sessions()?;
     // Without a URL, the latest login's session is used.
-    let last = sessions.at(&[]).map(|kept| kept.urls.clone());
-    let rows = sessions.all().map(|kept| (kept, last.as_ref() == Some(&kept.urls)));
+    let last = sessions.at(&[]).map(|saved| saved.urls.clone());
+    let rows = sessions.all().map(|saved| (saved, last.as_ref() == Some(&saved.urls)));
     if format == Format::Json {
-        let rows = rows
-            .map(|(kept, is_last)| json!({ "urls": kept.urls, "user": kept.session.user, "last": is_last }));
+        let rows = rows.map(
+            |(saved, is_last)| json!({ "urls": saved.urls, "user": saved.session.user, "last": is_last }),
+        );
         return output::json(&rows.collect::<Vec<Value>>());
     }
-    let rows = rows.map(|(kept, is_last)| {
-        vec![kept.urls.join(" "), kept.session.user.clone(), if is_last { "yes" } else { "" }.to_owned()]
+    let rows = rows.map(|(saved, is_last)| {
+        vec![saved.urls.join(" "), saved.session.user.clone(), if is_last { "yes" } else { "" }.to_owned()]
     });
     output::table(&["URL", "USER", "LAST LOGIN"], rows);
     Ok(())
@@ -126,21 +134,24 @@ fn list(format: Format) -> anyhow::Result<()> {
 impl Logout {
     pub(super) async fn run(&self, connection: Connection) -> anyhow::Result<()> {
         let sessions = Connection::sessions()?;
-        // The only session, wherever TESSERA_URL points.
-        let kept = sessions.at(&connection.url).or_else(|| sessions.only()).cloned();
-        let kept = kept.ok_or_else(|| connection.not_logged_in())?;
-        let path = session_file::path().context("there is no HOME with a session")?;
-        // Logs out the session, not an API key.
-        let connection = Connection { url: kept.urls.clone(), api_key: None, ..connection };
-        let client = connection.with_session(&kept.urls, Some(kept.session))?;
+        // If there is only one session, end it regardless of TESSERA_URL.
+        let saved = sessions.at(&connection.url).or_else(|| sessions.only()).cloned();
+        let saved = saved.ok_or_else(|| connection.not_logged_in())?;
+        let path = session_file::path()
+            .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;
+        // Authenticate with the session even if an API key is set.
+        let connection = Connection { url: saved.urls.clone(), api_key: None, ..connection };
+        let client = connection.with_session(&saved.urls, Some(saved.session))?;
         let outcome = client.logout().await;
-        session_file::forget(&path, &kept.urls)?;
+        session_file::forget(&path, &saved.urls)?;
         match outcome {
-            // The session had already expired.
+            // An expired session counts as logged out.
             Ok(()) | Err(ClientError::NotAuthenticated { .. }) => {}
             Err(error) => {
-                return Err(error)
-                    .context("the session is forgotten here, but the session may still be valid");
+                return Err(error).context(
+                    "the local session was deleted, but the logout failed and the session may still be \
+                     valid on the server",
+                );
             }
         }
         output::result(connection.format(), "logged out", &json!({}))

@@ -3,19 +3,20 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use clap::{Args, CommandFactory as _};
+use clap::Args;
 
 #[derive(Args, Debug)]
 #[command(after_help = "Example:\n  tessera manual /usr/local/share/man/man1")]
 pub(crate) struct Manual {
-    /// The folder; made if it does not exist
-    folder: PathBuf,
+    /// Output directory; created if missing
+    #[arg(value_name = "DIR")]
+    directory: PathBuf,
 }
 
 impl Manual {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
-        std::fs::create_dir_all(&self.folder)
-            .and_then(|()| clap_mangen::generate_to(super::Cli::command(), &self.folder))
-            .with_context(|| format!("cannot write to {}", self.folder.display()))
+    pub(super) fn run(&self, cli: clap::Command) -> anyhow::Result<()> {
+        std::fs::create_dir_all(&self.directory)
+            .and_then(|()| clap_mangen::generate_to(cli, &self.directory))
+            .with_context(|| format!("cannot write to {}", self.directory.display()))
     }
 }

@@ -1,31 +1,31 @@
-//! `tessera monitor`: numbers about tokens, users and the configuration.
+//! `tessera monitor`: token, user and configuration counts.
 
 use clap::{Args, Subcommand};
 use serde_json::Value;
 use tessera_client::Method;
 
 use super::connection::Connection;
-use crate::output::{self, Format};
+use crate::output::{self, Format, plain};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Monitor {
-    /// Counts tokens by realm and state.
+    /// Count tokens by realm and status.
     #[command(after_help = "Examples:\n  tessera monitor tokens\n  \
         tessera monitor tokens --status active --status 'assigned&inactive'")]
     Tokens(Tokens),
-    /// Counts the users of the resolvers.
+    /// Count users in each resolver.
     Users(Realms),
-    /// Counts the users who have an active token.
+    /// Count users who have an active token.
     ActiveUsers(Realms),
-    /// Counts what is configured.
+    /// Count configured objects, such as realms and policies.
     Config,
-    /// Tells whether secrets are encrypted when they are stored.
+    /// Show whether secrets are encrypted at rest.
     Encryption,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Realms {
-    /// Only this realm; may be repeated. `*` adds the tokens in no realm
+    /// Filter by realm; may be repeated. `*` includes tokens without a realm
     #[arg(long = "realm", value_name = "REALM")]
     realms: Vec<String>,
 }
@@ -34,7 +34,7 @@ pub(crate) struct Realms {
 pub(crate) struct Tokens {
     #[command(flatten)]
     realms: Realms,
-    /// active, inactive, assigned, unassigned, or two of them joined by `&`; may be repeated
+    /// Status to count: active, inactive, assigned, unassigned, or two joined by `&`; may be repeated
     #[arg(long = "status", value_name = "STATUS")]
     statuses: Vec<String>,
 }
@@ -62,11 +62,11 @@ impl Monitor {
     }
 }
 
-/// Prints a table with a row for each realm, or for each number.
+/// Prints the counts as a table, grouped by realm if the response has realms.
 fn print(value: &Value) {
     let Some(realms) = value.get("Realms").and_then(Value::as_object) else {
         let all = value.as_object().into_iter().flatten();
-        return output::table(&["WHAT", "VALUE"], all.map(|(name, value)| vec![name.clone(), plain(value)]));
+        return output::table(&["NAME", "VALUE"], all.map(|(name, value)| vec![name.clone(), plain(value)]));
     };
     let mut rows = Vec::new();
     for (realm, numbers) in realms {
@@ -75,14 +75,10 @@ fn print(value: &Value) {
         }
     }
     for (name, number) in value.get("Summary").and_then(Value::as_object).into_iter().flatten() {
-        rows.push(vec!["(all together)".to_owned(), name.clone(), plain(number)]);
+        rows.push(vec!["(all realms)".to_owned(), name.clone(), plain(number)]);
     }
     if let Some(total) = value.get("total") {
-        rows.push(vec!["(all together)".to_owned(), "total".to_owned(), plain(total)]);
+        rows.push(vec!["(all realms)".to_owned(), "total".to_owned(), plain(total)]);
     }
-    output::table(&["REALM", "WHAT", "NUMBER"], rows);
-}
-
-fn plain(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+    output::table(&["REALM", "NAME", "COUNT"], rows);
 }

@@ -1,48 +1,49 @@
-//! `tessera policy`: what applies to whom.
+//! `tessera policy`: manage and test policies.
 
-mod first;
+mod lockout;
 
 use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use tessera_client::{Client, PoliciesPreview, Policy as Shown, PolicyFilter, PolicyQuestion};
+use tessera_client::{Client, PoliciesPreview, Policy as PolicyEntry, PolicyFilter, PolicyQuestion};
 use tessera_core::policy::Scope;
 use tessera_core::text_file::decoded;
 
 use super::connection::Connection;
-use super::known::Known;
 use super::realm;
+use super::suggested_values::SuggestedValues;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Policy {
-    /// Lists policies.
+    /// List policies.
     List(List),
-    /// Creates or replaces a policy.
+    /// Create or replace a policy.
     #[command(
         after_help = "Examples:\n  tessera policy set pin_vpn --scope authentication --action otppin=1 \\\n    \
         --realm demo --client 10.0.0.0/8\n  tessera policy set helpdesk --scope admin --admin eve \\\n    \
         --action 'enable, disable, reset'\n  tessera policy set backups --scope cluster --action backup --admin nightly\n\n\
-        Several actions are separated by commas; a text with a comma needs quotation marks around it."
+        Separate multiple actions with commas. Quote any value that contains a comma."
     )]
     Set(Set),
-    /// Shows a policy.
+    /// Show a policy.
     Show(Name),
-    /// Deletes policies.
+    /// Delete policies.
     Delete(Delete),
-    /// Writes policies to a file.
+    /// Export policies to a file.
     Export(Export),
-    /// Reads policies from a file; either all of them are written or none.
+    /// Import policies from a file, atomically.
     Import(Import),
-    /// Says which policies would apply to a request.
+    /// Show which policies would apply to a request.
     #[command(
         after_help = "Example:\n  tessera policy check otppin --scope authentication --owner alice --realm demo\n\n\
-        The answer is whether a policy with the action applies, not whether it switches the action on."
+        The result shows whether a policy with the action applies, not whether that policy enables the \
+        action."
     )]
     Check(Check),
-    /// Says what becomes of every policy with an action for a request, and why.
+    /// Explain why each policy with an action does or does not apply to a request.
     #[command(after_help = "Example:\n  tessera policy explain otppin --scope authentication \\\n    \
         --owner alice --realm demo --client 10.0.0.1")]
     Explain(Check),
@@ -50,110 +51,110 @@ pub(crate) enum Policy {
 
 #[derive(Args, Debug)]
 pub(crate) struct List {
-    /// Only this scope
+    /// Filter by scope
     #[arg(long, value_parser = SCOPES)]
     scope: Option<String>,
-    /// Only policies with this action
+    /// Filter by action
     #[arg(long)]
     action: Option<String>,
-    /// Only the policies closest to this realm
+    /// Show only the policies that match this realm most specifically
     #[arg(long)]
     realm: Option<String>,
-    /// Only policies that name this user or everybody
+    /// Show only policies for this user or for all users
     #[arg(long, value_name = "LOGIN")]
     owner: Option<String>,
-    /// Inactive policies as well
+    /// Include inactive policies
     #[arg(long)]
     all: bool,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Set {
-    /// Name of the policy: letters, digits and '_'
+    /// Policy name: letters, digits and '_'
     name: String,
-    /// The part of the system it rules over
+    /// Policy scope
     #[arg(long, value_parser = SCOPES)]
     scope: String,
-    /// What it lays down
+    /// Actions, separated by commas
     #[arg(long)]
     action: String,
-    /// The realms it holds in, separated by commas
+    /// Realms the policy applies to, separated by commas
     #[arg(long, default_value = "*")]
     realm: String,
-    /// The users or administrators it holds for, separated by commas
+    /// Users or administrators the policy applies to, separated by commas
     #[arg(long, visible_alias = "admin", value_name = "LOGIN", default_value = "*")]
     owner: String,
-    /// The client addresses and networks it holds for, separated by commas
+    /// Client addresses and networks the policy applies to, separated by commas
     #[arg(long, default_value = "*")]
     client: String,
-    /// When it holds, as minute, hour, day, month, day of the week, year; always if not given
+    /// When the policy applies, as minute, hour, day, month, weekday and year; empty means always
     #[arg(long, default_value = "")]
     time: String,
-    /// Store it, but do not put it into force
+    /// Save the policy without activating it
     #[arg(long)]
     inactive: bool,
-    /// Accept that administrators may lock themselves out
+    /// Proceed even if administrators could be locked out
     #[arg(long)]
     enforce: bool,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Name {
-    /// Name of the policy
+    /// Policy name
     name: String,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Delete {
-    /// Names of the policies
+    /// Policy names
     #[arg(required = true)]
     names: Vec<String>,
-    /// Accept that administrators may lock themselves out
+    /// Proceed even if administrators could be locked out
     #[arg(long)]
     enforce: bool,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Export {
-    /// The file; standard output if not given
+    /// Output file [default: standard output]
     file: Option<PathBuf>,
-    /// Inactive policies as well
+    /// Include inactive policies
     #[arg(long)]
     all: bool,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Import {
-    /// The file
+    /// Policy file
     file: PathBuf,
-    /// Only say what would change
+    /// Show what would change without importing
     #[arg(long)]
     dry_run: bool,
-    /// How the text was saved, if not in Unicode: `windows-1252` is the ANSI of Windows
+    /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
     #[arg(long, value_name = "ENCODING")]
     encoding: Option<String>,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Check {
-    /// The action
+    /// Action to check
     action: String,
-    /// Its scope
+    /// Scope of the action
     #[arg(long, value_parser = SCOPES)]
     scope: String,
-    /// The user or administrator
+    /// User or administrator making the request
     #[arg(long, visible_alias = "admin", value_name = "LOGIN", default_value = "")]
     owner: String,
-    /// The realm
+    /// Realm of the request
     #[arg(long, default_value = "")]
     realm: String,
-    /// The client's address
+    /// Client address of the request
     #[arg(long, default_value = "")]
     client: String,
 }
 
-/// The names of all scopes.
-const SCOPES: Known = Known(|| Scope::ALL.into_iter().map(Scope::name).collect());
+/// The value parser for `--scope`.
+const SCOPES: SuggestedValues = SuggestedValues(|| Scope::ALL.into_iter().map(Scope::name).collect());
 
 impl Policy {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
@@ -174,14 +175,14 @@ impl Policy {
     }
 }
 
-fn value(policy: &Shown) -> Value {
+fn value(policy: &PolicyEntry) -> Value {
     json!({
         "name": policy.name, "active": policy.active, "scope": policy.scope, "action": policy.action,
         "realm": policy.realm, "user": policy.user, "client": policy.client, "time": policy.time,
     })
 }
 
-fn table(policies: &[Shown], format: Format) -> anyhow::Result<()> {
+fn table(policies: &[PolicyEntry], format: Format) -> anyhow::Result<()> {
     if format == Format::Json {
         return output::json(&policies.iter().map(value).collect::<Vec<_>>());
     }
@@ -213,7 +214,7 @@ impl List {
         };
         let policies = client.list_policies(&filter).await?;
         if let (true, Some(name)) = (policies.is_empty(), realm) {
-            realm::must_exist(client, format, &name).await?;
+            realm::ensure_exists(client, format, &name).await?;
         }
         table(&policies, format)
     }
@@ -221,7 +222,7 @@ impl List {
 
 impl Set {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let policy = Shown {
+        let policy = PolicyEntry {
             name: self.name,
             scope: self.scope,
             action: self.action,
@@ -231,9 +232,9 @@ impl Set {
             time: self.time,
             active: !self.inactive,
         };
-        let warning = first::warning(client, &policy).await;
+        let warning = lockout::warning(client, &policy).await;
         client.set_policy(&policy, self.enforce).await?;
-        // The output has only the name: the action may contain a secret.
+        // Print only the name, since the action may contain a secret.
         let name = &policy.name;
         output::result(format, &format!("policy {name} set"), &json!({ "name": name }))?;
         warning.iter().flat_map(|text| text.lines()).for_each(output::note);
@@ -289,7 +290,7 @@ impl Export {
         let filter = PolicyFilter { inactive: self.all, ..PolicyFilter::default() };
         let text = client.export_policies(&filter).await?;
         if let Some(file) = self.file {
-            std::fs::write(&file, text).with_context(|| format!("writing {}", file.display()))?;
+            std::fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))?;
         } else {
             output::raw(text.as_bytes());
         }
@@ -300,7 +301,7 @@ impl Export {
 impl Import {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let content =
-            std::fs::read(&self.file).with_context(|| format!("reading {}", self.file.display()))?;
+            std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
         let text = decoded(content, self.encoding.as_deref().unwrap_or_default())?;
         if self.dry_run {
             let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;

@@ -1,4 +1,4 @@
-//! Questions to the person at the terminal.
+//! Interactive prompts: questions, confirmations and hidden input.
 
 use std::io::{BufRead as _, ErrorKind, IsTerminal as _, stdin};
 
@@ -9,19 +9,19 @@ use tessera_client::Secret;
 use tessera_core::typed::only_line;
 use zeroize::Zeroizing;
 
-use crate::exit::{Interrupted, Usage};
+use crate::exit::{Interrupted, UsageError};
 use crate::output;
 
-/// Whether there is a person to answer.
-pub(super) fn is_possible() -> bool {
-    stdin().is_terminal() && output::is_watched()
+/// Returns true if standard input and standard error are both terminals.
+pub(super) fn is_interactive() -> bool {
+    stdin().is_terminal() && output::stderr_is_terminal()
 }
 
-/// The flag's value, or else the answer of the person at the terminal.
+/// Returns the flag's value, or prompts for it.
 ///
 /// # Errors
-/// If there is nobody to ask.
-pub(super) fn given_or_asked(
+/// If the value is missing and there is no terminal.
+pub(super) fn value_or_prompt(
     given: Option<String>,
     flag: &str,
     question: &str,
@@ -29,82 +29,84 @@ pub(super) fn given_or_asked(
 ) -> anyhow::Result<String> {
     match given {
         Some(given) => Ok(given),
-        None if is_possible() => ask(question, suggestion),
-        None => Err(Usage(format!("{flag} is missing: {}", question.to_lowercase())).into()),
+        None if is_interactive() => ask(question, suggestion),
+        None => Err(UsageError(format!("{flag} is missing: {}", question.to_lowercase())).into()),
     }
 }
 
-/// A secret from a file, or for `-` from a line of standard input.
+/// Reads a secret from a file, or from standard input if `path` is `-`.
 pub(super) fn secret_from(path: &str) -> anyhow::Result<Secret> {
     if path == "-" {
-        return typed_secret("Password of that account");
+        return secret_from_stdin("Account password");
     }
     let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {path}"))?;
     Ok(Secret::new(only_line(&text)))
 }
 
-/// A secret given as `-`: a line of standard input. A terminal shows a prompt and hides the input.
-pub(super) fn typed_secret(what: &str) -> anyhow::Result<Secret> {
+/// Reads a secret from one line of standard input. On a terminal, prompts and hides the input.
+pub(super) fn secret_from_stdin(what: &str) -> anyhow::Result<Secret> {
     if stdin().is_terminal() {
         return ask_secret(what);
     }
     let mut line = String::new();
-    stdin().read_line(&mut line).with_context(|| format!("cannot read: {}", what.to_lowercase()))?;
+    stdin()
+        .read_line(&mut line)
+        .with_context(|| format!("cannot read the {} from standard input", what.to_lowercase()))?;
     Ok(Secret::new(line.trim_end_matches(['\r', '\n'])))
 }
 
-/// Like [`typed_secret`], for a new secret. Typos are invisible, so a person types it twice.
+/// Like [`secret_from_stdin`], but asks twice on a terminal to catch typos in a new secret.
 pub(super) fn new_secret(what: &str) -> anyhow::Result<Secret> {
     if !stdin().is_terminal() {
-        return typed_secret(what);
+        return secret_from_stdin(what);
     }
     loop {
         let secret = ask_secret(what)?;
         if ask_secret(&format!("{what}, again"))?.expose() == secret.expose() {
             return Ok(secret);
         }
-        output::note("These were two different ones.");
+        output::note("The entries do not match. Try again.");
     }
 }
 
-/// Asks a yes/no question; anything but a yes is a no.
-pub(super) fn agrees(question: &str) -> anyhow::Result<bool> {
+/// Asks a yes/no question that defaults to no.
+pub(super) fn ask_yes_no(question: &str) -> anyhow::Result<bool> {
     output::question(&format!("{question} [y/N] "));
     let mut answer = String::new();
     stdin().read_line(&mut answer).context("cannot read the answer")?;
     Ok(matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes"))
 }
 
-/// Whether to ask before something is done that cannot be taken back.
+/// The `--yes` flag of commands that cannot be undone.
 #[derive(Args, Clone, Copy, Debug, Default)]
-pub(super) struct Consent {
-    /// Does not ask before it is done
+pub(super) struct Confirmation {
+    /// Skip the confirmation prompt
     #[arg(long, short)]
     yes: bool,
 }
 
-impl Consent {
-    /// Whether to ask. Without a terminal the command runs as given, so scripts need no flag.
-    pub(super) fn is_open(self) -> bool {
-        !self.yes && is_possible()
+impl Confirmation {
+    /// Returns true if a prompt is needed. Without a terminal the command just runs, so scripts need no flag.
+    pub(super) fn needs_prompt(self) -> bool {
+        !self.yes && is_interactive()
     }
 
-    /// Whether consent was given on the command line.
+    /// Returns true if `--yes` was passed.
     pub(super) const fn is_given(self) -> bool {
         self.yes
     }
 
-    /// Continues if the person at the terminal agrees.
+    /// Asks for confirmation if a prompt is needed.
     ///
     /// # Errors
-    /// If they do not agree.
-    pub(super) fn to(self, question: &str) -> anyhow::Result<()> {
-        anyhow::ensure!(!self.is_open() || agrees(question)?, "nothing was changed");
+    /// If the user declines.
+    pub(super) fn confirm(self, question: &str) -> anyhow::Result<()> {
+        anyhow::ensure!(!self.needs_prompt() || ask_yes_no(question)?, "cancelled; nothing was changed");
         Ok(())
     }
 }
 
-/// Asks until there is an answer; an empty one accepts the suggestion.
+/// Prompts until there is an answer. An empty answer selects `suggestion`, if there is one.
 pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
     loop {
         output::question(&if suggestion.is_empty() {
@@ -123,44 +125,44 @@ pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
     }
 }
 
-/// Asks for a secret without showing it; it may be empty.
+/// Prompts for a secret with echo disabled. The secret may be empty.
 ///
 /// # Errors
-/// If it cannot be read, and [`Interrupted`] after Ctrl-C.
+/// If reading fails, or [`Interrupted`] on Ctrl-C.
 pub(super) fn ask_secret(question: &str) -> anyhow::Result<Secret> {
-    let shown = tcgetattr(stdin()).context("cannot hide the input")?;
+    let shown = tcgetattr(stdin()).context("cannot disable terminal echo")?;
     let code = |index| shown.special_codes[index];
     let ends = [code(SpecialCodeIndex::VINTR), code(SpecialCodeIndex::VQUIT)];
     let mut hidden = shown.clone();
-    // A signal would end the program before it can show the input again. So Ctrl-C arrives as a character that ends the line,
-    // like Enter.
+    // A signal would kill the process before it can restore echo, so Ctrl-C is delivered as a line terminator
+    // instead.
     hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
     [hidden.special_codes[SpecialCodeIndex::VEOL], hidden.special_codes[SpecialCodeIndex::VEOL2]] = ends;
-    tcsetattr(stdin(), OptionalActions::Flush, &hidden).context("cannot hide the input")?;
-    // Not earlier: a quick answer would be visible, and then lost.
+    tcsetattr(stdin(), OptionalActions::Flush, &hidden).context("cannot disable terminal echo")?;
+    // Prompt only once echo is off: a fast answer would otherwise be displayed and then flushed.
     output::question(&format!("{question}: "));
     let answer = hidden_line(ends, code(SpecialCodeIndex::VSUSP));
     let restored = tcsetattr(stdin(), OptionalActions::Now, &shown);
     output::note("");
-    restored.context("the terminal does not show input any more; `stty echo` helps")?;
+    restored.context("cannot restore terminal echo; run `stty echo`")?;
     answer
 }
 
-/// A line without its terminator; characters that would suspend the program are left out.
+/// Reads a line without its terminator, dropping any suspend characters.
 fn hidden_line(interrupts: [u8; 2], suspends: u8) -> anyhow::Result<Secret> {
     let mut input = stdin().lock();
     let mut line = Zeroizing::new(Vec::new());
-    // 0 means no character.
+    // A value of 0 means that the control character is disabled.
     let interrupts = |byte: u8| byte != 0 && interrupts.contains(&byte);
     loop {
-        let piece = match input.fill_buf() {
+        let chunk = match input.fill_buf() {
             Err(error) if error.kind() == ErrorKind::Interrupted => continue,
-            piece => piece.context("cannot read the answer")?,
+            chunk => chunk.context("cannot read the answer")?,
         };
-        let end = piece.iter().position(|byte| *byte == b'\n' || interrupts(*byte));
-        let length = end.map_or(piece.len(), |end| end + 1);
-        anyhow::ensure!(length > 0 || !line.is_empty(), "no answer");
-        line.extend(piece.iter().take(length).filter(|byte| suspends == 0 || **byte != suspends));
+        let end = chunk.iter().position(|byte| *byte == b'\n' || interrupts(*byte));
+        let length = end.map_or(chunk.len(), |end| end + 1);
+        anyhow::ensure!(length > 0 || !line.is_empty(), "unexpected end of input");
+        line.extend(chunk.iter().take(length).filter(|byte| suspends == 0 || **byte != suspends));
         input.consume(length);
         if line.last().is_some_and(|last| interrupts(*last)) {
             return Err(Interrupted.into());
@@ -175,6 +177,6 @@ fn hidden_line(interrupts: [u8; 2], suspends: u8) -> anyhow::Result<Secret> {
 fn line() -> anyhow::Result<String> {
     let mut line = String::new();
     let length = stdin().lock().read_line(&mut line).context("cannot read the answer")?;
-    anyhow::ensure!(length > 0, "no answer");
+    anyhow::ensure!(length > 0, "unexpected end of input");
     Ok(line)
 }

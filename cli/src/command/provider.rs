@@ -1,72 +1,72 @@
-//! `tessera provider`: the services that send SMS, e-mails and calls.
+//! `tessera provider`: manage SMS, email, voice and push providers.
 
 mod add;
 
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
-use tessera_client::{Client, Provider as Found, ProviderType};
+use tessera_client::{Client, Provider as ProviderEntry, ProviderType};
 
 use super::connection::Connection;
-use super::prompt::Consent;
-use crate::exit::Usage;
+use super::prompt::Confirmation;
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Provider {
-    /// Lists the providers.
+    /// List providers.
     List(List),
-    /// Shows a provider with its settings; passwords are stars.
+    /// Show a provider's settings, with passwords masked.
     Show(Name),
-    /// Creates or changes a provider and tests it; asks for what is not given.
+    /// Create or update a provider and test it; prompts for missing settings.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
-    /// Makes a provider the one that is used where no policy names another.
+    /// Set the provider to use when no policy selects one.
     SetDefault(Name),
-    /// Deletes a provider that no policy names.
+    /// Remove a provider that no policy uses.
     Remove(Remove),
-    /// Asks a provider whether it is there and takes the login, or has it send a message.
+    /// Test a provider's connection and credentials, or send a test message.
     #[command(after_help = "Example:\n  tessera provider test gateway --to +49170111")]
     Test(Test),
 }
 
-/// What a provider sends.
+/// The values of `--type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Sends {
-    /// SMS
+pub(crate) enum ProviderKind {
+    /// Text messages
     Sms,
-    /// E-mails
+    /// Email
     Email,
-    /// Calls
+    /// Voice calls
     Voice,
-    /// Questions to phones with LinOTP's app
+    /// Push notifications to the LinOTP app
     Push,
 }
 
-impl From<Sends> for ProviderType {
-    fn from(sends: Sends) -> Self {
+impl From<ProviderKind> for ProviderType {
+    fn from(sends: ProviderKind) -> Self {
         match sends {
-            Sends::Sms => Self::Sms,
-            Sends::Email => Self::Email,
-            Sends::Voice => Self::Voice,
-            Sends::Push => Self::Push,
+            ProviderKind::Sms => Self::Sms,
+            ProviderKind::Email => Self::Email,
+            ProviderKind::Voice => Self::Voice,
+            ProviderKind::Push => Self::Push,
         }
     }
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct List {
-    /// Only those that send this
+    /// Filter by provider type
     #[arg(long = "type", value_name = "TYPE")]
-    sends: Option<Sends>,
+    sends: Option<ProviderKind>,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Name {
-    /// Name of the provider
+    /// Provider name
     name: String,
-    /// What it sends; needed where providers of two types have the same name
+    /// Provider type; required if several providers share the name
     #[arg(long = "type", value_name = "TYPE")]
-    sends: Option<Sends>,
+    sends: Option<ProviderKind>,
 }
 
 #[derive(Args, Debug)]
@@ -74,14 +74,14 @@ pub(crate) struct Remove {
     #[command(flatten)]
     name: Name,
     #[command(flatten)]
-    consent: Consent,
+    confirmation: Confirmation,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Test {
     #[command(flatten)]
     name: Name,
-    /// The number or address that gets a message; without it nothing is sent
+    /// Send a test message to this phone number or address
     #[arg(long, value_name = "NUMBER|ADDRESS")]
     to: Option<String>,
 }
@@ -96,8 +96,8 @@ impl Provider {
             Self::Show(name) => show(format, &name.find(client).await?)?,
             Self::Add(add) => add.run(client, format).await?,
             Self::SetDefault(name) => {
-                let (sends, Found { name, .. }) = name.find(client).await?;
-                refused(client.set_default_provider(sends, &name).await?)?;
+                let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
+                into_error(client.set_default_provider(sends, &name).await?)?;
                 let text = format!("{name} is the default {} provider", sends.name());
                 output::result(
                     format,
@@ -105,14 +105,14 @@ impl Provider {
                     &json!({ "name": name, "type": sends.name(), "default": true }),
                 )?;
             }
-            Self::Remove(Remove { name, consent }) => {
-                let (sends, Found { name, .. }) = name.find(client).await?;
-                consent.to(&format!("Shall provider {name} be removed, with its password?"))?;
-                refused(client.delete_provider(sends, &name).await?)?;
+            Self::Remove(Remove { name, confirmation }) => {
+                let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
+                confirmation.confirm(&format!("Remove provider {name} and its stored password?"))?;
+                into_error(client.delete_provider(sends, &name).await?)?;
                 output::result(format, &format!("provider {name} removed"), &json!({ "removed": true }))?;
             }
             Self::Test(Test { name, to }) => {
-                let (sends, Found { name, .. }) = name.find(client).await?;
+                let (sends, ProviderEntry { name, .. }) = name.find(client).await?;
                 test(client, format, (sends, &name), to.as_deref()).await?;
             }
         }
@@ -121,14 +121,14 @@ impl Provider {
 }
 
 /// Turns the server's reason into the command's error.
-fn refused(outcome: Result<(), String>) -> anyhow::Result<()> {
+fn into_error(outcome: Result<(), String>) -> anyhow::Result<()> {
     outcome.map_err(anyhow::Error::msg)
 }
 
-/// Reports whether a provider works.
+/// Tests a provider and prints the result.
 ///
 /// # Errors
-/// If it does not.
+/// If the test fails.
 async fn test(
     client: &Client,
     format: Format,
@@ -136,17 +136,20 @@ async fn test(
     to: Option<&str>,
 ) -> anyhow::Result<()> {
     if let Err(problem) = client.test_provider(sends, name, to).await? {
-        anyhow::bail!("provider {name} does not work: {problem}");
+        anyhow::bail!("test of provider {name} failed: {problem}");
     }
     let text = match to {
-        Some(to) => format!("provider {name} has taken a message to {to}"),
-        None => format!("provider {name} can be reached"),
+        Some(to) => format!("provider {name} accepted a message for {to}"),
+        None => format!("provider {name} is reachable"),
     };
     output::result(format, &text, &json!({ "name": name, "works": true }))
 }
 
-/// The providers of one type, or of all types.
-async fn all(client: &Client, sends: Option<ProviderType>) -> anyhow::Result<Vec<(ProviderType, Found)>> {
+/// Lists the providers of one type, or of all types.
+async fn all(
+    client: &Client,
+    sends: Option<ProviderType>,
+) -> anyhow::Result<Vec<(ProviderType, ProviderEntry)>> {
     let types = sends.map_or(ProviderType::ALL.to_vec(), |one| vec![one]);
     let mut found = Vec::new();
     for sends in types {
@@ -157,13 +160,13 @@ async fn all(client: &Client, sends: Option<ProviderType>) -> anyhow::Result<Vec
 }
 
 impl Name {
-    async fn find(&self, client: &Client) -> anyhow::Result<(ProviderType, Found)> {
+    async fn find(&self, client: &Client) -> anyhow::Result<(ProviderType, ProviderEntry)> {
         let mut found = all(client, self.sends.map(Into::into)).await?;
         found.retain(|(_, provider)| provider.name == self.name);
         match (found.pop(), found.is_empty()) {
             (Some(only), true) => Ok(only),
             (Some(_), false) => {
-                Err(Usage(format!("several providers are called {}: say which with --type", self.name))
+                Err(UsageError(format!("several providers are named {}; select one with --type", self.name))
                     .into())
             }
             (None, _) => anyhow::bail!("there is no provider {}", self.name),
@@ -171,7 +174,7 @@ impl Name {
     }
 }
 
-fn as_json((sends, provider): &(ProviderType, Found)) -> Value {
+fn as_json((sends, provider): &(ProviderType, ProviderEntry)) -> Value {
     let config: Value = serde_json::from_str(&provider.config).unwrap_or_default();
     json!({
         "name": provider.name,
@@ -199,7 +202,7 @@ async fn list(client: &Client, format: Format, sends: Option<ProviderType>) -> a
     }
 }
 
-fn show(format: Format, found: &(ProviderType, Found)) -> anyhow::Result<()> {
+fn show(format: Format, found: &(ProviderType, ProviderEntry)) -> anyhow::Result<()> {
     let (sends, provider) = found;
     match format {
         Format::Json => output::json(&as_json(found)),
@@ -212,9 +215,11 @@ fn show(format: Format, found: &(ProviderType, Found)) -> anyhow::Result<()> {
                 row("default", if provider.is_default { "yes" } else { "no" }),
             ];
             let config: Value = serde_json::from_str(&provider.config).unwrap_or_default();
-            let settings = config.as_object().into_iter().flatten().map(|(name, value)| {
-                row(name, &value.as_str().map_or_else(|| value.to_string(), str::to_owned))
-            });
+            let settings = config
+                .as_object()
+                .into_iter()
+                .flatten()
+                .map(|(name, value)| row(name, &output::plain(value)));
             output::table(&["SETTING", "VALUE"], head.into_iter().chain(settings));
             Ok(())
         }

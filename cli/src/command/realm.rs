@@ -5,23 +5,23 @@ use serde_json::{Value, json};
 use tessera_client::{Client, ClientError, ShowRequest, TokenRow, passwd_resolver_spec};
 
 use super::connection::Connection;
-use super::prompt::Consent;
+use super::prompt::Confirmation;
 use super::resolver::names_of;
-use super::{absent, token::search};
-use crate::exit::Usage;
+use super::{not_found, token_search};
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Realm {
-    /// Lists the realms.
+    /// List realms.
     List,
-    /// Creates or replaces a realm.
+    /// Create or replace a realm.
     #[command(after_help = "Example:\n  tessera realm set demo --resolver files --resolver staff")]
     Set(Set),
-    /// Deletes a realm; its tokens stay, but are in no realm any more.
+    /// Delete a realm; its tokens are kept but removed from the realm.
     #[command(after_help = "Example:\n  tessera realm delete demo")]
     Delete(Delete),
-    /// Shows, sets or clears the default realm, in which users without a realm are looked for.
+    /// Show, set or clear the default realm, used when a login names no realm.
     #[command(
         after_help = "Examples:\n  tessera realm default\n  tessera realm default demo\n  tessera realm default --clear"
     )]
@@ -30,27 +30,27 @@ pub(crate) enum Realm {
 
 #[derive(Args, Debug)]
 pub(crate) struct Set {
-    /// Name of the realm
+    /// Realm name
     name: String,
-    /// A resolver by name or full specification; repeat it for several, in the order of search
+    /// Resolver name or full specification; repeat in search order
     #[arg(long, required = true, value_name = "RESOLVER")]
     resolver: Vec<String>,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Delete {
-    /// Name of the realm
+    /// Realm name
     name: String,
     #[command(flatten)]
-    consent: Consent,
+    confirmation: Confirmation,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct DefaultRealm {
-    /// The new default realm
+    /// Realm to make the default
     #[arg(conflicts_with = "clear")]
     name: Option<String>,
-    /// There shall be no default realm
+    /// Clear the default realm
     #[arg(long)]
     clear: bool,
 }
@@ -64,8 +64,8 @@ impl Realm {
             Self::List => list(client, format).await?,
             Self::Set(set) => set.run(client, format).await?,
             Self::Delete(delete) => {
-                if delete.consent.is_open() {
-                    delete.consent.to(&question(client, &delete.name).await?)?;
+                if delete.confirmation.needs_prompt() {
+                    delete.confirmation.confirm(&deletion_prompt(client, &delete.name).await?)?;
                 }
                 let deleted = client.delete_realm(&delete.name).await?;
                 anyhow::ensure!(deleted, "there is no realm {}", delete.name);
@@ -81,55 +81,59 @@ impl Realm {
     }
 }
 
-/// Distinguishes an empty realm from one that does not exist. Ignores patterns, and administrators who may not see the realms.
+/// Distinguishes an empty realm from a missing one. Skips the check for patterns, and for administrators who
+/// may not list realms.
 ///
 /// # Errors
-/// If there is no such realm and a person is reading the output.
-pub(super) async fn must_exist(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
+/// If the realm does not exist and text output goes to a terminal.
+pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     if name.trim().is_empty() || name.contains(['*', '?', ',', ':', '\'', '"']) {
         return Ok(());
     }
     let Ok(realms) = client.list_realms().await else { return Ok(()) };
-    let is_known = realms.iter().any(|realm| is_called(&realm.name, name));
-    if is_known { Ok(()) } else { absent::tell(format, &format!("there is no realm {name}")) }
+    let is_known = realms.iter().any(|realm| has_name(&realm.name, name));
+    if is_known { Ok(()) } else { not_found::report(format, &format!("there is no realm {name}")) }
 }
 
-fn is_called(realm: &str, name: &str) -> bool {
+fn has_name(realm: &str, name: &str) -> bool {
     realm.to_lowercase() == name.trim().to_lowercase()
 }
 
-/// The question before deleting a realm, with the number of its tokens that the administrator may see.
-async fn question(client: &Client, name: &str) -> anyhow::Result<String> {
+/// Builds the prompt for deleting a realm, including the number of its tokens visible to the administrator.
+async fn deletion_prompt(client: &Client, name: &str) -> anyhow::Result<String> {
     let tokens = match tokens_in(client, name).await {
         // Reveals nothing about tokens that the administrator may not see.
-        Ok(Seen { number: 0, .. }) | Err(ClientError::Api { .. }) => String::new(),
-        Ok(Seen { number, all: false }) => format!(" At least {number} of its tokens leave it."),
-        Ok(Seen { number: 1, .. }) => " 1 token leaves it.".to_owned(),
-        Ok(Seen { number, .. }) => format!(" {number} tokens leave it."),
+        Ok(TokenCount { number: 0, .. }) | Err(ClientError::Api { .. }) => String::new(),
+        Ok(TokenCount { number, all: false }) => {
+            format!(" At least {number} of its tokens will be removed from it.")
+        }
+        Ok(TokenCount { number: 1, .. }) => " 1 token will be removed from it.".to_owned(),
+        Ok(TokenCount { number, .. }) => format!(" {number} tokens will be removed from it."),
         Err(error) => return Err(error.into()),
     };
-    Ok(format!("Shall realm {name} be deleted?{tokens}"))
+    Ok(format!("Delete realm {name}?{tokens}"))
 }
 
-/// A realm's tokens that the administrator sees, and whether these are all.
-struct Seen {
+/// The number of a realm's tokens visible to the administrator, and whether the count is complete.
+struct TokenCount {
     number: i64,
     all: bool,
 }
 
-/// If the administrator may not see the realm, the server ignores it and returns all visible tokens, so each is checked.
-async fn tokens_in(client: &Client, name: &str) -> Result<Seen, ClientError> {
+/// Counts a realm's visible tokens. Each token is checked, because the server ignores the realm filter if the
+/// administrator may not see that realm.
+async fn tokens_in(client: &Client, name: &str) -> Result<TokenCount, ClientError> {
     const SAMPLE: u64 = 100;
-    let is_inside = |token: &TokenRow| token.realms.iter().any(|realm| is_called(realm, name));
+    let is_inside = |token: &TokenRow| token.realms.iter().any(|realm| has_name(realm, name));
     let request = ShowRequest { realm: Some(name.to_owned()), ..ShowRequest::default() };
     let sample = ShowRequest { page: Some(1), page_size: Some(SAMPLE), ..request.clone() };
     let sample = client.show_tokens(&sample).await?;
     if sample.rows.iter().all(is_inside) {
-        return Ok(Seen { number: sample.tokens, all: true });
+        return Ok(TokenCount { number: sample.tokens, all: true });
     }
     let mut number = 0;
-    search::each(client, &request, |token| number += i64::from(is_inside(&token))).await?;
-    Ok(Seen { number, all: false })
+    token_search::each(client, &request, |token| number += i64::from(is_inside(&token))).await?;
+    Ok(TokenCount { number, all: false })
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
@@ -171,7 +175,8 @@ impl Set {
     }
 }
 
-/// Full specifications as `setRealm` expects them; a name without a dot is looked up.
+/// Expands resolver names into the full specifications that `setRealm` expects. A value with a dot is already
+/// one.
 async fn specifications(client: &Client, given: &[String]) -> anyhow::Result<Vec<String>> {
     if given.iter().all(|resolver| resolver.contains('.')) {
         return Ok(given.to_vec());
@@ -184,7 +189,7 @@ async fn specifications(client: &Client, given: &[String]) -> anyhow::Result<Vec
         match known.iter().find(|resolver| resolver.name == *name) {
             Some(resolver) if resolver.spec.is_empty() => Ok(passwd_resolver_spec(name)),
             Some(resolver) => Ok(resolver.spec.clone()),
-            None => Err(anyhow::Error::from(Usage(format!("there is no resolver {name}")))),
+            None => Err(anyhow::Error::from(UsageError(format!("there is no resolver {name}")))),
         }
     };
     given.iter().map(full).collect()

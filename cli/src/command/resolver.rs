@@ -1,4 +1,4 @@
-//! `tessera resolver`: where users come from.
+//! `tessera resolver`: manage the resolvers that look up users.
 
 mod add;
 
@@ -6,78 +6,79 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, ResolverCheck};
 
-use super::absent;
 use super::connection::Connection;
-use super::prompt::Consent;
+use super::not_found;
+use super::prompt::Confirmation;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Resolver {
-    /// Lists the resolvers.
+    /// List resolvers.
     List,
-    /// Shows a resolver with its parameters.
+    /// Show a resolver's parameters.
     Show(Name),
-    /// Creates or changes a resolver and tests it; asks for what is not given.
+    /// Create or update a resolver and test it; prompts for missing settings.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
-    /// Asks the user store of a resolver whether it works.
+    /// Test a resolver's connection to its directory, database or file.
     Test(Name),
-    /// Creates or changes a resolver of a file in passwd format.
+    /// Create or update a resolver for a passwd-format file.
     #[command(
         name = "add-passwd",
         after_help = "Example:\n  tessera resolver add-passwd files /etc/tessera/users\n\n\
-        Every node reads the file under this name."
+        The file must exist at this path on every node."
     )]
     AddPasswd(AddPasswd),
-    /// Deletes a resolver that no realm uses.
+    /// Delete a resolver that no realm uses.
     Delete(Delete),
 }
 
-/// The name of a resolver in its specification, `useridresolver.SQLIdResolver.IdResolver.staff`.
+/// Extracts the name from a specification such as `useridresolver.SQLIdResolver.IdResolver.staff`.
 pub(super) fn name_of(specification: &str) -> &str {
     specification.rsplit('.').next().unwrap_or(specification)
 }
 
-/// Resolvers for whoever reads the output: people know them by name, scripts by specification.
+/// Formats resolvers as names on a terminal, and as full specifications for scripts.
 pub(super) fn names_of(specifications: &[String]) -> String {
-    let shown = |specification: &String| match output::room() {
+    let shown = |specification: &String| match output::terminal_width() {
         Some(_) => name_of(specification).to_owned(),
         None => specification.clone(),
     };
     specifications.iter().map(shown).collect::<Vec<_>>().join(", ")
 }
 
-/// Distinguishes an empty resolver from one that does not exist. Ignores administrators who may not see resolvers.
+/// Distinguishes an empty resolver from a missing one. Skips the check for administrators who may not list
+/// resolvers.
 ///
 /// # Errors
-/// If there is no such resolver and a person is reading the output.
-pub(super) async fn must_exist(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
+/// If the resolver does not exist and text output goes to a terminal.
+pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     // The server accepts a specification in brackets after the name.
     let plain = name.split('(').next().unwrap_or_default().trim();
     let Ok(resolvers) = client.list_resolvers().await else { return Ok(()) };
     let is_known = resolvers.iter().any(|resolver| resolver.name.eq_ignore_ascii_case(plain));
-    if is_known { Ok(()) } else { absent::tell(format, &format!("there is no resolver {plain}")) }
+    if is_known { Ok(()) } else { not_found::report(format, &format!("there is no resolver {plain}")) }
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Name {
-    /// Name of the resolver
+    /// Resolver name
     name: String,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Delete {
-    /// Name of the resolver
+    /// Resolver name
     name: String,
     #[command(flatten)]
-    consent: Consent,
+    confirmation: Confirmation,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct AddPasswd {
-    /// Name of the resolver
+    /// Resolver name
     name: String,
-    /// The file, on every node
+    /// Path of the file on every node
     file: String,
 }
 
@@ -95,9 +96,9 @@ impl Resolver {
                 client.set_passwd_resolver(&name, &file).await?;
                 output::result(format, &format!("resolver {name} set"), &json!({ "name": name }))?;
             }
-            Self::Delete(Delete { name, consent }) => {
-                consent.to(&format!(
-                    "Shall resolver {name} be deleted, with its users or the password to them?"
+            Self::Delete(Delete { name, confirmation }) => {
+                confirmation.confirm(&format!(
+                    "Delete resolver {name}, including its imported users or stored password?"
                 ))?;
                 anyhow::ensure!(client.delete_resolver(&name).await?, "there is no resolver {name}");
                 output::result(format, &format!("resolver {name} deleted"), &json!({ "deleted": true }))?;
@@ -107,10 +108,10 @@ impl Resolver {
     }
 }
 
-/// Reports the user store's answer.
+/// Tests a resolver and prints the result.
 ///
 /// # Errors
-/// If the resolver does not work.
+/// If the test fails.
 async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     match client.test_resolver(name).await? {
         ResolverCheck::Works { users, more, note } => {
@@ -121,7 +122,7 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
             let all = json!({ "name": name, "users": users, "more": more, "note": note });
             output::result(format, &text, &all)
         }
-        ResolverCheck::Fails(problem) => anyhow::bail!("resolver {name} does not work: {problem}"),
+        ResolverCheck::Fails(problem) => anyhow::bail!("test of resolver {name} failed: {problem}"),
     }
 }
 
@@ -138,8 +139,8 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
             output::json(&resolvers)
         }
         Format::Text => {
-            // Only the web interface asks for the specification.
-            let columns = if output::is_roomy() { 3 } else { 2 };
+            // Only API callers need the specification, so narrow terminals omit it.
+            let columns = if output::is_wide() { 3 } else { 2 };
             let rows = resolvers.iter().map(|one| [&one.name, &one.kind, &one.spec]);
             let rows = rows.map(|row| row.into_iter().take(columns).cloned().collect());
             output::table(["NAME", "TYPE", "SPECIFICATION"].get(..columns).unwrap_or_default(), rows);
@@ -159,7 +160,7 @@ async fn show(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
         })),
         Format::Text => {
             let parameters = resolver.parameters.iter().map(|(key, value)| {
-                let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+                let value = output::plain(value);
                 vec![key.clone(), value]
             });
             let head = [

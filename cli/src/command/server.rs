@@ -1,6 +1,7 @@
 //! `tessera server`: the composition root of a node.
 //!
-//! Replication has its own runtime inside the store; HTTP, user stores and password hashes share the one created here.
+//! Replication has its own runtime inside the store. HTTP, resolvers and password hashing share the runtime
+//! created here.
 
 use std::io::{self, Read as _};
 use std::net::{SocketAddr, UdpSocket};
@@ -22,39 +23,40 @@ use tokio::task::JoinSet;
 use super::connection::{self, Connection};
 use crate::{exit, output};
 
-/// With fewer open files, a node could not handle its log, its snapshots and the connections to the other nodes.
+/// The lowest open file limit that leaves room for the log, snapshots and peer connections.
 const OPEN_FILES_MIN: u64 = 256;
-/// On shutdown, open requests get the time of a commit plus this much for the work around it.
+/// Added to the commit timeout to get the shutdown grace period for in-flight requests.
 ///
-/// Few requests take longer, such as large imports: they may take [`REQUEST_COMMITS`] commits, and are cut off.
-const BESIDE_COMMIT: Duration = Duration::from_secs(5);
-/// The minimum time that open requests get on shutdown.
-const PATIENCE_MIN: Duration = Duration::from_secs(10);
-/// A request may take as long as this many commits, so that the node itself reports a slow cluster first.
+/// A few requests, such as large imports, may take up to [`REQUEST_COMMITS`] commits and are aborted.
+const SHUTDOWN_MARGIN: Duration = Duration::from_secs(5);
+/// The minimum shutdown grace period for in-flight requests.
+const SHUTDOWN_GRACE_MIN: Duration = Duration::from_secs(10);
+/// The request timeout as a multiple of the commit timeout, so that the node reports a slow cluster before
+/// the request times out.
 const REQUEST_COMMITS: u32 = 4;
-/// Connections waiting to be accepted.
+/// The listen backlog of the TCP sockets.
 const BACKLOG: u32 = 1024;
 /// How often to look for a renewed HTTPS certificate.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
-const NO_LISTENER: &str = "the listener for HTTP or RADIUS has failed";
+const LISTENER_FAILED: &str = "the HTTP or RADIUS listener failed";
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera server --config /etc/tessera/node.toml --check-config\n  \
     tessera server --config /etc/tessera/node.toml\n\n\
-    Every key of the file can be given in the environment: TESSERA_HTTP_LISTEN for `listen` in [http].\n\n\
-    SIGTERM stops the node without a failed request: leadership is handed over, clients are sent elsewhere for \
-    `drain_seconds`, open requests are finished. SIGINT, or a second SIGTERM, skips the waiting.")]
+    Every configuration key can be set in the environment, such as TESSERA_HTTP_LISTEN for `listen` in \
+    [http].\n\nSIGTERM shuts the node down gracefully: it transfers leadership, drains clients for \
+    `drain_seconds` and finishes in-flight requests. SIGINT or a second SIGTERM skips the drain.")]
 pub(crate) struct Server {
-    /// The node's configuration file
+    /// Node configuration file
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// Checks the configuration and the files it names, prints all problems, and starts nothing
+    /// Validate the configuration and the files it references, then exit
     #[arg(long)]
     check_config: bool,
-    /// Asks the running node of this configuration whether it can serve requests, and starts nothing; for health checks
+    /// Check whether the running node is ready to serve requests, then exit; for health checks
     #[arg(long, conflicts_with = "check_config")]
     check_ready: bool,
-    /// Stops when standard input ends, which it does when the parent process is gone
+    /// Stop when standard input closes, as it does when the parent process exits
     #[arg(long, hide = true)]
     stop_with_parent: bool,
 }
@@ -69,7 +71,7 @@ impl Server {
             return connection::block_on(check_ready(config));
         }
         telemetry::start(&config.log)?;
-        close_new_files();
+        restrict_umask();
         raise_open_files()?;
         let mut builder = Builder::new_multi_thread();
         if config.http.threads > 0 {
@@ -77,40 +79,46 @@ impl Server {
         }
         let runtime = builder.enable_all().thread_name("tessera-http").build()?;
         let result = runtime.block_on(serve(config, self.stop_with_parent));
-        // Does not wait for password hashes or user file reads in progress.
+        // Do not wait for password hashing or user file reads in progress.
         runtime.shutdown_background();
         result
     }
 }
 
-/// Makes new files accessible only to their owner, whatever the initial umask: log, snapshots and history contain names and
+/// Makes new files accessible only to their owner: the Raft log, snapshots and audit log contain names and
 /// addresses in plain text.
-pub(super) fn close_new_files() {
+pub(super) fn restrict_umask() {
     rustix::process::umask(rustix::fs::Mode::from_raw_mode(0o077));
 }
 
-/// Raises the limit of open files. Each connection needs one, and the usual limit of 1024 in pods and shells is only a default
-/// that a process may raise.
+/// Raises the soft limit on open files to the hard limit. Each connection needs a descriptor, and pods and
+/// shells usually default to 1024.
 fn raise_open_files() -> anyhow::Result<()> {
     let limit = getrlimit(Resource::Nofile);
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }) {
-        tracing::warn!(%error, "the limit of open files stays as it is");
+        tracing::warn!(%error, "failed to raise the open file limit");
     }
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     anyhow::ensure!(
         files >= OPEN_FILES_MIN,
-        "this process may open {files} files only, a node needs {OPEN_FILES_MIN}: raise the limit (`ulimit -n`)"
+        "the open file limit is {files}, but a node needs at least {OPEN_FILES_MIN}; raise it with \
+         `ulimit -n`"
     );
     Ok(())
 }
 
 fn check(path: &std::path::Path, config: &NodeConfig) -> anyhow::Result<()> {
     let problems = config.check_files();
-    anyhow::ensure!(problems.is_empty(), "{} is not usable:\n  {}", path.display(), problems.join("\n  "));
+    anyhow::ensure!(
+        problems.is_empty(),
+        "invalid configuration in {}:\n  {}",
+        path.display(),
+        problems.join("\n  ")
+    );
     output::line(&format!("{}: node {} of cluster {}", path.display(), config.node.id, config.cluster.id));
     output::line(&format!("clients: {} ({})", config.http.url, config.http.listen));
-    for place in config.radius.places() {
-        output::line(&format!("RADIUS: {place}"));
+    for address in config.radius.places() {
+        output::line(&format!("RADIUS: {address}"));
     }
     output::line(&format!("cluster: {} ({})", config.cluster.advertise, config.cluster.listen));
     Ok(())
@@ -118,7 +126,7 @@ fn check(path: &std::path::Path, config: &NodeConfig) -> anyhow::Result<()> {
 
 async fn check_ready(config: NodeConfig) -> anyhow::Result<()> {
     let mut problem = String::new();
-    // The certificate that clients see is issued by the cluster's CA or a public one.
+    // The HTTPS certificate may be issued by the cluster CA or by a public CA.
     for ca in [Some(config.cluster.tls.ca), None] {
         let client = Connection::to(&config.http.url, ca).anonymous()?;
         for health in client.readyz().await {
@@ -132,9 +140,9 @@ async fn check_ready(config: NodeConfig) -> anyhow::Result<()> {
     anyhow::bail!("{problem}")
 }
 
-/// Binds a port, so that a port in use is reported immediately. Until the node listens, clients are refused: they try the next
-/// node instead of waiting while this one reads its log.
-fn take_port(address: SocketAddr) -> io::Result<TcpSocket> {
+/// Binds a port without listening, so that a conflict is reported immediately. Connections are refused until
+/// the node listens, so clients fail over instead of waiting while this node replays its log.
+fn bind_port(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     // The previous process's connections may still be closing.
     socket.set_reuseaddr(true)?;
@@ -142,7 +150,7 @@ fn take_port(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// The ports of RADIUS, taken before the node reads its log.
+/// The RADIUS sockets, bound before the node replays its log.
 struct RadiusPorts {
     udp: Option<UdpSocket>,
     tls: Option<TcpSocket>,
@@ -150,28 +158,33 @@ struct RadiusPorts {
 
 impl RadiusPorts {
     fn take(config: &NodeConfig) -> anyhow::Result<Self> {
-        let taken = |address| format!("cannot listen for RADIUS on {address}");
-        let udp = config.radius.listen.map(|address| UdpSocket::bind(address).context(taken(address)));
-        let tls = config.radius.tls.as_ref().map(|(address, _)| take_port(*address).context(taken(*address)));
+        let listen_error = |address| format!("cannot listen for RADIUS on {address}");
+        let udp = config.radius.listen.map(|address| UdpSocket::bind(address).context(listen_error(address)));
+        let tls = config
+            .radius
+            .tls
+            .as_ref()
+            .map(|(address, _)| bind_port(*address).context(listen_error(*address)));
         Ok(Self { udp: udp.transpose()?, tls: tls.transpose()? })
     }
 
-    /// Gateways see the certificate for HTTPS, or without one that of the node.
-    fn give_to(self, radius: &mut Radius, config: &NodeConfig, https: Option<&Tls>) -> anyhow::Result<()> {
+    /// Hands the sockets to the RADIUS server. TLS uses the HTTPS certificate, or the node certificate if
+    /// there is none.
+    fn hand_to(self, radius: &mut Radius, config: &NodeConfig, https: Option<&Tls>) -> anyhow::Result<()> {
         if let Some(socket) = self.udp {
             let address = radius.listen(socket)?;
-            tracing::info!(radius.listen = %address, "RADIUS is served");
+            tracing::info!(radius.listen = %address, "listening for RADIUS");
         }
-        let Some((port, (address, authorities))) = self.tls.zip(config.radius.tls.as_ref()) else {
+        let Some((port, (address, client_cas))) = self.tls.zip(config.radius.tls.as_ref()) else {
             return Ok(());
         };
         let files = &config.cluster.tls;
-        let shown = match https {
+        let server_tls = match https {
             Some(https) => https.clone(),
             None => Tls::new(pem(&tls::load_server(&files.certificate, &files.private_key)?), None)?,
         };
-        radius.listen_tls(port.listen(BACKLOG)?, &shown, tls::load_authorities(authorities)?)?;
-        tracing::info!(radius.tls_listen = %address, "RADIUS is served over TLS");
+        radius.listen_tls(port.listen(BACKLOG)?, &server_tls, tls::load_authorities(client_cas)?)?;
+        tracing::info!(radius.tls_listen = %address, "listening for RADIUS over TLS");
         Ok(())
     }
 }
@@ -181,25 +194,27 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     let https = https(&config)?;
     let settings = settings(&config)?;
     let (listen, drain) = (config.http.listen, config.http.drain);
-    let patience = patience(config.cluster.commit_timeout);
+    let shutdown_grace = shutdown_grace(config.cluster.commit_timeout);
     let proxies = if config.http.proxy_protocol { settings.trusted_proxies.clone() } else { Vec::new() };
-    let no_port = || format!("cannot listen on {listen}");
-    let port = take_port(listen).with_context(no_port)?;
+    let listen_error = || format!("cannot listen on {listen}");
+    let port = bind_port(listen).with_context(listen_error)?;
     let radius_ports = RadiusPorts::take(&config)?;
     let node = Node::start(config).await?;
-    let listener = port.listen(BACKLOG).with_context(no_port)?;
+    let listener = port.listen(BACKLOG).with_context(listen_error)?;
     tracing::info!(node.id = node.config().node.id, http.listen = %listener.local_addr()?, "node started");
     let (router, mut radius) = tessera_api::services(Api { node: node.clone(), settings })?;
-    radius_ports.give_to(&mut radius, node.config(), https.as_ref())?;
+    radius_ports.hand_to(&mut radius, node.config(), https.as_ref())?;
     let (phase, serving) = watch::channel(Serving::Normal);
     if let Some(https) = https.clone() {
         let node = node.clone();
-        tokio::spawn(keep_at("certificate for HTTPS", move || follow_renewals(https.clone(), node.clone())));
+        tokio::spawn(keep_at("certificate for HTTPS", move || {
+            reload_certificates(https.clone(), node.clone())
+        }));
     }
     let mut listeners = JoinSet::new();
-    listeners.spawn(radius.serve(patience, serving.clone()));
+    listeners.spawn(radius.serve(shutdown_grace, serving.clone()));
     listeners.spawn(async move {
-        tessera_api::serve_behind(&proxies, patience, listener, https, router, serving).await;
+        tessera_api::serve_behind(&proxies, shutdown_grace, listener, https, router, serving).await;
     });
     let leaving = async {
         node.departure().await;
@@ -208,17 +223,17 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     };
     let reason = tokio::select! {
         reason = signals.wait(stop_with_parent, &node) => reason,
-        // The node would run on with a closed port, and nobody would start it again.
-        Some(Err(panic)) = listeners.join_next() => Reason::Failed(anyhow::Error::new(panic).context(NO_LISTENER)),
+        // Exit, or the node would keep running with a closed port and never be restarted.
+        Some(Err(panic)) = listeners.join_next() => StopReason::Failed(anyhow::Error::new(panic).context(LISTENER_FAILED)),
         never = leaving => never,
     };
     tracing::info!(reason = %reason.name(), "node is stopping");
     node.announce_shutdown();
-    if let Reason::Terminated = reason {
+    if let StopReason::Terminated = reason {
         // The node keeps serving meanwhile, so clients do not notice the handover.
         node.hand_over().await;
         phase.send_replace(Serving::Leaving);
-        signals.impatient_or(drain).await;
+        signals.sleep_unless_signalled(drain).await;
     }
     phase.send_replace(Serving::Stopped);
     let mut served = Ok(());
@@ -226,13 +241,13 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         served = served.and(ended);
     }
     node.shutdown().await;
-    served.context(NO_LISTENER)?;
+    served.context(LISTENER_FAILED)?;
     match reason {
-        Reason::Terminated | Reason::Asked(_) => {
+        StopReason::Terminated | StopReason::Immediate(_) => {
             tracing::info!("node stopped");
             Ok(())
         }
-        Reason::Failed(error) => Err(error),
+        StopReason::Failed(error) => Err(error),
     }
 }
 
@@ -240,9 +255,9 @@ fn https(config: &NodeConfig) -> anyhow::Result<Option<Tls>> {
     let Some(files) = &config.http.tls else { return Ok(None) };
     let material = tls::load_server(&files.certificate, &files.private_key)?;
     if material.days_left < tls::EXPIRY_WARNING_DAYS {
-        tracing::warn!(certificate.days = material.days_left, "the certificate for HTTPS ends soon");
+        tracing::warn!(certificate.days = material.days_left, "the HTTPS certificate expires soon");
     }
-    // Programs within the installation trust the cluster's CA and use the names in its certificates.
+    // Internal clients trust the cluster CA and connect by the names in the node certificate.
     let own = tls::load_server(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
     let hosts = own.hosts.iter().filter(|host| !material.covers(host)).cloned().collect();
     Ok(Some(Tls::new(pem(&material), Some((hosts, pem(&own))))?))
@@ -253,11 +268,11 @@ fn pem(material: &ServerTls) -> Pem<'_> {
 }
 
 /// Loads renewed certificates when cert-manager or an ACME client replaces the files.
-async fn follow_renewals(https: Tls, node: Node) {
+async fn reload_certificates(https: Tls, node: Node) {
     let Some(files) = &node.config().http.tls else { return };
     let mut used = None;
     loop {
-        // While only one of the two files has been replaced, they do not match; the next check finds both.
+        // The two files do not match while only one has been replaced; the next check picks up both.
         if let Ok(material) = tls::load_server(&files.certificate, &files.private_key)
             && used.as_ref() != Some(&material.certificate_pem)
         {
@@ -269,11 +284,11 @@ async fn follow_renewals(https: Tls, node: Node) {
                 Ok(()) if used.is_some() => {
                     tracing::info!(
                         certificate.days = material.days_left,
-                        "renewed certificate for HTTPS in use"
+                        "reloaded the renewed HTTPS certificate"
                     );
                 }
                 Ok(()) => {}
-                Err(error) => tracing::warn!(%error, "the renewed certificate for HTTPS cannot be used"),
+                Err(error) => tracing::warn!(%error, "failed to load the renewed HTTPS certificate"),
             }
             used = Some(material.certificate_pem);
         }
@@ -281,9 +296,9 @@ async fn follow_renewals(https: Tls, node: Node) {
     }
 }
 
-/// How long to wait for open requests on shutdown.
-fn patience(commit_timeout: Duration) -> Duration {
-    commit_timeout.saturating_add(BESIDE_COMMIT).max(PATIENCE_MIN)
+/// Returns how long to wait for in-flight requests on shutdown.
+fn shutdown_grace(commit_timeout: Duration) -> Duration {
+    commit_timeout.saturating_add(SHUTDOWN_MARGIN).max(SHUTDOWN_GRACE_MIN)
 }
 
 fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
@@ -291,7 +306,7 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
         config.http.trusted_proxies.iter().map(|text| text.parse()).collect();
     let trusted: Result<Vec<Network>, _> =
         config.limits.trusted_clients.iter().map(|text| text.parse()).collect();
-    let watchers: Result<Vec<Network>, _> =
+    let metrics_clients: Result<Vec<Network>, _> =
         config.http.metrics_clients.iter().map(|text| text.parse()).collect();
     let limits = Limits {
         client_refusals: config.limits.client_refusals,
@@ -302,7 +317,7 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
     Ok(ApiSettings {
         trusted_proxies: Network::of_proxies(proxies.context("http.trusted_proxies")?),
         cookie_secure: session.cookie_secure,
-        metrics_clients: watchers.context("http.metrics_clients")?,
+        metrics_clients: metrics_clients.context("http.metrics_clients")?,
         limits,
         https: config.http.url.starts_with("https://"),
         session_lifetime: Duration::from_secs(session.lifetime_seconds),
@@ -318,19 +333,19 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
 }
 
 /// Why a node stops.
-enum Reason {
-    /// SIGTERM: there is time to send clients elsewhere.
+enum StopReason {
+    /// SIGTERM: drain clients before stopping.
     Terminated,
-    /// Stops immediately.
-    Asked(&'static str),
+    /// Stop without draining, for the given reason.
+    Immediate(&'static str),
     Failed(anyhow::Error),
 }
 
-impl Reason {
+impl StopReason {
     fn name(&self) -> String {
         match self {
             Self::Terminated => "SIGTERM".to_owned(),
-            Self::Asked(who) => (*who).to_owned(),
+            Self::Immediate(cause) => (*cause).to_owned(),
             Self::Failed(error) => error.to_string(),
         }
     }
@@ -346,8 +361,8 @@ impl Signals {
         Ok(Self { terminate: signal(SignalKind::terminate())?, interrupt: signal(SignalKind::interrupt())? })
     }
 
-    /// Waits for this long, or until a second signal.
-    async fn impatient_or(&mut self, time: Duration) {
+    /// Sleeps for `time`, or until another signal arrives.
+    async fn sleep_unless_signalled(&mut self, time: Duration) {
         tokio::select! {
             _ = self.terminate.recv() => {}
             _ = self.interrupt.recv() => {}
@@ -355,7 +370,7 @@ impl Signals {
         }
     }
 
-    async fn wait(&mut self, stop_with_parent: bool, node: &Node) -> Reason {
+    async fn wait(&mut self, stop_with_parent: bool, node: &Node) -> StopReason {
         let orphaned = async {
             if stop_with_parent {
                 end_of_input().await;
@@ -364,15 +379,15 @@ impl Signals {
             }
         };
         tokio::select! {
-            _ = self.terminate.recv() => Reason::Terminated,
-            _ = self.interrupt.recv() => Reason::Asked("SIGINT"),
-            () = orphaned => Reason::Asked("parent process gone"),
+            _ = self.terminate.recv() => StopReason::Terminated,
+            _ = self.interrupt.recv() => StopReason::Immediate("SIGINT"),
+            () = orphaned => StopReason::Immediate("parent process exited"),
             fatal = node.failure() => match fatal {
-                Fatal::Removed => Reason::Asked("removed from the cluster"),
+                Fatal::Removed => StopReason::Immediate("removed from the cluster"),
                 other @ (Fatal::WrongKeys
                 | Fatal::MissingKeys
                 | Fatal::ReplicationStopped
-                | Fatal::NotAdmitted(_)) => Reason::Failed(other.into()),
+                | Fatal::NotAdmitted(_)) => StopReason::Failed(other.into()),
             },
         }
     }
@@ -384,7 +399,7 @@ async fn end_of_input() {
     let reader = std::thread::Builder::new().name("tessera-stdin".to_owned()).spawn(move || {
         let mut buffer = [0; 64];
         while matches!(io::stdin().read(&mut buffer), Ok(1..)) {}
-        // Nobody is listening if the node is already stopping for another reason.
+        // The receiver is gone if the node is already stopping for another reason.
         let _ = ended.send(());
     });
     match reader {
@@ -404,8 +419,8 @@ mod tests {
 
     #[test]
     fn a_proxy_on_this_machine_is_trusted_at_both_its_addresses() {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("node.toml");
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("node.toml");
         let text = "[node]\nid = 1\ndata_dir = \"data\"\n[cluster]\nid = \"7c9e6679-7425-40de-944b-e07fc1f90ae7\"\n\
                     advertise = \"otp1:7580\"\nkey_file = \"k\"\nca_file = \"ca\"\ncertificate_file = \"c\"\n\
                     private_key_file = \"p\"\n[http]\nplain = true\ntrusted_proxies = [\"127.0.0.1\"]\n";
@@ -420,20 +435,24 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_that_starts_refuses_clients_and_keeps_its_port() {
-        let port = take_port("127.0.0.1:0".parse().unwrap()).unwrap();
+        let port = bind_port("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = port.local_addr().unwrap();
         let connect = || std::net::TcpStream::connect(address).map(drop).map_err(|error| error.kind());
         assert_eq!(connect(), Err(io::ErrorKind::ConnectionRefused));
         let listener = port.listen(BACKLOG).unwrap();
         assert_eq!(connect(), Ok(()));
-        assert_eq!(take_port(address).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+        assert_eq!(bind_port(address).unwrap_err().kind(), io::ErrorKind::AddrInUse);
         drop(listener);
     }
 
     #[test]
-    fn open_requests_are_waited_for_longer_than_a_commit() {
+    fn the_shutdown_grace_period_exceeds_the_commit_timeout() {
         for (commit, seconds) in [(500, 10), (5_000, 10), (60_000, 65)] {
-            assert_eq!(patience(Duration::from_millis(commit)), Duration::from_secs(seconds), "{commit} ms");
+            assert_eq!(
+                shutdown_grace(Duration::from_millis(commit)),
+                Duration::from_secs(seconds),
+                "{commit} ms"
+            );
         }
     }
 }

@@ -12,104 +12,106 @@ use tessera_node::file::{self, FileError};
 
 /// A separate lock file, because the session file gets replaced and cannot be locked itself.
 const LOCK: &str = "session.lock";
-/// Nobody else may open the lock file: they could hold the lock and block every command.
+/// Owner only: another user who can open the lock file could hold the lock and block every command.
 const LOCK_MODE: u32 = 0o600;
-/// Larger files are not session files. A system's certification authorities take a few hundred kilobytes.
+/// Size limit for the session file. It may embed a system CA bundle of a few hundred kilobytes.
 const BYTES_MAX: u64 = 4 * 1024 * 1024;
 
-/// What is saved about one cluster between commands.
+/// The saved session for one cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Kept {
+pub(super) struct SavedSession {
     /// The servers given at login.
     pub(super) urls: Vec<String>,
     /// The URLs that the cluster's nodes report. The session is valid there too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) nodes: Vec<String>,
-    /// The certification authorities used at login, as PEM text: their file may be gone.
+    /// The CA certificates used at login, stored as PEM because their file may be deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) ca: Option<String>,
-    /// The cookies.
+    /// The session cookies.
     pub(super) session: Session,
 }
 
-impl Kept {
+impl SavedSession {
     /// Whether the login used one of these servers.
-    fn is_named(&self, urls: &[String]) -> bool {
-        have_common(&self.urls, urls)
+    fn was_login_at(&self, urls: &[String]) -> bool {
+        overlap(&self.urls, urls)
     }
 
     /// Whether the session is valid on one of these servers.
-    fn is_for(&self, urls: &[String]) -> bool {
-        self.is_named(urls) || have_common(&self.nodes, urls)
+    fn is_valid_at(&self, urls: &[String]) -> bool {
+        self.was_login_at(urls) || overlap(&self.nodes, urls)
     }
 }
 
-fn have_common(some: &[String], others: &[String]) -> bool {
+fn overlap(some: &[String], others: &[String]) -> bool {
     let plain = |url: &String| url.trim().trim_end_matches('/').to_ascii_lowercase();
     let some: Vec<String> = some.iter().map(plain).collect();
     others.iter().any(|url| some.contains(&plain(url)))
 }
 
-/// The file's content. The latest login's session is stored where version 0.1.0 has its only one.
+/// The contents of the session file. The default session is at the top level, where version 0.1.0 stores its
+/// only one.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Sessions {
     /// The latest login's session, which commands without a URL use.
     #[serde(flatten)]
-    current: Option<Kept>,
+    current: Option<SavedSession>,
     /// Sessions at other clusters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    others: Vec<Kept>,
+    others: Vec<SavedSession>,
 }
 
 impl Sessions {
-    /// The session for these servers; without servers, the latest login's.
-    pub(super) fn at(&self, urls: &[String]) -> Option<&Kept> {
-        self.named(urls).or_else(|| self.all().find(|kept| kept.is_for(urls)))
+    /// Returns the session that is valid on one of `urls`, or the default session if `urls` is empty.
+    pub(super) fn at(&self, urls: &[String]) -> Option<&SavedSession> {
+        self.named(urls).or_else(|| self.all().find(|saved| saved.is_valid_at(urls)))
     }
 
-    /// The session of a login at exactly these servers; without servers, the latest login's.
-    pub(super) fn named(&self, urls: &[String]) -> Option<&Kept> {
+    /// Like [`Self::at`], but matches only the URLs given at login, not those that the cluster reported.
+    pub(super) fn named(&self, urls: &[String]) -> Option<&SavedSession> {
         match urls {
             [] => self.current.as_ref(),
-            urls => self.all().find(|kept| kept.is_named(urls)),
+            urls => self.all().find(|saved| saved.was_login_at(urls)),
         }
     }
 
-    /// All sessions, the latest login's first.
-    pub(super) fn all(&self) -> impl Iterator<Item = &Kept> {
+    /// Returns all sessions, the default one first.
+    pub(super) fn all(&self) -> impl Iterator<Item = &SavedSession> {
         self.current.iter().chain(&self.others)
     }
 
-    /// The first server of each session.
-    pub(super) fn places(&self) -> Vec<&str> {
-        self.all().filter_map(|kept| Some(kept.urls.first()?.as_str())).collect()
+    /// Returns the first URL of each session.
+    pub(super) fn server_urls(&self) -> Vec<&str> {
+        self.all().filter_map(|saved| Some(saved.urls.first()?.as_str())).collect()
     }
 
     /// The session, if there is exactly one.
-    pub(super) fn only(&self) -> Option<&Kept> {
+    pub(super) fn only(&self) -> Option<&SavedSession> {
         let mut all = self.all();
         all.next().filter(|_| all.next().is_none())
     }
 
     /// Adds a login's session, replacing any other one at the same cluster.
-    fn add(&mut self, new: Kept) {
+    fn add(&mut self, new: SavedSession) {
         self.others.extend(self.current.take());
-        self.others.retain(|kept| !new.is_for(&kept.urls) && !kept.is_for(&new.urls));
+        self.others.retain(|saved| !new.is_valid_at(&saved.urls) && !saved.is_valid_at(&new.urls));
         self.current = Some(new);
     }
 
-    /// Removes a session. No other session takes its place as the latest: the next command must not reach a different cluster.
-    fn take_out(&mut self, urls: &[String]) {
-        self.current.take_if(|kept| kept.urls == urls);
-        self.others.retain(|kept| kept.urls != urls);
+    /// Removes a session. No other session becomes the default, so that the next command cannot reach a
+    /// different cluster by accident.
+    fn remove(&mut self, urls: &[String]) {
+        self.current.take_if(|saved| saved.urls == urls);
+        self.others.retain(|saved| saved.urls != urls);
     }
 
     /// Makes a session at one of these servers the default.
     fn choose(&mut self, urls: &[String]) -> bool {
-        let Some(wanted) = self.at(urls).map(|kept| kept.urls.clone()) else { return false };
-        let all: Vec<Kept> = self.current.take().into_iter().chain(self.others.drain(..)).collect();
-        let (mut chosen, others): (Vec<Kept>, Vec<Kept>) =
-            all.into_iter().partition(|kept| kept.urls == wanted);
+        let Some(selected) = self.at(urls).map(|saved| saved.urls.clone()) else { return false };
+        let all: Vec<SavedSession> = self.current.take().into_iter().chain(self.others.drain(..)).collect();
+        let (mut chosen, others): (Vec<SavedSession>, Vec<SavedSession>) =
+            all.into_iter().partition(|saved| saved.urls == selected);
         self.others = others;
         self.current = chosen.pop();
         true
@@ -118,35 +120,38 @@ impl Sessions {
     /// Replaces only the session that was renewed: another command may have renewed or ended it, or logged in again.
     fn renew(&mut self, before: &Session, after: Session) -> bool {
         let mut all = self.current.iter_mut().chain(&mut self.others);
-        let Some(kept) = all.find(|kept| kept.session.is_same(before)) else { return false };
-        kept.session = after;
+        let Some(saved) = all.find(|saved| saved.session.is_same(before)) else { return false };
+        saved.session = after;
         true
     }
 }
 
 /// `$XDG_STATE_HOME/tessera/session.json`, or the same below `~/.local/state`.
 pub(super) fn path() -> Option<PathBuf> {
-    place(std::env::var_os("XDG_STATE_HOME").map(PathBuf::from), std::env::var_os("HOME").map(PathBuf::from))
+    path_in(
+        std::env::var_os("XDG_STATE_HOME").map(PathBuf::from),
+        std::env::var_os("HOME").map(PathBuf::from),
+    )
 }
 
-fn place(state: Option<PathBuf>, home: Option<PathBuf>) -> Option<PathBuf> {
+fn path_in(state: Option<PathBuf>, home: Option<PathBuf>) -> Option<PathBuf> {
     // The XDG specification says that relative paths are invalid and ignored.
     let state = state.filter(|path| path.is_absolute());
-    let folder = state.or_else(|| home.map(|home| home.join(".local/state")))?;
-    Some(folder.join("tessera/session.json"))
+    let directory = state.or_else(|| home.map(|home| home.join(".local/state")))?;
+    Some(directory.join("tessera/session.json"))
 }
 
-/// The saved sessions; none if the file is unusable.
+/// Loads the saved sessions. A missing or corrupt file counts as empty.
 pub(super) fn load(path: &Path) -> anyhow::Result<Sessions> {
     match file::read_secret(path, BYTES_MAX) {
         Ok(content) => Ok(serde_json::from_slice(&content).unwrap_or_default()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Sessions::default()),
-        Err(error) => Err(error).context("the session file cannot be used"),
+        Err(error) => Err(error).context("cannot read the session file"),
     }
 }
 
-/// Saves a login's session. Replaces an unusable file: it is damaged, or others could read its sessions.
-pub(super) fn add(path: &Path, new: Kept) -> anyhow::Result<()> {
+/// Saves a new session, replacing the file if it is corrupt or readable by other users.
+pub(super) fn add(path: &Path, new: SavedSession) -> anyhow::Result<()> {
     let _lock = lock(path)?;
     let mut sessions = load(path).unwrap_or_default();
     sessions.add(new);
@@ -163,16 +168,16 @@ pub(super) fn choose(path: &Path, urls: &[String]) -> anyhow::Result<bool> {
     change(path, |sessions| sessions.choose(urls))
 }
 
-/// Forgets the session for the login at these servers.
+/// Deletes the session that was created by a login at `urls`.
 pub(super) fn forget(path: &Path, urls: &[String]) -> anyhow::Result<()> {
-    let take_out = |sessions: &mut Sessions| {
-        sessions.take_out(urls);
+    let remove = |sessions: &mut Sessions| {
+        sessions.remove(urls);
         true
     };
-    change(path, take_out).map(drop)
+    change(path, remove).map(drop)
 }
 
-/// Changes the sessions, and writes them if `change` returns true. Returns the same.
+/// Applies `change` under the lock and writes the file if it returns true. Returns the result of `change`.
 fn change(path: &Path, change: impl FnOnce(&mut Sessions) -> bool) -> anyhow::Result<bool> {
     let _lock = lock(path)?;
     let mut sessions = load(path)?;
@@ -192,18 +197,18 @@ fn store(path: &Path, sessions: &Sessions) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Keeps other commands from changing the sessions until dropped; `None` where files cannot be locked.
+/// Locks the session file until the result is dropped. Returns `None` if locking is not possible.
 fn lock(path: &Path) -> anyhow::Result<Option<File>> {
-    let folder = path.parent().context("the session file is in no folder")?;
-    std::fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
+    let directory = path.parent().context("the session file has no parent directory")?;
+    std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;
     let locked = || -> io::Result<File> {
         let lock = OpenOptions::new()
             .write(true)
             .create(true)
             .truncate(false)
             .mode(LOCK_MODE)
-            .open(folder.join(LOCK))?;
-        // A lock file that was copied with its folder may have another mode.
+            .open(directory.join(LOCK))?;
+        // A lock file that was copied with its directory may have a different mode.
         lock.set_permissions(Permissions::from_mode(LOCK_MODE))?;
         lock.lock()?;
         Ok(lock)
@@ -228,9 +233,9 @@ mod tests {
         list.split(' ').filter(|url| !url.is_empty()).map(str::to_owned).collect()
     }
 
-    fn kept(list: &str, token: &str) -> Kept {
+    fn saved(list: &str, token: &str) -> SavedSession {
         let session = format!(r#"{{"user":"admin","url":"","access_token":"{token}","csrf_token":"c"}}"#);
-        Kept {
+        SavedSession {
             urls: urls(list),
             nodes: Vec::new(),
             ca: None,
@@ -238,7 +243,7 @@ mod tests {
         }
     }
 
-    /// The session's credential for some servers.
+    /// Returns the access token of the session for the listed URLs.
     fn token(path: &Path, list: &str) -> Option<String> {
         let sessions = load(path).unwrap();
         let session = serde_json::to_value(&sessions.at(&urls(list))?.session).unwrap();
@@ -246,20 +251,20 @@ mod tests {
     }
 
     #[test]
-    fn the_place_follows_the_xdg_specification() {
+    fn the_path_follows_the_xdg_specification() {
         let path = |text: &str| Some(PathBuf::from(text));
-        assert_eq!(place(path("/s"), path("/h")), path("/s/tessera/session.json"));
-        assert_eq!(place(None, path("/h")), path("/h/.local/state/tessera/session.json"));
-        assert_eq!(place(path("relative"), path("/h")), path("/h/.local/state/tessera/session.json"));
-        assert_eq!(place(None, None), None);
+        assert_eq!(path_in(path("/s"), path("/h")), path("/s/tessera/session.json"));
+        assert_eq!(path_in(None, path("/h")), path("/h/.local/state/tessera/session.json"));
+        assert_eq!(path_in(path("relative"), path("/h")), path("/h/.local/state/tessera/session.json"));
+        assert_eq!(path_in(None, None), None);
     }
 
     #[test]
-    fn a_session_is_kept_privately_and_forgotten() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("a/b/session.json");
+    fn a_session_is_saved_privately_and_deleted() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("a/b/session.json");
         assert_eq!(token(&path, ""), None);
-        add(&path, kept("http://a", "t")).unwrap();
+        add(&path, saved("http://a", "t")).unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(token(&path, "").as_deref(), Some("t"));
         std::fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
@@ -272,10 +277,10 @@ mod tests {
 
     #[test]
     fn each_cluster_has_its_session() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("session.json");
-        add(&path, kept("https://live1 https://live2", "live")).unwrap();
-        add(&path, Kept { nodes: urls("https://test3"), ..kept("https://test1", "test") }).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("session.json");
+        add(&path, saved("https://live1 https://live2", "live")).unwrap();
+        add(&path, SavedSession { nodes: urls("https://test3"), ..saved("https://test1", "test") }).unwrap();
         for (at, expected) in [
             ("", Some("test")),
             ("https://live2/", Some("live")),
@@ -284,9 +289,10 @@ mod tests {
         ] {
             assert_eq!(token(&path, at).as_deref(), expected, "{at}");
         }
-        // A cluster may claim anything.
-        let claims = Kept { nodes: urls("https://live1 https://new"), ..kept("https://evil", "evil") };
-        let claimed = Sessions { current: Some(claims), others: vec![kept("https://live1", "live")] };
+        // The node URLs that a cluster reports are untrusted.
+        let claims =
+            SavedSession { nodes: urls("https://live1 https://new"), ..saved("https://evil", "evil") };
+        let claimed = Sessions { current: Some(claims), others: vec![saved("https://live1", "live")] };
         assert_eq!(claimed.at(&urls("https://live1")).unwrap().urls, urls("https://live1"));
         assert!(claimed.at(&urls("https://new")).is_some() && claimed.named(&urls("https://new")).is_none());
         assert!(
@@ -296,16 +302,16 @@ mod tests {
         assert!(choose(&path, &urls("https://test3")).unwrap(), "a node by its own name");
         forget(&path, &urls("https://test1")).unwrap();
         assert_eq!(token(&path, ""), None, "the next command would reach another cluster");
-        add(&path, kept("https://live2", "again")).unwrap();
+        add(&path, saved("https://live2", "again")).unwrap();
         assert_eq!(load(&path).unwrap().all().count(), 1);
     }
 
     #[test]
-    fn a_renewal_takes_only_the_place_of_what_it_renews() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("session.json");
-        let session = |token: &str| kept("", token).session;
-        add(&path, kept("https://a", "first")).unwrap();
+    fn a_renewal_replaces_only_the_renewed_session() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("session.json");
+        let session = |token: &str| saved("", token).session;
+        add(&path, saved("https://a", "first")).unwrap();
         renew(&path, &session("first"), session("second")).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("second"));
         renew(&path, &session("first"), session("late")).unwrap();
@@ -313,21 +319,21 @@ mod tests {
         forget(&path, &urls("https://a")).unwrap();
         renew(&path, &session("second"), session("late")).unwrap();
         assert_eq!(token(&path, ""), None, "logged out by another command");
-        add(&path, kept("https://a", "again")).unwrap();
+        add(&path, saved("https://a", "again")).unwrap();
         renew(&path, &session("second"), session("late")).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("again"), "logged in again");
     }
 
     #[test]
     fn a_login_replaces_a_file_that_cannot_be_used() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("session.json");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("session.json");
         let is_replaced = || {
-            add(&path, kept("http://a", "new")).unwrap();
+            add(&path, saved("http://a", "new")).unwrap();
             let mode = std::fs::metadata(&path).unwrap().permissions().mode() & 0o777;
             (mode, load(&path).unwrap().all().count()) == (0o600, 1)
         };
-        add(&path, kept("http://b", "seen by others")).unwrap();
+        add(&path, saved("http://b", "seen by others")).unwrap();
         std::fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
         assert!(is_replaced());
         std::fs::write(&path, "{\"urls\":").unwrap();
@@ -337,28 +343,28 @@ mod tests {
     }
 
     #[test]
-    fn nobody_else_can_hold_the_lock() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("session.json");
-        let lock = folder.path().join(LOCK);
+    fn other_users_cannot_hold_the_lock() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("session.json");
+        let lock = directory.path().join(LOCK);
         std::fs::write(&lock, "").unwrap();
         std::fs::set_permissions(&lock, Permissions::from_mode(0o644)).unwrap();
-        add(&path, kept("http://a", "t")).unwrap();
+        add(&path, saved("http://a", "t")).unwrap();
         assert_eq!(std::fs::metadata(&lock).unwrap().permissions().mode() & 0o777, 0o600);
-        // Opening the folder does not hold the lock.
-        let other = File::open(folder.path()).unwrap();
+        // A lock on the directory does not block the session file.
+        let other = File::open(directory.path()).unwrap();
         other.lock().unwrap();
-        add(&path, kept("http://a", "t")).unwrap();
+        add(&path, saved("http://a", "t")).unwrap();
     }
 
     #[test]
-    fn logins_at_the_same_time_are_all_kept() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("session.json");
+    fn concurrent_logins_are_all_saved() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("session.json");
         std::thread::scope(|scope| {
             for cluster in 0..16 {
                 let path = &path;
-                scope.spawn(move || add(path, kept(&format!("http://{cluster}"), "t")).unwrap());
+                scope.spawn(move || add(path, saved(&format!("http://{cluster}"), "t")).unwrap());
             }
         });
         assert_eq!(load(&path).unwrap().all().count(), 16);
@@ -366,8 +372,8 @@ mod tests {
 
     #[test]
     fn the_session_of_an_earlier_version_is_used() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("session.json");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("session.json");
         let text = r#"{"urls":["http://a"],"session":{"user":"admin","url":"http://a","access_token":"t","csrf_token":"c"}}"#;
         file::create_secret(&path, text.as_bytes()).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("t"));

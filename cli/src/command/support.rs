@@ -11,16 +11,16 @@ use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Support {
-    /// Shows what the installed file says, and whether it is valid.
+    /// Show the installed subscription and whether it is valid.
     Show,
-    /// Installs a subscription file.
+    /// Install a subscription file.
     #[command(after_help = "Example:\n  tessera support install subscription.pem")]
     Install(Install),
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Install {
-    /// The file
+    /// Subscription file
     file: PathBuf,
 }
 

@@ -1,148 +1,149 @@
-//! `tessera token`: enrolling, listing and changing tokens.
+//! `tessera token`: enroll and manage tokens.
 
-mod ask;
 mod assign;
+mod batch;
+mod bulk;
 mod change;
 mod export;
 mod import;
 mod init;
 mod invite;
 mod list;
-mod many;
-mod mass;
+mod lookup;
 mod otp;
 mod program;
 mod qr;
-pub(super) mod search;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::{CheckRequest, Client, TokenSelector, UserRef, Verdict};
 use tessera_core::record::TokenType;
 
-use self::mass::{Change, Which};
+use self::bulk::{Change, Selection};
 use super::connection::Connection;
-use super::known::Known;
-use super::moment;
-use crate::exit::Usage;
+use super::suggested_values::SuggestedValues;
+use super::timestamp;
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Token {
-    /// Enrols a token.
+    /// Enroll a token.
     #[command(after_help = init::EXAMPLES)]
     Init(Box<init::Init>),
-    /// Sends somebody a link by which they set up a token themselves.
+    /// Send a user a link to enroll a token themselves.
     #[command(after_help = invite::EXAMPLES)]
     Invite(invite::Invite),
-    /// Imports a token file of a vendor.
+    /// Import tokens from a vendor's file.
     #[command(after_help = import::EXAMPLES)]
     Import(Box<import::Import>),
-    /// Writes the inventory as CSV: everything that a list shows, no seeds.
+    /// Export the token inventory as CSV, without seeds.
     #[command(after_help = "Example:\n  tessera token export --realm demo --output tokens.csv")]
     Export(export::Export),
-    /// Lists tokens.
+    /// List tokens.
     #[command(after_help = "Examples:\n  tessera token list\n  tessera token list --owner alice --json")]
     List(list::List),
-    /// Shows everything about a token.
+    /// Show a token's details.
     Show(Serial),
-    /// Programs Yubikeys, one after the other, and enrols them.
+    /// Program and enroll YubiKey devices, one at a time.
     #[command(name = "program-yubikeys", after_help = program::YUBIKEY_EXAMPLES)]
     ProgramYubikeys(program::ProgramYubikeys),
-    /// Initialises eToken NG-OTP devices, one after the other, and enrols them.
+    /// Initialise and enroll eToken NG-OTP devices, one at a time.
     #[command(name = "program-etokens", after_help = program::ETOKEN_EXAMPLES)]
     ProgramETokens(program::ProgramETokens),
-    /// Enables tokens.
-    #[command(after_help = mass::examples("enable"))]
-    Enable(Which),
-    /// Disables tokens; their owners cannot log in with them.
-    #[command(after_help = mass::examples("disable"))]
-    Disable(Which),
-    /// Removes tokens for ever.
-    #[command(after_help = mass::examples("remove"))]
-    Remove(Which),
-    /// Sets fail counters to 0, so that locked tokens can be used again.
-    #[command(after_help = mass::examples("reset"))]
-    Reset(Which),
-    /// Gives a token to a user, or each token of a list to its owner.
+    /// Enable tokens.
+    #[command(after_help = bulk::examples("enable"))]
+    Enable(Selection),
+    /// Disable tokens so that they cannot be used to log in.
+    #[command(after_help = bulk::examples("disable"))]
+    Disable(Selection),
+    /// Delete tokens permanently.
+    #[command(after_help = bulk::examples("remove"))]
+    Remove(Selection),
+    /// Reset fail counters, unlocking locked tokens.
+    #[command(after_help = bulk::examples("reset"))]
+    Reset(Selection),
+    /// Assign a token to a user, or assign many tokens from a CSV file.
     #[command(after_help = assign::EXAMPLES)]
     Assign(assign::Assign),
-    /// Takes tokens from their owners.
-    #[command(after_help = mass::examples("unassign"))]
-    Unassign(Which),
-    /// Shows the next OTPs of a token, which are not used up. Off unless the servers and a policy allow it.
+    /// Unassign tokens from their owners.
+    #[command(after_help = bulk::examples("unassign"))]
+    Unassign(Selection),
+    /// Show a token's next OTPs without consuming them; must be enabled on the servers and by a policy.
     #[command(after_help = "Example:\n  tessera token otp DOTP0001 --count 31")]
     Otp(otp::Otp),
-    /// Replaces a lost token by a temporary password, or by OTPs that are sent, and disables it.
+    /// Disable a lost token and replace it with a temporary password, email or SMS token.
     #[command(
         after_help = "Examples:\n  tessera token lost OATH0001\n  tessera token lost OATH0001 --by sms"
     )]
     Lost {
         #[command(flatten)]
         token: Serial,
-        /// What replaces it. Without an address or a number of the owner it is a password.
+        /// Type of the replacement; falls back to a password if the owner has no email address or phone
+        /// number.
         #[arg(long, value_name = "KIND", value_parser = ["password", "email", "sms"], default_value = "password")]
         by: String,
     },
-    /// Sets the PIN that is typed into the device (motp) or goes into its answers (ocra2).
+    /// Set the PIN that is entered on the device (motp) or included in its responses (ocra2).
     #[command(name = "set-device-pin", after_help = "Example:\n  tessera token set-device-pin LSMO0001 6666")]
     SetDevicePin(change::SetPin),
-    /// Sets the PIN that goes before the OTP.
+    /// Set the PIN that is entered before the OTP.
     #[command(name = "set-pin", after_help = "Example:\n  tessera token set-pin OATH0001 1234")]
     SetPin(change::SetPin),
-    /// Changes windows, the fail limit, the description and other properties.
+    /// Change token properties, such as windows, fail limit and description.
     #[command(after_help = change::SET_EXAMPLES)]
     Set(Box<change::Set>),
-    /// Limits when and how often tokens can be used.
+    /// Limit when and how often tokens can be used.
     #[command(after_help = change::LIMIT_EXAMPLES)]
     Limit(change::Limit),
-    /// Puts a token into other realms.
+    /// Set a token's realms.
     #[command(name = "set-realms", after_help = "Example:\n  tessera token set-realms OATH0001 demo staff")]
     SetRealms(change::SetRealms),
-    /// Gives a token the PIN of another one.
+    /// Copy the PIN from one token to another.
     #[command(name = "copy-pin", after_help = "Example:\n  tessera token copy-pin OATH0001 OATH0002")]
     CopyPin(change::FromTo),
-    /// Gives a token the owner and the realms of another one.
+    /// Copy the owner and realms from one token to another.
     #[command(name = "copy-owner", after_help = "Example:\n  tessera token copy-owner OATH0001 OATH0002")]
     CopyOwner(change::FromTo),
-    /// Says which token shows an OTP, for example one that was found.
+    /// Identify a token by one of its OTPs.
     #[command(after_help = "Example:\n  tessera token find 755224 --realm demo")]
-    Find(ask::Find),
-    /// Says when a time-based token showed an OTP.
+    Find(lookup::Find),
+    /// Show when a time-based token generated an OTP.
     #[command(after_help = "Example:\n  tessera token when TOTP0001 94287082 --window 7d")]
-    When(ask::When),
-    /// Shows everything about the owner of a token.
+    When(lookup::When),
+    /// Show the details of a token's owner.
     Owner(Serial),
-    /// Lists the open challenges of a token.
-    Challenges(ask::Challenges),
-    /// Finds a token's counter again by two consecutive OTPs.
+    /// List a token's open challenges.
+    Challenges(lookup::Challenges),
+    /// Resynchronise a token using two consecutive OTPs.
     #[command(after_help = "Example:\n  tessera token resync OATH0001 755224 287082")]
     Resync(Resync),
-    /// Checks the first OTP of a token made with `init --verify`, which counts from then on.
+    /// Activate a token enrolled with `init --verify` by checking its first OTP.
     #[command(after_help = "Example:\n  tessera token verify TOTP0001 755224")]
     Verify(Verify),
-    /// Tries a login: PIN and OTP of a user or token. The OTP is used up.
+    /// Test a login with a PIN and OTP; this consumes the OTP.
     #[command(after_help = "Examples:\n  tessera token check --owner alice --realm demo 1234755224\n  \
         tessera token check --serial OATH0001 1234755224")]
     Check(Check),
 }
 
-/// The names of all types.
-const TYPES: Known = Known(|| TokenType::ALL.iter().map(|known| known.name()).collect());
+/// The value parser for `--type`.
+const TYPES: SuggestedValues = SuggestedValues(|| TokenType::ALL.iter().map(|known| known.name()).collect());
 
-/// Whose token.
+/// The options that identify a token's owner.
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct OwnerOptions {
-    /// The owner's login
+    /// Owner's login
     #[arg(long, value_name = "LOGIN")]
     owner: Option<String>,
-    /// The owner's realm; the default realm unless given
+    /// Owner's realm [default: the default realm]
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
 }
 
 impl OwnerOptions {
-    /// The user; without a login, only the realm, which a new token is put into.
+    /// Returns the selected user. With only `--realm`, the login is empty and a new token is just placed in
+    /// that realm.
     fn user(&self) -> Option<UserRef> {
         if self.owner.is_none() && self.realm.is_none() {
             return None;
@@ -162,9 +163,9 @@ pub(crate) struct Serial {
 pub(crate) struct Resync {
     /// Serial number
     serial: String,
-    /// An OTP of the token
+    /// First OTP
     otp1: String,
-    /// The next OTP
+    /// Second, consecutive OTP
     otp2: String,
 }
 
@@ -172,18 +173,18 @@ pub(crate) struct Resync {
 pub(crate) struct Verify {
     /// Serial number
     serial: String,
-    /// What the device shows, without PIN
+    /// OTP shown by the device, without the PIN
     otp: String,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Check {
-    /// Serial number instead of a user
+    /// Check this token instead of a user's tokens
     #[arg(long, conflicts_with = "owner", required_unless_present = "owner")]
     serial: Option<String>,
     #[command(flatten)]
     owner: OwnerOptions,
-    /// PIN and OTP as the user would type them
+    /// PIN and OTP, as the user would enter them
     pass: String,
 }
 
@@ -208,17 +209,20 @@ impl Token {
             Self::Show(Serial { serial }) => list::show(client, format, &serial).await,
             Self::ProgramYubikeys(program) => program.run(client, format).await,
             Self::ProgramETokens(program) => program.run(client, format).await,
-            Self::Enable(which) => which.run(client, format, Change::Enable).await,
-            Self::Disable(which) => which.run(client, format, Change::Disable).await,
-            Self::Remove(which) => which.run(client, format, Change::Remove).await,
-            Self::Reset(which) => which.run(client, format, Change::Reset).await,
-            Self::Unassign(which) => which.run(client, format, Change::Unassign).await,
+            Self::Enable(selection) => selection.run(client, format, Change::Enable).await,
+            Self::Disable(selection) => selection.run(client, format, Change::Disable).await,
+            Self::Remove(selection) => selection.run(client, format, Change::Remove).await,
+            Self::Reset(selection) => selection.run(client, format, Change::Reset).await,
+            Self::Unassign(selection) => selection.run(client, format, Change::Unassign).await,
             Self::Otp(otp) => otp.run(client, format).await,
             Self::Assign(assign) => assign.run(client, format).await,
             Self::Lost { token: Serial { serial }, by } => {
                 let lost = client.replace_lost_token(&serial, &by).await?;
                 let (password, end) = (lost.password, lost.end_date);
-                let until = format!("good until {} UTC", moment::told(&end, moment::shown));
+                let until = format!(
+                    "valid until {} UTC",
+                    timestamp::format_for_output(&end, timestamp::format_minutes)
+                );
                 let value = json!({ "serial": lost.serial, "password": password, "end_date": end });
                 output::results(format, [lost.serial.as_str(), &password, &until], &value)
             }
@@ -231,21 +235,26 @@ impl Token {
             Self::CopyOwner(copy) => copy.copy_owner(client, format).await,
             Self::Find(find) => find.run(client, format).await,
             Self::When(when) => when.run(client, format).await,
-            Self::Owner(Serial { serial }) => ask::owner(client, format, &serial).await,
+            Self::Owner(Serial { serial }) => lookup::owner(client, format, &serial).await,
             Self::Challenges(challenges) => challenges.run(client, format).await,
             Self::Resync(Resync { serial, otp1, otp2 }) => {
                 let found = client.resync_token(&TokenSelector::serial(&serial), &otp1, &otp2).await?;
-                anyhow::ensure!(found, "the two OTPs were not found in the window of {serial}");
+                anyhow::ensure!(
+                    found,
+                    "failed to resynchronise {serial}: the two OTPs are not within its sync window"
+                );
                 output::result(format, &format!("{serial} resynchronised"), &json!({ "serial": serial }))
             }
             Self::Verify(Verify { serial, otp }) => {
                 anyhow::ensure!(
                     client.verify_token(&serial, &otp).await?,
-                    "{otp} is not an OTP of {serial} now"
+                    "{otp} is not a valid OTP for {serial}"
                 );
-                output::result(format, &format!("{serial} counts from now on"), &json!({ "serial": serial }))
+                output::result(format, &format!("{serial} verified"), &json!({ "serial": serial }))
             }
-            Self::Check(_) => Err(Usage("check needs no administrator".to_owned()).into()),
+            Self::Check(_) => {
+                Err(UsageError("check does not use an administrator session".to_owned()).into())
+            }
         }
     }
 }
@@ -259,7 +268,7 @@ impl Check {
                     CheckRequest { realm: self.owner.realm, ..CheckRequest::user(login.as_str(), self.pass) };
                 client.check(&request).await?
             }
-            (None, None) => return Err(Usage("check needs --owner or --serial".to_owned()).into()),
+            (None, None) => return Err(UsageError("check requires --owner or --serial".to_owned()).into()),
         };
         match verdict {
             Verdict::Accepted { .. } => output::result(format, "accepted", &json!({ "accepted": true })),
@@ -270,7 +279,7 @@ impl Check {
             }
             Verdict::Rejected { reason: Some(reason) } => anyhow::bail!("rejected: {reason}"),
             Verdict::Failed => anyhow::bail!("the server could not process the login"),
-            // The client may learn verdicts that this program does not know; none of them is a success.
+            // `Verdict` is non-exhaustive; treat unknown variants as a rejection.
             Verdict::Rejected { reason: None } | _ => anyhow::bail!("rejected"),
         }
     }

@@ -1,4 +1,4 @@
-//! `tessera user`: users as the resolvers know them.
+//! `tessera user`: list and import users, and end their sessions.
 
 mod end_sessions;
 
@@ -13,35 +13,35 @@ use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, User
 
 use self::end_sessions::EndSessions;
 use super::connection::Connection;
-use super::prompt::Consent;
+use super::prompt::Confirmation;
 use super::resolver::{name_of, names_of};
-use super::token::search;
+use super::token_search;
 use super::{realm, resolver};
 use crate::output::{self, Format};
 
-/// How long user stores may take to say whether a user exists; an empty list is complete without the answer.
-const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(3);
+/// Timeout for checking whether a user exists. The check only adds a hint to an empty list.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How many removed users are listed by login.
-const REMOVED_SHOWN: usize = 10;
+const REMOVED_LISTED_MAX: usize = 10;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum User {
-    /// Lists users of a realm or resolver.
+    /// List the users in a realm or resolver.
     #[command(
         after_help = "Examples:\n  tessera user list --realm demo\n  tessera user list --name 'a*'\n  \
         tessera user list --realm demo --match 'email=*@example.com'\n  \
         tessera user list --realm demo --without-token"
     )]
     List(List),
-    /// Makes the users of a managed resolver those of a file.
+    /// Replace the users of a managed resolver with those in a file.
     #[command(
         after_help = "Example:\n  tessera user import staff.csv --resolver staff --plaintext-passwords --dry-run\n\n\
-        The columns are username, userid, surname, givenname, email, phone, mobile, password unless the file names them or --column says \
-        otherwise."
+        The default column order is username, userid, surname, givenname, email, phone, mobile, password. \
+        A header row or --column overrides it."
     )]
     Import(Import),
-    /// Ends all sessions of a user or an administrator.
+    /// End all sessions of a user or administrator.
     #[command(
         after_help = "Examples:\n  tessera user end-sessions alice --realm demo\n  tessera user end-sessions eve --realm linotp_admins"
     )]
@@ -50,48 +50,48 @@ pub(crate) enum User {
 
 #[derive(Args, Debug)]
 pub(crate) struct Import {
-    /// File with all users of the resolver; those it does not name are removed
+    /// File with all users of the resolver; users missing from it are removed
     file: PathBuf,
-    /// The resolver, which is made if it does not exist
+    /// Resolver to import into; created if missing
     #[arg(long, value_name = "RESOLVER")]
     resolver: String,
-    /// How the file is written
+    /// File format
     #[arg(long, value_enum, default_value_t = FileFormat::Csv)]
     format: FileFormat,
-    /// Only say what would change
+    /// Show what would change without importing
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
-    consent: Consent,
-    /// How the text was saved, if not in Unicode: `windows-1252` is the ANSI of Windows
+    confirmation: Confirmation,
+    /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
     #[arg(long, value_name = "ENCODING")]
     encoding: Option<String>,
-    /// The passwords are no hashes yet
+    /// Treat the passwords in the file as plain text rather than hashes
     #[arg(long)]
     plaintext_passwords: bool,
-    /// CSV: the first line names the columns
+    /// CSV: treat the first line as a header
     #[arg(long)]
     skip_header: bool,
-    /// CSV: between the columns; found out unless given
+    /// CSV: field delimiter [default: detected]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<String>,
-    /// CSV: a field and its column, counted from 0, such as `userid=3`; may be repeated
+    /// CSV: map a field to a zero-based column, such as `userid=3`; may be repeated
     #[arg(long, value_name = "FIELD=COLUMN", value_parser = column)]
     column: Vec<(String, usize)>,
 }
 
-/// How a file with users is written.
+/// The format of a user file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum FileFormat {
-    /// A user per line, with commas between the fields
+    /// One user per line, with comma-separated fields
     Csv,
-    /// As `/etc/passwd`
+    /// The format of `/etc/passwd`
     Passwd,
 }
 
 fn column(text: &str) -> Result<(String, usize), String> {
-    let (field, column) = text.split_once('=').ok_or("'=' is missing")?;
-    Ok((field.to_owned(), column.parse().map_err(|_| format!("'{column}' is no column number"))?))
+    let (field, column) = text.split_once('=').ok_or("expected FIELD=COLUMN")?;
+    Ok((field.to_owned(), column.parse().map_err(|_| format!("'{column}' is not a column number"))?))
 }
 
 impl Import {
@@ -99,8 +99,10 @@ impl Import {
         let content =
             std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
         anyhow::ensure!(
-            self.dry_run || self.consent.is_given() || content.iter().any(|byte| byte.is_ascii_graphic()),
-            "{} is empty, so all users of {} would be removed; --yes does it",
+            self.dry_run
+                || self.confirmation.is_given()
+                || content.iter().any(|byte| byte.is_ascii_graphic()),
+            "{} is empty, so all users of {} would be removed; pass --yes to confirm",
             self.file.display(),
             self.resolver
         );
@@ -120,22 +122,25 @@ impl Import {
         ];
         let name = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if self.dry_run {
-            let preview = watched("reading", client.preview_users(&parameters, &name, &content)).await?;
-            return tell_preview(format, &preview);
+            let preview =
+                with_elapsed_time("reading", client.preview_users(&parameters, &name, &content)).await?;
+            return print_preview(format, &preview);
         }
-        if self.consent.is_open() {
-            let preview = watched("reading", client.preview_users(&parameters, &name, &content)).await?;
+        if self.confirmation.needs_prompt() {
+            let preview =
+                with_elapsed_time("reading", client.preview_users(&parameters, &name, &content)).await?;
             let removed = removed(&preview.changes);
             if !removed.is_empty() {
-                self.consent.to(&format!("This removes {removed}. Go on?"))?;
+                self.confirmation.confirm(&format!("This removes {removed}. Continue?"))?;
             }
         }
-        let imported = watched("importing", client.import_users(&parameters, &name, &content)).await?;
-        output::result(format, &counted(&imported), &changes_json(&imported))
+        let imported =
+            with_elapsed_time("importing", client.import_users(&parameters, &name, &content)).await?;
+        output::result(format, &summary(&imported), &changes_json(&imported))
     }
 }
 
-fn counted(ImportedUsers { created, unchanged, modified, deleted }: &ImportedUsers) -> String {
+fn summary(ImportedUsers { created, unchanged, modified, deleted }: &ImportedUsers) -> String {
     let [created, changed, removed, unchanged] = [created, modified, deleted, unchanged].map(BTreeMap::len);
     format!("{created} users created, {changed} changed, {removed} removed, {unchanged} unchanged")
 }
@@ -144,8 +149,8 @@ fn changes_json(ImportedUsers { created, unchanged, modified, deleted }: &Import
     json!({ "created": created, "unchanged": unchanged, "modified": modified, "deleted": deleted })
 }
 
-/// Shows what an import would do, and the first users as the server understood the columns.
-fn tell_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
+/// Prints what an import would change, and the first users as the server parsed them.
+fn print_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
     let UsersPreview { changes, first, .. } = preview;
     if format == Format::Json {
         let mut value = changes_json(changes);
@@ -161,15 +166,15 @@ fn tell_preview(format: Format, preview: &UsersPreview) -> anyhow::Result<()> {
     }
     let removed = removed(changes);
     if !removed.is_empty() {
-        output::line(&format!("removed would be {removed}"));
+        output::line(&format!("would remove {removed}"));
     }
-    output::line(&format!("without --dry-run: {}", counted(changes)));
+    output::line(&format!("without --dry-run: {}", summary(changes)));
     Ok(())
 }
 
 /// The logins of the first removed users, and how many more there are.
 fn removed(changes: &ImportedUsers) -> String {
-    let mut names: Vec<String> = changes.deleted.values().take(REMOVED_SHOWN).cloned().collect();
+    let mut names: Vec<String> = changes.deleted.values().take(REMOVED_LISTED_MAX).cloned().collect();
     let more = changes.deleted.len().saturating_sub(names.len());
     if more > 0 {
         names.push(format!("{more} more"));
@@ -203,19 +208,19 @@ fn user_json(user: &UserRow) -> Value {
 
 #[derive(Args, Debug)]
 pub(crate) struct List {
-    /// Realm; the default realm unless given, `*` for all
+    /// Realm to list, or `*` for all [default: the default realm]
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
-    /// Resolver instead of a realm
+    /// List this resolver instead of a realm
     #[arg(long, value_name = "RESOLVER")]
     resolver: Option<String>,
-    /// Pattern of the login name
+    /// Filter by login; `*` is a wildcard
     #[arg(long, value_name = "PATTERN", default_value = "*")]
     name: String,
-    /// Pattern of another attribute, for example email=*@example.com; repeat it for several
+    /// Filter by another attribute, such as email=*@example.com; may be repeated
     #[arg(long = "match", value_name = "FIELD=PATTERN", value_parser = field_pattern)]
     matching: Vec<(String, String)>,
-    /// Only users who have no token, of whatever kind and in whatever realm
+    /// Show only users who have no token of any type in any realm
     #[arg(long)]
     without_token: bool,
 }
@@ -223,34 +228,34 @@ pub(crate) struct List {
 fn field_pattern(text: &str) -> Result<(String, String), String> {
     match text.split_once('=') {
         Some((field, pattern)) if !field.is_empty() => Ok((field.to_owned(), pattern.to_owned())),
-        _ => Err("expected an attribute and its pattern, such as surname=Sm*".to_owned()),
+        _ => Err("expected FIELD=PATTERN, such as surname=Sm*".to_owned()),
     }
 }
 
-/// Shows on a terminal how long the user stores have been listing users; large ones take a while.
-async fn watched<T>(what: &str, listing: impl Future<Output = T>) -> T {
+/// Awaits a slow request, showing the elapsed time on a terminal.
+async fn with_elapsed_time<T>(what: &str, listing: impl Future<Output = T>) -> T {
     let mut listing = std::pin::pin!(listing);
-    let begin = Instant::now();
+    let started = Instant::now();
     loop {
         match tokio::time::timeout(Duration::from_secs(1), &mut listing).await {
             Ok(listed) => {
-                if output::is_watched() && begin.elapsed() >= Duration::from_secs(1) {
+                if output::stderr_is_terminal() && started.elapsed() >= Duration::from_secs(1) {
                     output::progress("");
                 }
                 return listed;
             }
-            Err(_) if output::is_watched() => {
-                output::progress(&format!("{what}: {} s", begin.elapsed().as_secs()));
+            Err(_) if output::stderr_is_terminal() => {
+                output::progress(&format!("{what}: {} s", started.elapsed().as_secs()));
             }
             Err(_) => {}
         }
     }
 }
 
-/// Every user who has a token, as resolver and user id.
+/// Returns the resolver name and user ID of every token owner.
 async fn owners(client: &Client) -> anyhow::Result<BTreeSet<(String, String)>> {
     let mut owners = BTreeSet::new();
-    search::each(client, &ShowRequest::default(), |token| {
+    token_search::each(client, &ShowRequest::default(), |token| {
         owners.insert((name_of(&token.resolver).to_owned(), token.user_id));
     })
     .await?;
@@ -264,19 +269,19 @@ async fn sees_all_tokens(client: &Client) -> bool {
     rights.is_some_and(|rights| rights.iter().any(|right| right == "admin/show"))
 }
 
-/// Tells a person listing a user's tokens if no user has this login. Ignores patterns and logins with a realm.
+/// Prints a hint on a terminal if no user has this login. Skips patterns and logins that include a realm.
 pub(super) async fn note_if_unknown(client: &Client, login: &str, realm: Option<String>) {
     let login = login.trim();
-    if !output::is_watched() || login.is_empty() || login.contains(['*', '@', '\\', '/', '\'', '"']) {
+    if !output::stderr_is_terminal() || login.is_empty() || login.contains(['*', '@', '\\', '/', '\'', '"']) {
         return;
     }
     let fields = vec![("username".to_owned(), login.to_owned())];
     let query = UserQuery { realm, fields, ..UserQuery::default() };
-    let listed = tokio::time::timeout(LOOK_UP_TIMEOUT, client.list_users(&query)).await;
+    let listed = tokio::time::timeout(LOOKUP_TIMEOUT, client.list_users(&query)).await;
     if let Ok(Ok(page)) = listed
         && page.users.is_empty()
     {
-        output::note(&format!("the user stores list no user {login}"));
+        output::note(&format!("no resolver lists a user {login}"));
     }
 }
 
@@ -296,24 +301,21 @@ impl User {
         };
         let fields = [("username".to_owned(), list.name)].into_iter().chain(list.matching).collect();
         let query = UserQuery { realm: list.realm, resolver: list.resolver, fields, ..UserQuery::default() };
-        let mut users =
-            watched("the user stores are listing their users", connected.client.list_users(&query))
-                .await?
-                .users;
+        let mut users = with_elapsed_time("listing users", connected.client.list_users(&query)).await?.users;
         if users.is_empty() {
             let (client, format) = (&connected.client, connection.format());
             if let Some(name) = &query.realm {
-                realm::must_exist(client, format, name).await?;
+                realm::ensure_exists(client, format, name).await?;
             }
             if let Some(name) = &query.resolver {
-                resolver::must_exist(client, format, name).await?;
+                resolver::ensure_exists(client, format, name).await?;
             }
         }
         if list.without_token {
             let owners = owners(&connected.client).await?;
             users.retain(|user| !owners.contains(&(name_of(&user.resolver).to_owned(), user.userid.clone())));
             if !sees_all_tokens(&connected.client).await {
-                output::note("Users whose tokens you may not see are listed too, as if they had none.");
+                output::note("This list includes users whose tokens you are not allowed to see.");
             }
         }
         print_users(&users, connection.format())?;

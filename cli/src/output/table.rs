@@ -1,54 +1,55 @@
-//! Plain-text tables: as wide as their cells, or as a terminal.
+//! Layout of plain-text tables, at their natural width or fitted to a terminal.
 
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 /// Spaces between two columns.
 const GAP: usize = 2;
-/// Cells up to this many terminal columns are only wrapped if there is no other way.
-const UNBROKEN: usize = 16;
-/// Spaces before a text below its row.
+/// Cells up to this width are wrapped only as a last resort.
+const UNWRAPPED_MAX: usize = 16;
+/// Indentation of text that is moved below its row.
 const INDENT: usize = 4;
 
-/// A head and rows. No cell may move the cursor.
+/// A header and rows. Cells must not contain control characters.
 pub(super) struct Table {
     rows: Vec<Vec<String>>,
 }
 
 impl Table {
-    pub(super) fn new(head: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Self {
-        let head = head.iter().map(|name| (*name).to_owned()).collect();
-        Self { rows: std::iter::once(head).chain(rows).collect() }
+    pub(super) fn new(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Self {
+        let header = header.iter().map(|name| (*name).to_owned()).collect();
+        Self { rows: std::iter::once(header).chain(rows).collect() }
     }
 
-    /// Each row on one line, for scripts.
+    /// Renders each row on one line, for scripts.
     pub(super) fn lines(&self) -> Vec<String> {
-        let widths: Vec<usize> = self.spans().iter().map(|span| span.wanted).collect();
+        let widths: Vec<usize> =
+            self.column_widths().iter().map(|column_width| column_width.natural).collect();
         self.rows.iter().flat_map(|row| row_lines(row, &widths, GAP)).collect()
     }
 
-    /// For a terminal with this many columns: wraps cells and leaves out empty columns.
-    pub(super) fn fitted(mut self, room: usize) -> Vec<String> {
+    /// Renders the table for a terminal of `max_width` columns, wrapping cells and omitting empty columns.
+    pub(super) fn fitted(mut self, max_width: usize) -> Vec<String> {
         self.drop_empty();
-        self.wrapped(room).concat()
+        self.wrapped(max_width).concat()
     }
 
-    /// Like [`Self::fitted`], but puts the last column below its rows if words would be cut.
-    pub(super) fn fitted_above_texts(mut self, room: usize) -> Vec<String> {
+    /// Like [`Self::fitted`], but moves the last column below its rows if words would otherwise be split.
+    pub(super) fn fitted_with_text_below(mut self, max_width: usize) -> Vec<String> {
         let has_texts = self.rows.iter().skip(1).any(|row| row.last().is_some_and(|text| !text.is_empty()));
         self.drop_empty();
-        // Without any texts, another column is now the last one.
-        if !has_texts || least(&self.spans(), GAP) <= room {
-            return self.wrapped(room).concat();
+        // If the text column was empty, it has been dropped and another column is last.
+        if !has_texts || min_width(&self.column_widths(), GAP) <= max_width {
+            return self.wrapped(max_width).concat();
         }
         let texts: Vec<Option<String>> = self.rows.iter_mut().map(Vec::pop).collect();
-        // A text below its row needs no heading.
+        // Text below its row needs no header.
         let below = texts
             .iter()
             .skip(1)
-            .map(|text| fold(text.as_deref().unwrap_or_default(), room.saturating_sub(INDENT)));
+            .map(|text| wrap(text.as_deref().unwrap_or_default(), max_width.saturating_sub(INDENT)));
         let below = std::iter::once(Vec::new()).chain(below);
         let indented = |line: &String| format!("{:INDENT$}{line}", "");
-        let rows = self.wrapped(room).into_iter().zip(below);
+        let rows = self.wrapped(max_width).into_iter().zip(below);
         rows.flat_map(|(row, text)| {
             row.into_iter()
                 .chain(text.iter().filter(|line| !line.is_empty()).map(indented))
@@ -57,16 +58,17 @@ impl Table {
         .collect()
     }
 
-    /// The lines of each row.
-    fn wrapped(&self, room: usize) -> Vec<Vec<String>> {
-        let spans = self.spans();
-        // Narrow the gaps before cutting words.
-        let gap = if least(&spans, GAP) <= room { GAP } else { 1 };
-        let widths = shared(&spans, room.saturating_sub(gap * spans.len().saturating_sub(1)));
+    /// Returns the wrapped lines of each row.
+    fn wrapped(&self, max_width: usize) -> Vec<Vec<String>> {
+        let column_widths = self.column_widths();
+        // Narrow the gaps before splitting words.
+        let gap = if min_width(&column_widths, GAP) <= max_width { GAP } else { 1 };
+        let widths =
+            distribute(&column_widths, max_width.saturating_sub(gap * column_widths.len().saturating_sub(1)));
         self.rows.iter().map(|row| row_lines(row, &widths, gap)).collect()
     }
 
-    /// Leaves out columns that have only a head; all stay if there are no rows.
+    /// Drops columns whose cells are all empty, unless the table has no rows.
     fn drop_empty(&mut self) {
         if self.rows.len() < 2 {
             return;
@@ -81,48 +83,54 @@ impl Table {
         }
     }
 
-    fn spans(&self) -> Vec<Span> {
+    fn column_widths(&self) -> Vec<ColumnWidth> {
         let columns = self.rows.iter().map(Vec::len).max().unwrap_or_default();
-        (0..columns).map(|column| Span::of(self.rows.iter().filter_map(|row| row.get(column)))).collect()
+        (0..columns)
+            .map(|column| ColumnWidth::of(self.rows.iter().filter_map(|row| row.get(column))))
+            .collect()
     }
 }
 
-/// The width that a column's cells want, and the minimum before words are cut.
+/// A column's natural width, and the minimum width that keeps its words whole.
 #[derive(Clone, Copy)]
-struct Span {
-    wanted: usize,
-    least: usize,
+struct ColumnWidth {
+    natural: usize,
+    minimum: usize,
 }
 
-impl Span {
+impl ColumnWidth {
     fn of(cells: impl Iterator<Item = impl AsRef<str>>) -> Self {
-        let mut span = Self { wanted: 0, least: 0 };
+        let mut column_width = Self { natural: 0, minimum: 0 };
         for cell in cells {
             let cell = cell.as_ref();
-            span.wanted = span.wanted.max(cell.width());
-            span.least = span.least.max(cell.split(' ').map(str::width).max().unwrap_or_default());
+            column_width.natural = column_width.natural.max(cell.width());
+            column_width.minimum =
+                column_width.minimum.max(cell.split(' ').map(str::width).max().unwrap_or_default());
         }
-        // Short texts such as times and names stay on one line.
-        span.least = span.least.max(span.wanted.min(UNBROKEN));
-        span
+        // Short values such as times and names stay on one line.
+        column_width.minimum = column_width.minimum.max(column_width.natural.min(UNWRAPPED_MAX));
+        column_width
     }
 }
 
-/// The width that the columns need without cutting words.
-fn least(spans: &[Span], gap: usize) -> usize {
-    spans.iter().map(|span| span.least).sum::<usize>() + gap * spans.len().saturating_sub(1)
+/// Returns the minimum table width that keeps all words whole.
+fn min_width(column_widths: &[ColumnWidth], gap: usize) -> usize {
+    column_widths.iter().map(|column_width| column_width.minimum).sum::<usize>()
+        + gap * column_widths.len().saturating_sub(1)
 }
 
-/// Gives each column its width so that all fit: the widest shrink first, and words are cut only as a last resort.
-fn shared(spans: &[Span], room: usize) -> Vec<usize> {
-    let mut widths: Vec<usize> = spans.iter().map(|span| span.wanted).collect();
-    while widths.iter().sum::<usize>() > room {
-        let widest = |can_give: fn(usize, &Span) -> bool| {
-            let all = widths.iter().zip(spans).enumerate();
-            let able = all.filter(|(_, (width, span))| can_give(**width, span));
-            able.max_by_key(|(_, (width, _))| **width).map(|(at, _)| at)
+/// Distributes the available width. The widest columns shrink first, and words are split only as a last
+/// resort.
+fn distribute(column_widths: &[ColumnWidth], max_width: usize) -> Vec<usize> {
+    let mut widths: Vec<usize> = column_widths.iter().map(|column_width| column_width.natural).collect();
+    while widths.iter().sum::<usize>() > max_width {
+        let widest = |can_shrink: fn(usize, &ColumnWidth) -> bool| {
+            let all = widths.iter().zip(column_widths).enumerate();
+            let candidates = all.filter(|(_, (width, column_width))| can_shrink(**width, column_width));
+            candidates.max_by_key(|(_, (width, _))| **width).map(|(at, _)| at)
         };
-        let chosen = widest(|width, span| width > span.least).or_else(|| widest(|width, _| width > 1));
+        let chosen = widest(|width, column_width| width > column_width.minimum)
+            .or_else(|| widest(|width, _| width > 1));
         match chosen.and_then(|at| widths.get_mut(at)) {
             Some(width) => *width -= 1,
             None => break,
@@ -131,9 +139,9 @@ fn shared(spans: &[Span], room: usize) -> Vec<usize> {
     widths
 }
 
-/// A row with its cells side by side, on as many lines as the longest one needs.
+/// Renders a row on as many lines as its tallest cell needs.
 fn row_lines(row: &[String], widths: &[usize], gap: usize) -> Vec<String> {
-    let cells: Vec<Vec<String>> = row.iter().zip(widths).map(|(cell, width)| fold(cell, *width)).collect();
+    let cells: Vec<Vec<String>> = row.iter().zip(widths).map(|(cell, width)| wrap(cell, *width)).collect();
     let height = cells.iter().map(Vec::len).max().unwrap_or_default();
     let line = |at: usize| {
         let mut line = String::new();
@@ -147,8 +155,8 @@ fn row_lines(row: &[String], widths: &[usize], gap: usize) -> Vec<String> {
     (0..height).map(line).collect()
 }
 
-/// Wraps a text to this width at spaces; only longer words are cut.
-pub(super) fn fold(text: &str, width: usize) -> Vec<String> {
+/// Wraps `text` at spaces. Only words longer than `width` are split.
+pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
     if text.width() <= width {
         return vec![text.to_owned()];
     }
@@ -160,11 +168,11 @@ pub(super) fn fold(text: &str, width: usize) -> Vec<String> {
         } else if !line.is_empty() {
             line.push(' ');
         }
-        for letter in word.chars() {
-            if !line.is_empty() && line.width() + letter.width().unwrap_or_default() > width {
+        for character in word.chars() {
+            if !line.is_empty() && line.width() + character.width().unwrap_or_default() > width {
                 lines.push(std::mem::take(&mut line));
             }
-            line.push(letter);
+            line.push(character);
         }
     }
     lines.push(line);
@@ -181,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_is_a_line_for_a_script() {
+    fn scripts_get_one_line_per_row() {
         let long = "x ".repeat(200);
         let lines = table(&[&["ID", "NAME", "NOTE"], &["1", "李", "a"], &["20", "", long.trim()]]).lines();
         assert_eq!(lines, ["ID  NAME  NOTE", "1   李    a", &format!("20        {}", long.trim())]);
@@ -189,7 +197,7 @@ mod tests {
 
     #[test]
     fn a_terminal_gets_whole_words_and_no_empty_columns() {
-        let head = ["ROW", "TIME (UTC)", "ACTION", "OK", "USER", "ADMINISTRATOR", "DETAIL"];
+        let header = ["ROW", "TIME (UTC)", "ACTION", "OK", "USER", "ADMINISTRATOR", "DETAIL"];
         let row = [
             "27",
             "2026-11-21 20:33",
@@ -200,7 +208,7 @@ mod tests {
             "wrong otp value; Failcounter exceeded",
         ];
         assert_eq!(
-            table(&[&head, &row]).fitted(80),
+            table(&[&header, &row]).fitted(80),
             [
                 "ROW  TIME (UTC)        ACTION          OK  USER          DETAIL",
                 "27   2026-11-21 20:33  validate/check  no  alice@office  wrong otp value;",
@@ -211,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_move_together_before_words_are_cut() {
+    fn gaps_shrink_before_words_are_split() {
         let cluster = || table(&[&["ID", "ROLE", "REACHABLE"], &["1", "follower", "yes"]]);
         assert_eq!(cluster().fitted(23), ["ID  ROLE      REACHABLE", "1   follower  yes"]);
         assert_eq!(cluster().fitted(21), ["ID ROLE     REACHABLE", "1  follower yes"]);
@@ -219,25 +227,25 @@ mod tests {
     }
 
     #[test]
-    fn a_text_stands_below_its_row_where_it_would_be_cut() {
+    fn long_text_moves_below_its_row() {
         let rows = || {
             table(&[&["ACTION", "DETAIL"], &["system/setRealm", "useridresolver.demo"], &["admin/show", ""]])
         };
-        assert_eq!(rows().fitted_above_texts(40)[1], "system/setRealm  useridresolver.demo");
+        assert_eq!(rows().fitted_with_text_below(40)[1], "system/setRealm  useridresolver.demo");
         let below = ["ACTION", "system/setRealm", "    useridresolver.demo", "admin/show"];
-        assert_eq!(rows().fitted_above_texts(30), below);
+        assert_eq!(rows().fitted_with_text_below(30), below);
     }
 
     #[test]
-    fn only_texts_stand_below_their_rows() {
+    fn only_the_text_column_moves_below_its_row() {
         let rows = table(&[&["USER", "SERIAL", "DETAIL"], &["alice@example.com", "OATH0001", ""]]);
-        assert_eq!(rows.fitted_above_texts(20), ["USER        SERIAL", "alice@examp OATH0001", "le.com"]);
+        assert_eq!(rows.fitted_with_text_below(20), ["USER        SERIAL", "alice@examp OATH0001", "le.com"]);
     }
 
     #[test]
-    fn nothing_of_a_long_value_is_lost() {
+    fn long_values_are_not_truncated() {
         let value = "0123456789".repeat(30);
-        for fitted in [Table::fitted, Table::fitted_above_texts] {
+        for fitted in [Table::fitted, Table::fitted_with_text_below] {
             let lines = fitted(table(&[&["KEY", "VALUE"], &["DefaultOtpLen", &value]]), 80);
             let shown: String = lines.iter().skip(1).flat_map(|line| line.split(' ')).collect();
             assert_eq!(shown, format!("DefaultOtpLen{value}"));
@@ -247,9 +255,9 @@ mod tests {
 
     #[test]
     fn words_are_cut_only_when_they_do_not_fit() {
-        assert_eq!(fold("one two three", 8), ["one two", "three"]);
-        assert_eq!(fold("one useridresolver", 8), ["one", "useridre", "solver"]);
-        assert_eq!(fold("李李李", 4), ["李李", "李"]);
-        assert_eq!(fold("a", 0), ["a"]);
+        assert_eq!(wrap("one two three", 8), ["one two", "three"]);
+        assert_eq!(wrap("one useridresolver", 8), ["one", "useridre", "solver"]);
+        assert_eq!(wrap("李李李", 4), ["李李", "李"]);
+        assert_eq!(wrap("a", 0), ["a"]);
     }
 }

@@ -4,19 +4,19 @@ use std::fs;
 use std::path::Path;
 use std::time::Instant;
 
-use crate::site::{Site, accepted, each, enroll, serial};
+use crate::dev_cluster::{DevCluster, accepted, each, enroll, serial};
 
 /// Number of tokens: 200, or `TESSERA_BACKUP_TOKENS` for measurements.
 fn tokens() -> usize {
     std::env::var("TESSERA_BACKUP_TOKENS").ok().and_then(|text| text.parse().ok()).unwrap_or(200)
 }
 
-/// Does something and prints how long it took.
+/// Runs `work` and prints how long it took.
 #[expect(clippy::print_stdout, reason = "the figures are for people to read")]
 fn timed<T>(what: &str, work: impl FnOnce() -> T) -> T {
-    let began = Instant::now();
+    let started = Instant::now();
     let result = work();
-    println!("{what}: {} ms", began.elapsed().as_millis());
+    println!("{what}: {} ms", started.elapsed().as_millis());
     result
 }
 
@@ -25,22 +25,22 @@ const fn used(number: usize) -> usize {
     number % 4
 }
 
-/// A folder for a new cluster, stopped and empty, with another cluster's key.
-fn empty_cluster(place: &Path, name: &str, nodes: u16, key_of: &Site) -> Site {
-    let mut site = Site::start(place, name, nodes);
-    site.stop();
+/// Creates a stopped cluster with empty data directories and another cluster's key.
+fn empty_cluster(temp: &Path, name: &str, nodes: u16, key_of: &DevCluster) -> DevCluster {
+    let mut env = DevCluster::start(temp, name, nodes);
+    env.stop();
     for id in 1..=nodes {
-        fs::remove_dir_all(site.folder.join(format!("node-{id}/data"))).unwrap();
+        fs::remove_dir_all(env.directory.join(format!("node-{id}/data"))).unwrap();
     }
-    fs::copy(key_of.path("cluster.key"), site.path("cluster.key")).unwrap();
-    site
+    fs::copy(key_of.path("cluster.key"), env.path("cluster.key")).unwrap();
+    env
 }
 
 #[test]
 fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let (place, tokens) = (tempfile::tempdir().unwrap(), tokens());
-    let mut source = Site::start(place.path(), "source", 3);
+    let (temp, tokens) = (tempfile::tempdir().unwrap(), tokens());
+    let mut source = DevCluster::start(temp.path(), "source", 3);
     let client = runtime.block_on(source.client());
     runtime.block_on(async {
         enroll(&client, tokens).await;
@@ -52,8 +52,8 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
         .await;
     });
     let (key, file) = (source.path("backup.key"), source.path("tessera.backup"));
-    source.done(&["backup", "new-key", &key]);
-    timed("create", || source.done(&["backup", "create", &file, "--backup-key", &key]));
+    source.run_ok(&["backup", "new-key", &key]);
+    timed("create", || source.run_ok(&["backup", "create", &file, "--backup-key", &key]));
     println!("{tokens} tokens: {} bytes", fs::metadata(&file).unwrap().len());
     let old_session = client.session().unwrap();
     runtime.block_on(async { assert!(accepted(&client, 0, used(0)).await, "after the backup") });
@@ -64,7 +64,7 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     assert_eq!(content["counts"]["tokens"], tokens);
     assert_eq!((&content["keys"][0]["id"], &content["keys"][0]["opened"]), (&1.into(), &true.into()));
     assert_eq!(content["keys"][0]["pins"], tokens);
-    let shown = source.done(&["key", "show", &cluster_key]);
+    let shown = source.run_ok(&["key", "show", &cluster_key]);
     assert!(shown.contains(content["keys"][0]["check"].as_str().unwrap()), "{shown}");
     let bytes = fs::read(&file).unwrap();
     assert!(!bytes.windows(4).any(|window| window == b"HOTP"), "serials are readable in the file");
@@ -74,15 +74,15 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
         fixed.iter().chain(more).map(|text| (*text).to_owned()).collect()
     };
     let own = restore(&source.path("node-1/node.toml"), &[]);
-    let message = source.refused(&as_arguments(&own));
+    let message = source.run_failing(&as_arguments(&own));
     assert!(message.contains("that of the cluster the backup was taken from"), "{message}");
 
-    let mut target = empty_cluster(place.path(), "target", 3, &source);
+    let mut target = empty_cluster(temp.path(), "target", 3, &source);
     let arguments = restore(&target.path("node-1/node.toml"), &[]);
     let report = timed("restore", || target.json(&as_arguments(&arguments)));
     assert_eq!(report["from_cluster"], content["cluster"]);
     assert_ne!(report["cluster"], content["cluster"]);
-    let message = target.refused(&as_arguments(&arguments));
+    let message = target.run_failing(&as_arguments(&arguments));
     assert!(message.contains("is not empty"), "{message}");
     timed("start of three nodes", || target.resume());
     runtime.block_on(async {
@@ -102,57 +102,57 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     });
     source.stop();
     target.stop();
-    with_a_margin(&runtime, place.path(), &source, &restore);
+    restore_with_advanced_counters(&runtime, temp.path(), &source, &restore);
 }
 
 fn as_arguments(list: &[String]) -> Vec<&str> {
     list.iter().map(String::as_str).collect()
 }
 
-/// OTPs used after the backup are not accepted again if the operator gives a margin.
-fn with_a_margin(
+/// With `--advance-counters`, OTPs used after the backup are not accepted again.
+fn restore_with_advanced_counters(
     runtime: &tokio::runtime::Runtime,
-    place: &Path,
-    source: &Site,
+    temp: &Path,
+    source: &DevCluster,
     restore: &dyn Fn(&str, &[&str]) -> Vec<String>,
 ) {
-    let mut careful = empty_cluster(place, "careful", 1, source);
-    let arguments = restore(&careful.path("node-1/node.toml"), &["--advance-counters", "2"]);
-    let report = careful.json(&as_arguments(&arguments));
+    let mut advanced = empty_cluster(temp, "careful", 1, source);
+    let arguments = restore(&advanced.path("node-1/node.toml"), &["--advance-counters", "2"]);
+    let report = advanced.json(&as_arguments(&arguments));
     assert_eq!(report["advanced"], tokens());
-    careful.resume();
+    advanced.resume();
     runtime.block_on(async {
-        let client = careful.client().await;
+        let client = advanced.client().await;
         for number in 0..4 {
             let next = used(number);
             assert!(!accepted(&client, number, next).await, "{} may have been used", serial(number));
             assert!(accepted(&client, number, next + 2).await, "{}", serial(number));
         }
     });
-    careful.stop();
+    advanced.stop();
 }
 
 #[test]
-fn a_damaged_file_and_a_wrong_secret_are_refused_with_the_reason() {
+fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let place = tempfile::tempdir().unwrap();
-    let mut site = Site::start(place.path(), "source", 1);
-    runtime.block_on(async { enroll(&site.client().await, 5).await });
-    let (passphrase, wrong) = (site.path("passphrase"), site.path("wrong"));
-    let file = site.path("tessera.backup");
+    let temp = tempfile::tempdir().unwrap();
+    let mut env = DevCluster::start(temp.path(), "source", 1);
+    runtime.block_on(async { enroll(&env.client().await, 5).await });
+    let (passphrase, wrong) = (env.path("passphrase"), env.path("wrong"));
+    let file = env.path("tessera.backup");
     for (path, text) in [(&passphrase, "correct horse battery\n"), (&wrong, "correct horse batterz\n")] {
-        private(path, text.as_bytes());
+        write_private(path, text.as_bytes());
     }
     let create = ["backup", "create", &file, "--passphrase-file", &passphrase];
-    site.done(&create);
-    let message = site.refused(&create);
+    env.run_ok(&create);
+    let message = env.run_failing(&create);
     assert!(message.contains("exists"), "an existing file must never be overwritten: {message}");
-    site.done(&["backup", "verify", &file, "--passphrase-file", &passphrase]);
-    let message = site.refused(&["backup", "verify", &file, "--passphrase-file", &wrong]);
+    env.run_ok(&["backup", "verify", &file, "--passphrase-file", &passphrase]);
+    let message = env.run_failing(&["backup", "verify", &file, "--passphrase-file", &wrong]);
     assert!(message.contains("wrong passphrase"), "{message}");
 
     let bytes = fs::read(&file).unwrap();
-    let damaged = site.path("damaged.backup");
+    let damaged = env.path("damaged.backup");
     let mut flipped = bytes.clone();
     flipped[1000] ^= 1;
     for (content, text) in [
@@ -162,36 +162,36 @@ fn a_damaged_file_and_a_wrong_secret_are_refused_with_the_reason() {
         (b"something else".to_vec(), "not a Tessera backup"),
     ] {
         fs::write(&damaged, content).unwrap();
-        let message = site.refused(&["backup", "verify", &damaged, "--passphrase-file", &passphrase]);
+        let message = env.run_failing(&["backup", "verify", &damaged, "--passphrase-file", &passphrase]);
         assert!(message.contains(text), "{message}");
     }
 
-    private(&wrong, b"short\n");
-    let other = site.path("other.backup");
-    let message = site.refused(&["backup", "create", &other, "--passphrase-file", &wrong]);
+    write_private(&wrong, b"short\n");
+    let other = env.path("other.backup");
+    let message = env.run_failing(&["backup", "create", &other, "--passphrase-file", &wrong]);
     assert!(message.contains("at least 12 characters"), "{message}");
     assert!(!Path::new(&other).exists() && !Path::new(&format!("{other}.part")).exists());
 
-    let (backup_key, cluster_key) = (site.path("backup.key"), site.path("cluster.key"));
-    site.done(&["backup", "new-key", &backup_key]);
+    let (backup_key, cluster_key) = (env.path("backup.key"), env.path("cluster.key"));
+    env.run_ok(&["backup", "new-key", &backup_key]);
     let create =
         ["backup", "create", &other, "--backup-key", &backup_key, "--include-cluster-key", &cluster_key];
-    site.done(&create);
-    let content = site.json(&["backup", "verify", &other, "--backup-key", &backup_key]);
+    env.run_ok(&create);
+    let content = env.json(&["backup", "verify", &other, "--backup-key", &backup_key]);
     assert_eq!((&content["included_keys"][0], &content["keys"][0]["opened"]), (&1.into(), &true.into()));
-    site.stop();
-    with_the_key_inside(place.path(), &site, &other, &backup_key);
+    env.stop();
+    restore_with_included_key(temp.path(), &env, &other, &backup_key);
 }
 
 /// The cluster key file is restored from the backup if there is none.
-fn with_the_key_inside(place: &Path, source: &Site, file: &str, backup_key: &str) {
-    let mut target = empty_cluster(place, "target", 1, source);
+fn restore_with_included_key(temp: &Path, source: &DevCluster, file: &str, backup_key: &str) {
+    let mut target = empty_cluster(temp, "target", 1, source);
     let key_file = target.path("cluster.key");
     let config = target.path("node-1/node.toml");
     let restore = ["backup", "restore", file, "--backup-key", backup_key, "--config", &config];
     fs::remove_file(&key_file).unwrap();
-    target.done(&["key", "new", &key_file]);
-    let message = target.refused(&restore);
+    target.run_ok(&["key", "new", &key_file]);
+    let message = target.run_failing(&restore);
     assert!(message.contains("is not the one of the backup"), "{message}");
     fs::remove_file(&key_file).unwrap();
     assert_eq!(target.json(&restore)["wrote_key_file"], true);
@@ -201,7 +201,7 @@ fn with_the_key_inside(place: &Path, source: &Site, file: &str, backup_key: &str
     target.stop();
 }
 
-fn private(path: &str, content: &[u8]) {
+fn write_private(path: &str, content: &[u8]) {
     use std::os::unix::fs::PermissionsExt as _;
     fs::write(path, content).unwrap();
     fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();

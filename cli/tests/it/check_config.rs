@@ -16,9 +16,9 @@ fn check(config: &Path) -> Output {
 }
 
 #[test]
-fn every_problem_is_printed_and_no_value() {
-    let folder = tempfile::tempdir().unwrap();
-    let config = folder.path().join("node.toml");
+fn all_problems_are_printed_without_their_values() {
+    let directory = tempfile::tempdir().unwrap();
+    let config = directory.path().join("node.toml");
     let text = "[node]\nid = 0\n\n[admin]\nuser = \"root\"\npassword = 5\npasswort = \"Tr0mbone\"\n[cluster]\nid = \"Tr0mbone\"\n";
     std::fs::write(&config, text).unwrap();
     let output = check(&config);
@@ -40,8 +40,8 @@ fn every_problem_is_printed_and_no_value() {
 
 #[test]
 fn a_configuration_made_with_the_documented_commands_is_accepted() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
     let (ca, ca_key, key) = (path("ca.pem"), path("ca-key.pem"), path("cluster.key"));
     let (node, node_key, config) = (path("node.pem"), path("node-key.pem"), path("node.toml"));
     assert!(run(&["key", "new", &key]).status.success());
@@ -78,7 +78,7 @@ fn a_configuration_made_with_the_documented_commands_is_accepted() {
     assert!(output.status.success(), "{}", stderr(&output));
     assert!(stdout(&output).contains(&format!("node 1 of cluster {CLUSTER}")), "{}", stdout(&output));
 
-    // These files do not fit a node with another id, and existing files are never overwritten.
+    // The certificate does not match another node ID, and existing files are never overwritten.
     std::fs::write(&config, text.replace("id = 1", "id = 2")).unwrap();
     let output = check(Path::new(&config));
     assert_eq!(output.status.code(), Some(1));

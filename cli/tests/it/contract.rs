@@ -36,24 +36,24 @@ const SCOPES: [&str; 10] = [
 #[ignore = "servers: needs schemathesis"]
 fn replies_are_as_described() {
     require("schemathesis", &["--version"]);
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
     let ports = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-    let mut dev = Dev::start(&folder.path().join("dev"), &ports);
+    let mut dev = Dev::start(&directory.path().join("dev"), &ports);
     dev.ready();
     let url = format!("http://127.0.0.1:{http}");
     let login = ["--url", &url, "--user", "admin", "--password", PASSWORD, "--json"];
     let create = ["admin", "api-key", "create", "contract"];
     let scopes = SCOPES.iter().flat_map(|scope| ["--scope", scope]);
     let arguments: Vec<&str> = login.into_iter().chain(create).chain(scopes).collect();
-    let key = json(&arguments, folder.path())["key"].as_str().unwrap().to_owned();
+    let key = json(&arguments, directory.path())["key"].as_str().unwrap().to_owned();
     let seed = std::env::var("TESSERA_CONTRACT_SEED").unwrap_or_else(|_| SEED.to_owned());
     let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
     // The phase `coverage` has no limit on its requests and takes minutes.
     let fixed = vec!["--phases", "fuzzing", "--max-examples", EXAMPLES];
     let extent = seconds.as_deref().map_or(fixed, |seconds| vec!["--max-time", seconds]);
     let output = Command::new("schemathesis")
-        .current_dir(folder.path())
+        .current_dir(directory.path())
         // The order of Python's sets depends on this.
         .env("PYTHONHASHSEED", "0")
         .args(["run", &format!("{url}/openapi.json"), "--checks", CHECKS, "--seed", &seed])

@@ -11,64 +11,64 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::ports::free_ports;
-use crate::support::{PATIENCE, TIMEOUT, stderr, stdout, tessera};
+use crate::support::{TIMEOUT, WAIT_LIMIT, stderr, stdout, tessera};
 use crate::tools::require;
 
 pub(crate) const PASSWORD: &str = "geheim geheim";
-/// For busy machines: these tests are not about elections or slow commits.
-const PATIENT: &str = "[cluster]\ntiming = \"wan\"\ncommit_timeout_ms = 60000\n";
+/// Long timeouts for busy machines: these tests are not about elections or slow commits.
+const LONG_TIMEOUTS: &str = "[cluster]\ntiming = \"wan\"\ncommit_timeout_ms = 60000\n";
 
-fn command(folder: &Path, more: &[&str]) -> Command {
-    tessera(&[&["dev", "--data-dir", folder.to_str().unwrap()], more].concat())
+fn command(directory: &Path, more: &[&str]) -> Command {
+    tessera(&[&["dev", "--data-dir", directory.to_str().unwrap()], more].concat())
 }
 
-/// Creates the files of a cluster without starting it, and adds [`PATIENT`] to each node's configuration.
+/// Creates the files of a cluster without starting it, and adds [`LONG_TIMEOUTS`] to each node's configuration.
 ///
 /// `tessera dev` does not pass these settings to its nodes, but keeps existing files. It writes them all before it opens the
 /// first node's log, and fails there if that is a directory.
-fn prepare(folder: &Path, more: &[&str]) {
-    let log = folder.join("node-1/node.log");
+fn prepare(directory: &Path, more: &[&str]) {
+    let log = directory.join("node-1/node.log");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&log).unwrap();
-    let output = command(folder, more).output().unwrap();
-    assert!(folder.join("dev.json").exists(), "{}", stderr(&output));
+    let output = command(directory, more).output().unwrap();
+    assert!(directory.join("dev.json").exists(), "{}", stderr(&output));
     std::fs::remove_dir(log).unwrap();
-    let configs = (1..=9).map(|id| folder.join(format!("node-{id}/node.toml")));
+    let configs = (1..=9).map(|id| directory.join(format!("node-{id}/node.toml")));
     for config in configs.filter(|config| config.exists()) {
         let text = std::fs::read_to_string(&config).unwrap();
         assert!(text.contains("[cluster]\n"), "{text}");
-        std::fs::write(config, text.replace("[cluster]\n", PATIENT)).unwrap();
+        std::fs::write(config, text.replace("[cluster]\n", LONG_TIMEOUTS)).unwrap();
     }
 }
 
-/// A running `tessera dev`, ended when dropped.
+/// A running `tessera dev`, killed when dropped.
 pub(crate) struct Dev {
     child: Child,
     lines: std::io::Lines<BufReader<ChildStdout>>,
 }
 
 impl Dev {
-    pub(crate) fn start(folder: &Path, more: &[&str]) -> Self {
-        Self::start_with(folder, more, &[])
+    pub(crate) fn start(directory: &Path, more: &[&str]) -> Self {
+        Self::start_with(directory, more, &[])
     }
 
-    /// With extra environment variables. A new cluster gets long timeouts.
-    pub(crate) fn start_with(folder: &Path, more: &[&str], environment: &[(&str, &str)]) -> Self {
-        if !folder.join("dev.json").exists() {
-            prepare(folder, more);
+    /// Starts the cluster with extra environment variables. A new cluster gets long timeouts.
+    pub(crate) fn start_with(directory: &Path, more: &[&str], environment: &[(&str, &str)]) -> Self {
+        if !directory.join("dev.json").exists() {
+            prepare(directory, more);
         }
-        let mut command = command(folder, more);
+        let mut command = command(directory, more);
         command.envs(environment.iter().copied());
         Self::spawn(command)
     }
 
-    /// Starts a command that leads to `tessera dev`.
+    /// Spawns a command that runs `tessera dev`, possibly through a wrapper.
     pub(crate) fn spawn(mut command: Command) -> Self {
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         Self { child, lines }
     }
 
-    /// Everything it prints until it reports that it is running.
+    /// Waits for the startup banner and returns its lines.
     pub(crate) fn ready(&mut self) -> Vec<String> {
         let mut printed = Vec::new();
         for line in self.lines.by_ref() {
@@ -84,7 +84,7 @@ impl Dev {
 
     pub(crate) fn stop(mut self) {
         signal(Signal::TERM, self.child.id());
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAIT_LIMIT;
         while Instant::now() < deadline {
             if let Some(status) = self.child.try_wait().unwrap() {
                 assert!(status.success(), "{status}");
@@ -113,11 +113,7 @@ fn is_alive(pid: u64) -> bool {
     std::fs::read_to_string(format!("/proc/{pid}/status")).is_ok_and(|status| !status.contains("State:\tZ"))
 }
 
-fn free_port() -> String {
-    free_ports(1).to_string()
-}
-
-fn pasted(line: &str) -> Value {
+fn run_in_shell(line: &str) -> Value {
     let output = Command::new("/bin/sh").args(["-c", line]).output().unwrap();
     let text = stdout(&output);
     serde_json::from_str(&text).unwrap_or_else(|_| panic!("{line}\n{text}{}", stderr(&output)))
@@ -141,31 +137,35 @@ fn curl_lines(printed: &[String]) -> Vec<&str> {
 #[ignore = "servers: needs curl"]
 fn the_printed_curl_commands_work() {
     require("curl", &["--version"]);
-    let place = tempfile::tempdir().unwrap();
-    let mut dev = Dev::start(place.path(), &["--http-port", &free_port(), "--cluster-port", &free_port()]);
+    let temp = tempfile::tempdir().unwrap();
+    let mut dev = Dev::start(
+        temp.path(),
+        &["--http-port", &free_ports(1).to_string(), "--cluster-port", &free_ports(1).to_string()],
+    );
     let printed = dev.ready();
     let curl = curl_lines(&printed);
-    assert_eq!(pasted(curl[0])["result"]["value"], true, "the first login");
-    assert_eq!(pasted(curl[1])["result"]["value"], false, "the replay");
-    let shown = pasted(curl[2]);
+    assert_eq!(run_in_shell(curl[0])["result"]["value"], true, "the first login");
+    assert_eq!(run_in_shell(curl[1])["result"]["value"], false, "the replay");
+    let shown = run_in_shell(curl[2]);
     assert_eq!(shown["result"]["value"]["data"][0]["LinOtp.TokenSerialnumber"], "DEMO-HOTP");
     dev.stop();
 }
 
 #[test]
 fn a_cluster_of_one_serves_stops_and_continues() {
-    let place = tempfile::tempdir().unwrap();
-    let (folder, home) = (place.path().join("cluster"), place.path().join("home"));
-    let (http, cluster) = (free_port(), free_port());
+    let temp = tempfile::tempdir().unwrap();
+    let (directory, home) = (temp.path().join("cluster"), temp.path().join("home"));
+    let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
     let url = format!("http://127.0.0.1:{http}");
     let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
     // Exactly as a user starts it: in a new directory, with the default timeouts.
-    let mut dev = Dev::spawn(command(&folder, &options));
+    let mut dev = Dev::spawn(command(&directory, &options));
     let printed = dev.ready();
     assert!(printed.iter().any(|line| line.contains(&url)), "{printed:#?}");
     assert!(printed.iter().any(|line| line.contains(PASSWORD)), "{printed:#?}");
 
-    let file: Value = serde_json::from_slice(&std::fs::read(folder.join("cluster.json")).unwrap()).unwrap();
+    let file: Value =
+        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
     assert_eq!(file["nodes"][0]["http"], url);
     assert_eq!(file["admin"]["password"], PASSWORD);
     let pid = file["nodes"][0]["pid"].as_u64().unwrap();
@@ -177,7 +177,7 @@ fn a_cluster_of_one_serves_stops_and_continues() {
 
     dev.stop();
     assert!(!is_alive(pid), "the node must end with its parent");
-    let mut dev = Dev::start(&folder, &["--no-demo"]);
+    let mut dev = Dev::start(&directory, &["--no-demo"]);
     dev.ready();
     let rows =
         json(&["token", "list", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], &home);
@@ -187,16 +187,16 @@ fn a_cluster_of_one_serves_stops_and_continues() {
     dev.stop();
 }
 
-/// Whether or not it has reported this itself by then.
+/// A ready cluster stops cleanly even if `tessera dev` has not yet noticed that it is ready.
 #[test]
-fn a_cluster_that_is_ready_can_be_ended() {
-    let place = tempfile::tempdir().unwrap();
-    let (http, cluster) = (free_port(), free_port());
+fn a_ready_cluster_stops_cleanly() {
+    let temp = tempfile::tempdir().unwrap();
+    let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
     for _ in 0..5 {
-        let dev = Dev::start(place.path(), &["--no-demo", "--http-port", &http, "--cluster-port", &cluster]);
-        let begin = Instant::now();
+        let dev = Dev::start(temp.path(), &["--no-demo", "--http-port", &http, "--cluster-port", &cluster]);
+        let started = Instant::now();
         while !is_ready(&http) {
-            assert!(begin.elapsed() < PATIENCE, "it does not get ready");
+            assert!(started.elapsed() < WAIT_LIMIT, "it does not get ready");
             std::thread::park_timeout(Duration::from_millis(1));
         }
         dev.stop();
@@ -243,15 +243,16 @@ fn use_as_administrator(url: &str, home: &Path) {
 
 #[test]
 fn no_node_outlives_its_parent() {
-    let place = tempfile::tempdir().unwrap();
-    let folder = place.path().join("cluster");
-    let (http, cluster) = (free_port(), free_port());
-    let mut dev = Dev::start(&folder, &["--http-port", &http, "--cluster-port", &cluster, "--no-demo"]);
+    let temp = tempfile::tempdir().unwrap();
+    let directory = temp.path().join("cluster");
+    let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
+    let mut dev = Dev::start(&directory, &["--http-port", &http, "--cluster-port", &cluster, "--no-demo"]);
     dev.ready();
-    let file: Value = serde_json::from_slice(&std::fs::read(folder.join("cluster.json")).unwrap()).unwrap();
+    let file: Value =
+        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
     let pid = file["nodes"][0]["pid"].as_u64().unwrap();
     signal(Signal::KILL, dev.child.id());
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + WAIT_LIMIT;
     while is_alive(pid) {
         assert!(Instant::now() < deadline, "the node outlived its parent");
         std::thread::park_timeout(Duration::from_millis(20));

@@ -4,11 +4,11 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::site::{PASSWORD, Site, until};
+use crate::dev_cluster::{DevCluster, PASSWORD, until};
 use crate::support::{TIMEOUT, stderr, stdout, tessera};
 
-/// An operator's shell with a kept session, which outlasts the policy that requires a second factor.
-struct Shell<'a>(&'a Site);
+/// An operator's shell with a saved session, which stays valid after a policy requires a second factor.
+struct Shell<'a>(&'a DevCluster);
 
 impl Shell<'_> {
     fn command(&self, line: &str) -> std::process::Output {
@@ -16,7 +16,7 @@ impl Shell<'_> {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", &format!("tessera() {{ \"$0\" \"$@\" {TIMEOUT}; }}; {line}")]).arg(program);
         shell.env_clear().env("HOME", self.0.path("operator")).env("TESSERA_URL", self.0.urls.join(","));
-        shell.current_dir(&self.0.folder).output().unwrap()
+        shell.current_dir(&self.0.directory).output().unwrap()
     }
 
     #[track_caller]
@@ -26,7 +26,7 @@ impl Shell<'_> {
         stdout(&output)
     }
 
-    /// The exit code and the findings.
+    /// Returns the exit code and findings of `tessera doctor`.
     fn doctor(&self) -> (Option<i32>, Vec<Value>) {
         let output = self.command("tessera doctor --json");
         let report: Value =
@@ -64,9 +64,9 @@ const WEAKNESSES: [(&str, &str); 13] = [
 
 #[test]
 fn each_printed_fix_removes_its_finding() {
-    let place = tempfile::tempdir().unwrap();
-    let mut site = Site::start(place.path(), "site", 3);
-    let shell = Shell(&site);
+    let temp = tempfile::tempdir().unwrap();
+    let mut env = DevCluster::start(temp.path(), "site", 3);
+    let shell = Shell(&env);
     shell.run(&format!("tessera login --user admin --password '{PASSWORD}'"));
     shell.run("tessera backup new-key backup.key");
     until("all three nodes vote", || !codes(&shell.doctor().1).contains(&"no_spare_voter"));
@@ -101,17 +101,17 @@ fn each_printed_fix_removes_its_finding() {
     assert_eq!((exit_code, codes(&findings)), (Some(0), vec!["plain_http"]));
 
     // The nodes move behind a proxy that terminates TLS.
-    site.stop();
+    env.stop();
     for id in 1..=3 {
-        let file = site.path(&format!("node-{id}/node.toml"));
+        let file = env.path(&format!("node-{id}/node.toml"));
         let config = std::fs::read_to_string(&file).unwrap();
         std::fs::write(file, config.replace("url = \"http://", "url = \"https://")).unwrap();
     }
-    site.resume();
-    let shell = Shell(&site);
-    until("nothing is found", || stdout(&shell.command("tessera doctor")) == "no weaknesses found\n");
+    env.resume();
+    let shell = Shell(&env);
+    until("nothing is found", || stdout(&shell.command("tessera doctor")) == "no problems found\n");
 
-    site.kill(3);
+    env.kill(3);
     until("the lost node is reported", || {
         stdout(&shell.command("tessera doctor")).contains("Unreachable: node 3")
     });

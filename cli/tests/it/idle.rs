@@ -6,12 +6,12 @@ use std::time::Instant;
 
 use crate::dev::{Dev, PASSWORD, is_ready, json};
 use crate::ports::free_ports;
-use crate::support::{PATIENCE, tessera};
+use crate::support::{WAIT_LIMIT, tessera};
 
-/// The limit of open files for the node, which needs a few hundred itself.
+/// Lowers the open file limit for the node, which needs a few hundred descriptors itself.
 const FILES: &str = "ulimit -n 600; exec \"$0\" \"$@\"";
 
-/// The command with that limit.
+/// Wraps a command so that it runs under [`FILES`].
 fn with_few_files(command: &Command) -> Command {
     let mut limited = Command::new("/bin/sh");
     limited.args(["-c", FILES]).arg(command.get_program()).args(command.get_args());
@@ -22,16 +22,16 @@ fn with_few_files(command: &Command) -> Command {
 }
 
 #[test]
-fn a_thousand_silent_connections_neither_end_a_node_nor_keep_others_out() {
-    let place = tempfile::tempdir().unwrap();
-    let (folder, home) = (place.path().join("cluster"), place.path().join("home"));
+fn idle_connections_neither_crash_a_node_nor_block_clients() {
+    let temp = tempfile::tempdir().unwrap();
+    let (directory, home) = (temp.path().join("cluster"), temp.path().join("home"));
     let first = free_ports(2);
     let (http, cluster) = (first.to_string(), (first + 1).to_string());
     let dev = tessera(&[
         "dev",
         "--no-demo",
         "--data-dir",
-        folder.to_str().unwrap(),
+        directory.to_str().unwrap(),
         "--admin-password",
         PASSWORD,
         "--http-port",
@@ -45,9 +45,9 @@ fn a_thousand_silent_connections_neither_end_a_node_nor_keep_others_out() {
     let silent: Vec<TcpStream> =
         (0..1000).filter_map(|_| TcpStream::connect(("127.0.0.1", first)).ok()).collect();
     assert!(silent.len() > 600, "{} connections", silent.len());
-    let begun = Instant::now();
+    let started = Instant::now();
     while !is_ready(&http) {
-        assert!(begun.elapsed() < PATIENCE, "nobody is served");
+        assert!(started.elapsed() < WAIT_LIMIT, "nobody is served");
     }
     let url = format!("http://127.0.0.1:{http}");
     json(&["cluster", "snapshot", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], &home);

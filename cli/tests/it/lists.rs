@@ -1,4 +1,4 @@
-//! Long lists and a node's memory.
+//! A node's memory use while it serves long token lists.
 
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -9,12 +9,12 @@ use serde_json::Value;
 
 use crate::dev::{Dev, PASSWORD, json};
 use crate::ports::free_ports;
-use crate::support::PATIENCE;
+use crate::support::WAIT_LIMIT;
 
 /// How much ten lists may add to a node's memory. With 100,000 tokens they are a gigabyte of text.
 const GROWTH_KIB: u64 = 150 * 1024;
 
-/// A reply: the status line with the headers, and the length of the body; `None` if it was cut off.
+/// A response's status line and headers, and its body length (`None` if truncated).
 struct Reply {
     head: String,
     length: Option<usize>,
@@ -22,10 +22,11 @@ struct Reply {
     end: String,
 }
 
-/// Reads a reply without keeping it. A complete one is recognised by its length or its last chunk.
+/// Sends a request and discards most of the response. Completeness is judged by the length or the final
+/// chunk.
 fn ask(port: u16, what: &str, key: &str) -> Reply {
     let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.set_read_timeout(Some(WAIT_LIMIT)).unwrap();
     let authorization =
         if key.is_empty() { String::new() } else { format!("Authorization: Bearer {key}\r\n") };
     let request = format!(
@@ -67,16 +68,16 @@ fn ten_lists_at_once_are_complete_and_hold_up_no_login() {
 
 #[expect(clippy::print_stdout, reason = "the figures are for people to read")]
 pub(crate) fn list_ten_times_during_logins(token_count: usize) {
-    let place = tempfile::tempdir().unwrap();
-    let (folder, file) = (place.path().join("dev"), place.path().join("tokens.csv"));
+    let temp = tempfile::tempdir().unwrap();
+    let (directory, file) = (temp.path().join("dev"), temp.path().join("tokens.csv"));
     let (http, cluster) = (free_ports(1), free_ports(1).to_string());
     let http_text = http.to_string();
     let options = ["--http-port", &http_text, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-    let mut dev = Dev::start(&folder, &options);
+    let mut dev = Dev::start(&directory, &options);
     dev.ready();
     let url = format!("http://127.0.0.1:{http}");
     let login = ["--url", &url, "--user", "admin", "--password", PASSWORD, "--json"];
-    let as_admin = |arguments: &[&str]| json(&[arguments, &login].concat(), place.path());
+    let as_admin = |arguments: &[&str]| json(&[arguments, &login].concat(), temp.path());
     let key = as_admin(&["admin", "api-key", "create", "lists", "--scope", "admin"]);
     let key = key["key"].as_str().unwrap();
     let mut tokens = String::new();
@@ -89,7 +90,7 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     assert!(ask(http, static_password, key).head.starts_with("HTTP/1.1 200"));
 
     let described: Value =
-        serde_json::from_slice(&std::fs::read(folder.join("cluster.json")).unwrap()).unwrap();
+        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
     let pid = described["nodes"][0]["pid"].as_u64().unwrap();
     // Resets the peak to the current memory use (proc(5)).
     std::fs::write(format!("/proc/{pid}/clear_refs"), "5").unwrap();

@@ -1,5 +1,5 @@
-//! Tokens whose OTPs are sent, on three real nodes: policies set on one node apply on the others. The chaos tests cover
-//! messages whose node dies.
+//! SMS and email tokens on three real nodes: policies set on one node apply on the others. The chaos tests
+//! cover a node that fails while sending.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -11,13 +11,13 @@ use tokio::net::TcpStream;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-use crate::policies::{OTPS, SEED, Site};
+use crate::dev_cluster::DevCluster;
+use crate::policies::{Fixture, OTPS, SEED};
 use crate::ports::free_ports;
-use crate::site::Site as Cluster;
-use crate::support::{Nobody, PATIENCE};
+use crate::support::{ClosedPort, WAIT_LIMIT};
 use crate::tools::require;
 
-impl Site {
+impl Fixture {
     /// Replaces hans's token H1 with an SMS token that has the same seed, and gives the cluster this provider.
     async fn with_sms(&self, class: &str, config: &serde_json::Value) {
         let config = config.to_string();
@@ -37,7 +37,7 @@ impl Site {
         self.post(2, "/system/setConfig", &[("SMSBlockingTimeout", "0")]).await.unwrap();
     }
 
-    /// Triggers an SMS; returns its transaction, and what was sent to whom.
+    /// Triggers an SMS and returns the transaction ID and the recorded `number:text`.
     async fn trigger(&self, more: &[(&str, &str)], file: &Path) -> (String, String) {
         let reply = self.ask(&[&[("user", "hans"), ("pass", "1234")], more].concat()).await;
         assert_eq!(reply["result"]["value"], false, "{reply}");
@@ -48,20 +48,21 @@ impl Site {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sms_follow_the_policies_of_another_node() {
-    let mut site = Site::start(3).await;
-    let place = tempfile::tempdir().unwrap();
-    let file: PathBuf = place.path().join("sms");
-    site.with_sms("FileSMSProvider", &json!({ "file": file })).await;
-    let (first, text) = site.trigger(&[], &file).await;
+    let mut env = Fixture::start(3).await;
+    let temp = tempfile::tempdir().unwrap();
+    let file: PathBuf = temp.path().join("sms");
+    env.with_sms("FileSMSProvider", &json!({ "file": file })).await;
+    let (first, text) = env.trigger(&[], &file).await;
     assert_eq!(text, format!("555:{}", OTPS[1]));
-    site.turn += 1;
-    site.check_with("hans", OTPS[1], &[("transactionid", &first)], true).await;
-    site.turn += 1;
-    site.check_with("hans", OTPS[1], &[("transactionid", &first)], false).await;
+    env.policy_node += 1;
+    env.check_with("hans", OTPS[1], &[("transactionid", &first)], true).await;
+    env.policy_node += 1;
+    env.check_with("hans", OTPS[1], &[("transactionid", &first)], false).await;
 
-    // A provider that does not exist sends nothing, an unreachable one is skipped, and one named by a policy is kept.
-    let nobody = Nobody::new();
-    let config = json!({ "URL": nobody.url() }).to_string();
+    // An unknown provider sends nothing, an unreachable one is skipped, and one used by a policy cannot be
+    // deleted.
+    let closed_port = ClosedPort::new();
+    let config = json!({ "URL": closed_port.url() }).to_string();
     let dead = [
         ("type", "sms"),
         ("name", "dead"),
@@ -69,26 +70,26 @@ async fn sms_follow_the_policies_of_another_node() {
         ("timeout", "3"),
         ("config", &config),
     ];
-    site.post(1, "/system/setProvider", &dead).await.unwrap();
-    site.policy("authentication", "sms_provider=nosuch").await;
-    let reply = site.ask(&[("user", "hans"), ("pass", "1234")]).await;
+    env.post(1, "/system/setProvider", &dead).await.unwrap();
+    env.policy("authentication", "sms_provider=nosuch").await;
+    let reply = env.ask(&[("user", "hans"), ("pass", "1234")]).await;
     assert!(reply["detail"]["transactionid"].is_null(), "{reply}");
-    site.policy("authentication", "sms_provider=nosuch dead gateway, smstext=\"Code <otp> of <serial>\"")
+    env.policy("authentication", "sms_provider=nosuch dead gateway, smstext=\"Code <otp> of <serial>\"")
         .await;
-    let kept = site.post(2, "/system/delProvider", &[("type", "sms"), ("name", "gateway")]).await.unwrap();
+    let kept = env.post(2, "/system/delProvider", &[("type", "sms"), ("name", "gateway")]).await.unwrap();
     assert_eq!(kept["result"]["value"], false);
     assert!(kept["detail"]["message"].as_str().unwrap().contains("policies P"), "{kept}");
 
-    // The number in the user store is empty, so the token's number is used.
-    assert_eq!(site.trigger(&[], &file).await.1, format!("555:Code {} of S1", OTPS[3]));
-    assert_eq!(site.trigger(&[("data", "Pay <otp>")], &file).await.1, format!("555:Pay {}", OTPS[4]));
-    site.policy("authentication", "enforce_smstext, sms_dynamic_mobile_number").await;
-    let (last, text) = site.trigger(&[("data", "x")], &file).await;
+    // The resolver has no number for the user, so the token's number is used.
+    assert_eq!(env.trigger(&[], &file).await.1, format!("555:Code {} of S1", OTPS[3]));
+    assert_eq!(env.trigger(&[("data", "Pay <otp>")], &file).await.1, format!("555:Pay {}", OTPS[4]));
+    env.policy("authentication", "enforce_smstext, sms_dynamic_mobile_number").await;
+    let (last, text) = env.trigger(&[("data", "x")], &file).await;
     assert_eq!(text, format!("555:{}", OTPS[5]));
 
-    // The leader sends the next one by itself.
-    site.policy("authentication", "autosms").await;
-    site.check_with("hans", OTPS[5], &[("state", &last)], true).await;
+    // The leader sends the next OTP automatically.
+    env.policy("authentication", "autosms").await;
+    env.check_with("hans", OTPS[5], &[("state", &last)], true).await;
     let next = async {
         loop {
             let now = std::fs::read_to_string(&file).unwrap();
@@ -99,12 +100,12 @@ async fn sms_follow_the_policies_of_another_node() {
             tokio::task::yield_now().await;
         }
     };
-    timeout(PATIENCE, next).await.unwrap();
+    timeout(WAIT_LIMIT, next).await.unwrap();
     // `oathtool -c 6` with the seed.
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "555:287922");
-    let shown = site.clients[1].call(Method::Get, "/system/getProvider", &[("type", "sms")]).await.unwrap();
+    let shown = env.clients[1].call(Method::Get, "/system/getProvider", &[("type", "sms")]).await.unwrap();
     assert_eq!(shown["result"]["value"]["gateway"]["Default"], true);
-    site.cluster.stop();
+    env.cluster.stop();
 }
 
 /// Provider, address, subject and text come from a policy set on another node; a real mail server receives the message.
@@ -112,7 +113,7 @@ async fn sms_follow_the_policies_of_another_node() {
 #[ignore = "servers: needs aiosmtpd"]
 async fn mails_follow_the_policies_of_another_node() {
     require("aiosmtpd", &["--version"]);
-    let mut site = Site::start(3).await;
+    let mut env = Fixture::start(3).await;
     let port = free_ports(1);
     let mut server = Command::new("aiosmtpd")
         .args(["--nosetuid", "--listen", &format!("127.0.0.1:{port}")])
@@ -123,56 +124,56 @@ async fn mails_follow_the_policies_of_another_node() {
         .unwrap();
     let mut lines = BufReader::new(server.stdout.take().unwrap()).lines();
     let listens = async { while TcpStream::connect(("127.0.0.1", port)).await.is_err() {} };
-    timeout(PATIENCE, listens).await.unwrap();
+    timeout(WAIT_LIMIT, listens).await.unwrap();
 
-    providers_by_command(&site.cluster, port);
-    site.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
+    providers_by_command(&env.cluster, port);
+    env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let address = ("email_address", "former@example.org");
     let init =
         [("type", "email"), ("serial", "E1"), ("otpkey", SEED), ("pin", "1234"), ("user", "hans"), address];
-    site.post(1, "/admin/init", &init).await.unwrap();
+    env.post(1, "/admin/init", &init).await.unwrap();
     let action = "email_provider=mail, dynamic_email_address, emailsubject=\"For <serial>\", \
                   emailtext=\"Dear ${givenname}: <otp>\"";
-    site.policy("authentication", action).await;
-    let reply = site.ask(&[("user", "hans"), ("pass", "1234")]).await;
+    env.policy("authentication", action).await;
+    let reply = env.ask(&[("user", "hans"), ("pass", "1234")]).await;
     let transaction = reply["detail"]["transactionid"].as_str().unwrap_or_else(|| panic!("{reply}"));
     let mut mail = String::new();
     while !mail.contains("END MESSAGE") {
-        mail += &timeout(PATIENCE, lines.next_line()).await.unwrap().unwrap().unwrap();
+        mail += &timeout(WAIT_LIMIT, lines.next_line()).await.unwrap().unwrap().unwrap();
         mail.push('\n');
     }
     assert!(mail.contains("\nSubject: For E1\n") && mail.contains("\nTo: hans@example.org\n"), "{mail}");
     assert!(mail.contains(&format!("Dear Hans: {}", OTPS[1])), "{mail}");
-    site.turn += 1;
-    site.check_with("hans", OTPS[1], &[("transactionid", transaction)], true).await;
-    site.cluster.stop();
+    env.policy_node += 1;
+    env.check_with("hans", OTPS[1], &[("transactionid", transaction)], true).await;
+    env.cluster.stop();
 }
 
-/// An operator defines the mail server `mail`, and another one as the default, at which nobody listens.
-fn providers_by_command(cluster: &Cluster, port: u16) {
-    let (nobody, server) = (Nobody::new(), format!("127.0.0.1:{port}"));
+/// Adds the mail provider `mail` through the CLI, and an unreachable one as the default.
+fn providers_by_command(cluster: &DevCluster, port: u16) {
+    let (closed_port, server) = (ClosedPort::new(), format!("127.0.0.1:{port}"));
     let add = |name: &str, server: &str| {
         let given = ["--type", "email", "--server", server, "--from", "otp@example.org", "--plain"];
         [&["provider", "add", name][..], &given].concat().into_iter().map(str::to_owned).collect::<Vec<_>>()
     };
-    let (dead, mail) = (add("dead", &nobody.address), add("mail", &server));
-    let problem = cluster.refused(&dead.iter().map(String::as_str).collect::<Vec<_>>());
-    assert!(problem.contains("does not work") && problem.contains("refused"), "{problem}");
-    let said = cluster.done(&mail.iter().map(String::as_str).collect::<Vec<_>>());
-    assert_eq!(said, "provider mail set\nprovider mail can be reached\n");
+    let (dead, mail) = (add("dead", &closed_port.address), add("mail", &server));
+    let problem = cluster.run_failing(&dead.iter().map(String::as_str).collect::<Vec<_>>());
+    assert!(problem.contains("test of provider dead failed") && problem.contains("refused"), "{problem}");
+    let messages = cluster.run_ok(&mail.iter().map(String::as_str).collect::<Vec<_>>());
+    assert_eq!(messages, "provider mail set\nprovider mail is reachable\n");
 
     // Settings that are not given stay unchanged.
-    cluster.done(&["provider", "add", "mail", "--seconds", "59", "--set", "EMAIL_SUBJECT=Code"]);
+    cluster.run_ok(&["provider", "add", "mail", "--seconds", "59", "--set", "EMAIL_SUBJECT=Code"]);
     let shown = cluster.json(&["provider", "show", "mail"]);
     let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code"});
     assert_eq!((&shown["config"], &shown["timeout"]), (&config, &json!("59")));
 
-    assert!(cluster.refused(&["provider", "remove", "dead"]).contains("is the default one"));
-    cluster.done(&["provider", "set-default", "mail"]);
+    assert!(cluster.run_failing(&["provider", "remove", "dead"]).contains("is the default one"));
+    cluster.run_ok(&["provider", "set-default", "mail"]);
     let listed = cluster.json(&["provider", "list"]);
     let default: Vec<_> =
         listed.as_array().unwrap().iter().map(|one| (&one["name"], &one["default"])).collect();
     assert_eq!(default, [(&json!("dead"), &json!(false)), (&json!("mail"), &json!(true))]);
-    cluster.done(&["provider", "set-default", "dead"]);
-    assert!(cluster.refused(&["provider", "test", "nosuch"]).contains("there is no provider nosuch"));
+    cluster.run_ok(&["provider", "set-default", "dead"]);
+    assert!(cluster.run_failing(&["provider", "test", "nosuch"]).contains("there is no provider nosuch"));
 }

@@ -1,4 +1,4 @@
-//! Logins at a real node while everything outside is down at once: users who need none of it do not notice.
+//! Logins while all external services are down: users who do not depend on them are unaffected.
 
 use std::io::ErrorKind;
 use std::net::{TcpListener, UdpSocket};
@@ -10,21 +10,21 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::policies::{OTPS, SEED, Site};
-use crate::support::PATIENCE;
+use crate::policies::{Fixture, OTPS, SEED};
+use crate::support::WAIT_LIMIT;
 
-/// How often each of the other users tries.
+/// Login attempts per user who depends on an external service.
 const TRIES: usize = 3;
 /// Users of the realm `office`, kept in a file. Only the first two need no other server.
 const USERS: [&str; 7] = ["ada", "ben", "cara", "dora", "emil", "finn", "gina"];
 
 /// Accepts connections and packets but never answers.
-struct Dead {
+struct Blackhole {
     streams: TcpListener,
     packets: UdpSocket,
 }
 
-impl Dead {
+impl Blackhole {
     fn new() -> Self {
         let streams = TcpListener::bind("127.0.0.1:0").unwrap();
         Self { streams, packets: UdpSocket::bind("127.0.0.1:0").unwrap() }
@@ -35,7 +35,7 @@ impl Dead {
     }
 
     /// Whether a connection or a packet has arrived.
-    fn was_asked(&self) -> bool {
+    fn was_contacted(&self) -> bool {
         self.streams.set_nonblocking(true).unwrap();
         self.packets.set_nonblocking(true).unwrap();
         let arrived = [self.streams.accept().map(drop), self.packets.recv(&mut [0]).map(drop)];
@@ -45,8 +45,8 @@ impl Dead {
     }
 }
 
-/// A directory and a database, in the realm `away`.
-async fn set_stores(site: &Site, dead: &Dead) {
+/// Adds unresponsive LDAP and SQL resolvers in the realm `away`.
+async fn set_resolvers(env: &Fixture, dead: &Blackhole) {
     let uri = format!("ldap://127.0.0.1:{}", dead.port());
     let directory = [
         ("name", "directory"),
@@ -61,8 +61,9 @@ async fn set_stores(site: &Site, dead: &Dead) {
         ("EnforceTLS", "False"),
         ("USERINFO", r#"{"username": "uid"}"#),
     ];
-    site.post(0, "/system/setResolver", &directory).await.unwrap();
-    // Setting a whole database requires an answer from it, so it is a different one at first.
+    env.post(0, "/system/setResolver", &directory).await.unwrap();
+    // Creating a SQL resolver requires a response from the database, so start with SQLite and switch
+    // afterwards.
     let database = [
         ("name", "database"),
         ("type", "sqlresolver"),
@@ -72,18 +73,18 @@ async fn set_stores(site: &Site, dead: &Dead) {
         ("Table", "users"),
         ("Map", r#"{"userid": "id", "username": "login"}"#),
     ];
-    site.post(0, "/system/setResolver", &database).await.unwrap();
+    env.post(0, "/system/setResolver", &database).await.unwrap();
     let resolvers = "useridresolver.LDAPIdResolver.IdResolver.directory,\
                      useridresolver.SQLIdResolver.IdResolver.database";
-    site.post(0, "/system/setRealm", &[("realm", "away"), ("resolvers", resolvers)]).await.unwrap();
+    env.post(0, "/system/setRealm", &[("realm", "away"), ("resolvers", resolvers)]).await.unwrap();
     for (field, value) in [("Driver", "postgresql"), ("Server", "127.0.0.1"), ("Port", &dead.port())] {
         let key = format!("sqlresolver.{field}.database");
-        site.post(0, "/system/setConfig", &[("key", &key), ("value", value)]).await.unwrap();
+        env.post(0, "/system/setConfig", &[("key", &key), ("value", value)]).await.unwrap();
     }
 }
 
-/// Message providers, and tokens checked by other servers.
-async fn set_servers(site: &Site, dead: &Dead, mail_port: u16) {
+/// Adds message providers, and tokens that other servers check.
+async fn set_servers(env: &Fixture, dead: &Blackhole, mail_port: u16) {
     let (port, url) = (dead.port(), format!("http://127.0.0.1:{}", dead.port()));
     let sms = json!({ "server": "127.0.0.1", "port": port, "system_id": "otp", "password": "x" }).to_string();
     let mail =
@@ -93,10 +94,10 @@ async fn set_servers(site: &Site, dead: &Dead, mail_port: u16) {
     {
         let form =
             [("type", kind), ("name", kind), ("class", class), ("timeout", seconds), ("config", config)];
-        site.post(0, "/system/setProvider", &form).await.unwrap();
+        env.post(0, "/system/setProvider", &form).await.unwrap();
     }
     for (key, value) in [("yubico.url", url.as_str()), ("yubico.id", "87"), ("yubico.secret", "c2VjcmV0")] {
-        site.post(0, "/system/setConfig", &[(key, value)]).await.unwrap();
+        env.post(0, "/system/setConfig", &[(key, value)]).await.unwrap();
     }
     let radius = dead.packets.local_addr().unwrap().to_string();
     let radius = [
@@ -118,38 +119,38 @@ async fn set_servers(site: &Site, dead: &Dead, mail_port: u16) {
     ];
     for (user, parameters) in tokens {
         let owner = [("user", user), ("realm", "office"), ("pin", "1234")];
-        site.post(0, "/admin/init", &[&owner, parameters].concat()).await.unwrap();
+        env.post(0, "/admin/init", &[&owner, parameters].concat()).await.unwrap();
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_waits_for_servers_that_he_does_not_need() {
-    let mut site = Site::start(1).await;
-    let (place, dead) = (tempfile::tempdir().unwrap(), Dead::new());
-    let file = place.path().join("office");
+async fn logins_do_not_wait_for_unrelated_servers() {
+    let mut env = Fixture::start(1).await;
+    let (temp, dead) = (tempfile::tempdir().unwrap(), Blackhole::new());
+    let file = temp.path().join("office");
     let lines = USERS.iter().zip(1..).map(|(user, id)| format!("{user}:x:{id}:1:::\n"));
     std::fs::write(&file, lines.collect::<String>()).unwrap();
-    site.clients[0].set_passwd_resolver("office", &file.display().to_string()).await.unwrap();
+    env.clients[0].set_passwd_resolver("office", &file.display().to_string()).await.unwrap();
     let resolver = passwd_resolver_spec("office");
-    site.clients[0].set_realm("office", &[&resolver]).await.unwrap();
-    set_stores(&site, &dead).await;
+    env.clients[0].set_realm("office", &[&resolver]).await.unwrap();
+    set_resolvers(&env, &dead).await;
     let mail_server = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    set_servers(&site, &dead, mail_server.local_addr().unwrap().port()).await;
+    set_servers(&env, &dead, mail_server.local_addr().unwrap().port()).await;
     let log_in = async |otp: &str| {
         for user in ["ada", "ben"] {
-            site.check_with(user, &format!("1234{otp}"), &[("realm", "office")], true).await;
+            env.check_with(user, &format!("1234{otp}"), &[("realm", "office")], true).await;
         }
     };
     log_in(OTPS[0]).await;
-    assert!(!dead.was_asked(), "a login asked a server that it does not need");
+    assert!(!dead.was_contacted(), "a login asked a server that it does not need");
 
     // Gina's login waits for as long as the mail server keeps the connection open.
-    let client = site.clients[0].clone();
+    let client = env.clients[0].clone();
     let gina = tokio::spawn(async move {
         let form = [("user", "gina"), ("realm", "office"), ("pass", "1234")];
         client.call(Method::Post, "/validate/check", &form).await.unwrap()
     });
-    let connection = timeout(PATIENCE, mail_server.accept()).await.unwrap().unwrap();
+    let connection = timeout(WAIT_LIMIT, mail_server.accept()).await.unwrap().unwrap();
 
     // The other users try several times.
     let (mut others, refused) = (JoinSet::new(), Arc::new(Semaphore::new(0)));
@@ -162,7 +163,7 @@ async fn nobody_waits_for_servers_that_he_does_not_need() {
         ("somebody", "away", "1234123456"),
         ("else", "away", "1234123456"),
     ] {
-        let (client, refused) = (site.clients[0].clone(), Arc::clone(&refused));
+        let (client, refused) = (env.clients[0].clone(), Arc::clone(&refused));
         let form =
             [("user", user), ("realm", realm), ("pass", pass)].map(|(name, value)| (name, value.to_owned()));
         others.spawn(async move {
@@ -177,7 +178,7 @@ async fn nobody_waits_for_servers_that_he_does_not_need() {
     for otp in &OTPS[1..] {
         log_in(otp).await;
         // The next round runs in the middle of other logins.
-        timeout(PATIENCE, refused.acquire_many(2)).await.unwrap().unwrap().forget();
+        timeout(WAIT_LIMIT, refused.acquire_many(2)).await.unwrap().unwrap().forget();
     }
     assert!(!gina.is_finished(), "the logins waited for the mail server");
     drop((mail_server, connection));
@@ -185,6 +186,6 @@ async fn nobody_waits_for_servers_that_he_does_not_need() {
     while let Some(ended) = others.join_next().await {
         ended.unwrap();
     }
-    assert!(dead.was_asked());
-    site.cluster.stop();
+    assert!(dead.was_contacted());
+    env.cluster.stop();
 }

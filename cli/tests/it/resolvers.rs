@@ -3,9 +3,9 @@
 use std::process::Command;
 
 use crate::dev::json;
-use crate::person::Person;
-use crate::site::Site;
-use crate::support::{Nobody, stderr};
+use crate::dev_cluster::DevCluster;
+use crate::operator::Operator;
+use crate::support::{ClosedPort, stderr};
 use crate::tools::require;
 
 const DATABASE: &str = r#"
@@ -20,17 +20,17 @@ database.commit()
 #[ignore = "servers: needs python3"]
 fn a_database_and_a_directory_are_added_at_a_terminal() {
     require("python3", &["-c", "import sqlite3"]);
-    let place = tempfile::tempdir().unwrap();
-    let site = Site::start(place.path(), "cluster", 1);
-    let home = &place.path().join("person");
-    let person = Person { home, url: &site.urls[0] };
-    person.logs_in();
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "cluster", 1);
+    let home = &temp.path().join("person");
+    let operator = Operator { home, url: &env.urls[0] };
+    operator.log_in();
     let answered = |answers: &str, more: &[&str]| {
-        let (code, shown) = person.types(&[&["resolver", "add"], more].concat(), answers);
+        let (code, shown) = operator.run_on_terminal(&[&["resolver", "add"], more].concat(), answers);
         assert_eq!(code, Some(0), "{shown}");
         shown
     };
-    let file = place.path().join("people.db").display().to_string();
+    let file = temp.path().join("people.db").display().to_string();
     let created = Command::new("python3").args(["-c", DATABASE, &file]).output().unwrap();
     assert!(created.status.success(), "{}", stderr(&created));
     let shown = answered(&format!("sql|people|sqlite|{file}|people"), &[]);
@@ -40,8 +40,8 @@ fn a_database_and_a_directory_are_added_at_a_terminal() {
     assert_eq!(users[0]["username"], "carol", "{users}");
 
     // Setting up a directory does not contact it.
-    let nobody = Nobody::new();
-    let answers = format!("ldap|corp|ldap://{}|dc=x|cn=otp|geheim", nobody.address);
+    let closed_port = ClosedPort::new();
+    let answers = format!("ldap|corp|ldap://{}|dc=x|cn=otp|geheim", closed_port.address);
     let shown = answered(&answers, &["--no-test"]);
     assert!(shown.contains("resolver corp set") && !shown.contains("geheim"), "{shown}");
     let kept = json(&["resolver", "show", "corp", "--json"], home);

@@ -1,4 +1,4 @@
-//! Sessions at two clusters, one of them reached through both its nodes' names; secrets that are typed.
+//! Sessions at several clusters, saved CA certificates, and interactive entry of secrets.
 
 use std::path::Path;
 use std::process::{Child, Stdio};
@@ -6,19 +6,19 @@ use std::process::{Child, Stdio};
 use serde_json::Value;
 
 use crate::dev::run;
-use crate::person::Person;
-use crate::site::{PASSWORD, Site, until};
+use crate::dev_cluster::{DevCluster, PASSWORD, until};
+use crate::operator::Operator;
 use crate::support::{stderr, stdout, tessera};
 
 #[test]
 fn sessions_at_several_clusters_are_chosen_and_ended() {
-    let place = tempfile::tempdir().unwrap();
-    let (live, test) = (Site::start(place.path(), "live", 2), Site::start(place.path(), "test", 1));
-    let home = place.path().join("person");
+    let temp = tempfile::tempdir().unwrap();
+    let (live, test) = (DevCluster::start(temp.path(), "live", 2), DevCluster::start(temp.path(), "test", 1));
+    let home = temp.path().join("person");
     let [live, other_node] = live.urls.as_slice() else { panic!("{:?}", live.urls) };
     let test = &test.urls[0];
     for url in [live, test] {
-        Person { home: &home, url }.logs_in();
+        Operator { home: &home, url }.log_in();
     }
     let nodes = |more: &[&str]| {
         let output = run(&[&["cluster", "status", "--json"], more].concat(), &home);
@@ -37,8 +37,8 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
     assert_eq!(run(&["logout"], &home).status.code(), Some(0));
     let lost = run(&["token", "list"], &home);
     assert_eq!(lost.status.code(), Some(2));
-    assert!(stderr(&lost).contains(&format!("there are sessions at {test}; ")), "{}", stderr(&lost));
-    // The only session, wherever TESSERA_URL points.
+    assert!(stderr(&lost).contains(&format!("you have sessions at {test}; ")), "{}", stderr(&lost));
+    // The only session is ended regardless of TESSERA_URL.
     let logout = tessera(&["logout"]).env("XDG_STATE_HOME", &home).env("TESSERA_URL", live).output().unwrap();
     assert_eq!(logout.status.code(), Some(0), "{}", stderr(&logout));
     assert_eq!(run(&["token", "list", "--url", test], &home).status.code(), Some(4));
@@ -47,42 +47,45 @@ fn sessions_at_several_clusters_are_chosen_and_ended() {
 #[test]
 #[ignore = "servers: needs python3"]
 fn secrets_and_confirmations_are_typed() {
-    let place = tempfile::tempdir().unwrap();
-    let site = Site::start(place.path(), "live", 2);
-    let home = place.path().join("person");
-    let person = Person { home: &home, url: "" };
-    let (code, shown) = person.types(&["login", "--url", &site.urls[0]], &format!("admin|{PASSWORD}"));
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "live", 2);
+    let home = temp.path().join("person");
+    let operator = Operator { home: &home, url: "" };
+    let (code, shown) =
+        operator.run_on_terminal(&["login", "--url", &env.urls[0]], &format!("admin|{PASSWORD}"));
     assert_eq!(code, Some(0), "{shown}");
-    is_asked_before_nodes_go(&Person { home: &home, url: &site.urls[1] });
-    types_secrets(&Person { home: &home, url: &site.urls[0] });
+    confirms_node_removal(&Operator { home: &home, url: &env.urls[1] });
+    types_secrets(&Operator { home: &home, url: &env.urls[0] });
 }
 
-fn is_asked_before_nodes_go(person: &Person<'_>) {
-    let status: Value = serde_json::from_str(&person.reads(&["cluster", "status", "--json"])).unwrap();
+fn confirms_node_removal(operator: &Operator<'_>) {
+    let status: Value = serde_json::from_str(&operator.run_ok(&["cluster", "status", "--json"])).unwrap();
     let keep = status["nodes"][0]["raft_addr"].as_str().unwrap();
     for (arguments, question) in [
-        (&["cluster", "leave"][..], "Remove node 2 for ever? For maintenance it is enough"),
-        (&["cluster", "shrink", "--keep", keep], "Shall these nodes be removed for ever: 2? [y/N] "),
+        (&["cluster", "leave"][..], "Permanently remove node 2? For maintenance, just stop it"),
+        (&["cluster", "shrink", "--keep", keep], "Permanently remove these nodes: 2? [y/N] "),
     ] {
-        let (code, shown) = person.types(arguments, "n");
+        let (code, shown) = operator.run_on_terminal(arguments, "n");
         assert_eq!(code, Some(1), "{shown}");
         assert!(shown.contains(question) && shown.contains("nothing was changed"), "{shown}");
     }
 }
 
-fn types_secrets(person: &Person<'_>) {
+fn types_secrets(operator: &Operator<'_>) {
     // A typo is noticed, and the input is not shown.
     let add = ["admin", "add", "eve", "--new-password", "-"];
-    let (code, shown) = person.types(&add, "first secret|frist secret|second secret|second secret");
+    let (code, shown) =
+        operator.run_on_terminal(&add, "first secret|frist secret|second secret|second secret");
     assert_eq!(code, Some(0), "{shown}");
-    assert!(shown.contains("two different ones") && !shown.contains(" secret"), "{shown}");
+    assert!(shown.contains("do not match") && !shown.contains(" secret"), "{shown}");
     let login = ["token", "list", "--user", "eve", "--password"];
-    person.reads(&[&login[..], &["second secret"]].concat());
+    operator.run_ok(&[&login[..], &["second secret"]].concat());
     // An existing secret is asked for only once.
-    let (code, shown) = person.types(&[&login[..], &["-"]].concat(), "second secret");
+    let (code, shown) = operator.run_on_terminal(&[&login[..], &["-"]].concat(), "second secret");
     assert_eq!(code, Some(0), "{shown}");
     for answers in ["^C", "first secret|^C"] {
-        let (code, shown) = person.types(&["admin", "set-password", "eve", "--new-password", "-"], answers);
+        let (code, shown) =
+            operator.run_on_terminal(&["admin", "set-password", "eve", "--new-password", "-"], answers);
         assert_eq!(code, Some(130), "{shown}");
         assert!(!shown.contains("NO ECHO") && !shown.contains("tessera:"), "{shown}");
     }
@@ -99,10 +102,10 @@ impl Drop for Server {
 }
 
 impl Server {
-    /// A site's node on its own, with HTTPS and a certificate from the site's CA.
-    fn start(site: &mut Site) -> Self {
-        site.stop();
-        let config = site.path("node-1/node.toml");
+    /// Restarts the cluster's node standalone, with HTTPS and a certificate from the cluster CA.
+    fn start(env: &mut DevCluster) -> Self {
+        env.stop();
+        let config = env.path("node-1/node.toml");
         let tls = "certificate_file = \"node.pem\"\nprivate_key_file = \"node-key.pem\"";
         let text = std::fs::read_to_string(&config).unwrap();
         std::fs::write(&config, text.replace("plain = true", tls).replace("http://", "https://")).unwrap();
@@ -112,12 +115,12 @@ impl Server {
 }
 
 #[test]
-fn the_authorities_to_trust_are_given_remembered_and_forgotten() {
-    let place = tempfile::tempdir().unwrap();
-    let mut site = Site::start(place.path(), "cluster", 1);
-    let _server = Server::start(&mut site);
-    let (home, ca) = (place.path().join("home"), site.path("ca.pem"));
-    let url = site.urls[0].replace("http://", "https://");
+fn ca_certificates_are_saved_at_login_and_can_be_overridden() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut env = DevCluster::start(temp.path(), "cluster", 1);
+    let _server = Server::start(&mut env);
+    let (home, ca) = (temp.path().join("home"), env.path("ca.pem"));
+    let url = env.urls[0].replace("http://", "https://");
     let with_ca = |arguments: &[&str], ca: &str| {
         let mut command = tessera(&[arguments, &["--url", &url]].concat());
         command.env("XDG_STATE_HOME", &home).env("TESSERA_CA", ca).output().unwrap()
@@ -129,13 +132,13 @@ fn the_authorities_to_trust_are_given_remembered_and_forgotten() {
     assert_public(&[&status[..], &["--ca", ""]].concat(), &home);
     // An empty variable counts as unset.
     assert!(with_ca(&status[..2], "").status.success());
-    // Plain HTTP needs none, so a login can forget them.
+    // The login saved the CA certificates, and `--ca ''` overrides them.
     let kept = || std::fs::read_to_string(home.join("tessera/session.json")).unwrap();
     assert!(kept().contains("BEGIN CERTIFICATE"));
     assert_public(&[&login[..], &["--url", &url, "--ca", ""]].concat(), &home);
 }
 
-/// No public authority issued the certificate.
+/// Asserts that the command trusts only public CAs, and therefore rejects the certificate.
 #[track_caller]
 fn assert_public(arguments: &[&str], home: &Path) {
     let output = run(arguments, home);

@@ -5,8 +5,8 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 /// How long a test waits for a condition or a reply. It only guards against hanging.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
-/// The same for the requests of a command.
+pub(crate) const WAIT_LIMIT: Duration = Duration::from_secs(120);
+/// The request timeout for commands, equal to [`WAIT_LIMIT`].
 pub(crate) const TIMEOUT: &str = "--timeout=120";
 
 /// A command of the binary, isolated from the developer's environment.
@@ -21,14 +21,14 @@ pub(crate) fn tessera(arguments: &[&str]) -> Command {
     command
 }
 
-/// An address at which nobody answers, or can start to while this exists: the near end of a connection holds the port and
-/// accepts no other one.
-pub(crate) struct Nobody {
+/// An address that refuses connections for as long as this value exists: the client end of a connection
+/// reserves the port without listening on it.
+pub(crate) struct ClosedPort {
     pub(crate) address: String,
     _ends: (TcpListener, TcpStream),
 }
 
-impl Nobody {
+impl ClosedPort {
     pub(crate) fn new() -> Self {
         let far = TcpListener::bind("127.0.0.1:0").unwrap();
         let near = TcpStream::connect(far.local_addr().unwrap()).unwrap();
@@ -40,12 +40,10 @@ impl Nobody {
     }
 }
 
-/// Standard output as text.
 pub(crate) fn stdout(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Standard error as text.
 pub(crate) fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }

@@ -1,76 +1,76 @@
-//! What a person sees at a terminal, and that scripts without one are not asked anything.
+//! Output and prompts on a terminal, and their absence in scripts.
 
 use std::path::Path;
 
 use serde_json::Value;
 
 use crate::dev::run;
-use crate::person::Person;
-use crate::site::{PASSWORD, Site};
+use crate::dev_cluster::{DevCluster, PASSWORD};
+use crate::operator::Operator;
 use crate::support::{stderr, stdout, tessera};
 
 #[test]
 fn a_script_finds_and_changes_tokens_without_being_asked() {
-    let place = tempfile::tempdir().unwrap();
-    let site = Site::start(place.path(), "cluster", 1);
-    let home = place.path().join("person");
-    let person = Person { home: &home, url: &site.urls[0] };
-    keeps_the_authorities_with_the_session(&person, place.path());
-    fill(&person, place.path());
-    finds_the_tokens_of_an_owner(&person);
-    finds_owners_as_scripts_name_them(&person);
-    gets_empty_lists_for_what_does_not_exist(&person);
-    finds_rows_by_the_time_they_show(&person);
-    enrolls_a_serial_again(&person);
-    removes_without_a_question(&person);
-    assigns_a_list(&person, place.path());
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "cluster", 1);
+    let home = temp.path().join("person");
+    let operator = Operator { home: &home, url: &env.urls[0] };
+    saves_the_ca_with_the_session(&operator, temp.path());
+    fill(&operator, temp.path());
+    finds_the_tokens_of_an_owner(&operator);
+    finds_owners_as_scripts_name_them(&operator);
+    gets_empty_lists_for_missing_objects(&operator);
+    finds_rows_by_the_time_they_show(&operator);
+    enrolls_a_serial_again(&operator);
+    removes_without_a_prompt(&operator);
+    assigns_a_list(&operator, temp.path());
 }
 
 #[test]
 #[ignore = "servers: needs python3"]
 fn an_administrator_at_a_terminal_is_asked_and_gets_the_short_form() {
-    let place = tempfile::tempdir().unwrap();
-    let site = Site::start(place.path(), "cluster", 1);
-    let home = place.path().join("person");
-    let person = Person { home: &home, url: &site.urls[0] };
-    let (code, shown) = person.types(&["login"], &format!("admin|{PASSWORD}"));
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "cluster", 1);
+    let home = temp.path().join("person");
+    let operator = Operator { home: &home, url: &env.urls[0] };
+    let (code, shown) = operator.run_on_terminal(&["login"], &format!("admin|{PASSWORD}"));
     assert_eq!(code, Some(0), "{shown}");
-    assert!(shown.contains("Password of admin: ") && !shown.contains(PASSWORD), "{shown}");
-    fill(&person, place.path());
-    is_told_what_does_not_exist(&person);
-    reads_what_scripts_do_not(&person);
-    enrols_a_phone(&person);
-    is_asked_before_a_removal(&person);
+    assert!(shown.contains("Password for admin: ") && !shown.contains(PASSWORD), "{shown}");
+    fill(&operator, temp.path());
+    gets_errors_for_missing_objects(&operator);
+    gets_the_short_form(&operator);
+    enrolls_a_phone(&operator);
+    confirms_removals(&operator);
 }
 
-fn keeps_the_authorities_with_the_session(person: &Person<'_>, place: &Path) {
-    let ca = place.join("ca.pem");
-    std::fs::copy(place.join("cluster/ca.pem"), &ca).unwrap();
-    person.reads(&["login", "--user", "admin", "--password", PASSWORD, "--ca", ca.to_str().unwrap()]);
-    // The certification authorities are saved, not the path of their file.
+fn saves_the_ca_with_the_session(operator: &Operator<'_>, temp: &Path) {
+    let ca = temp.join("ca.pem");
+    std::fs::copy(temp.join("cluster/ca.pem"), &ca).unwrap();
+    operator.run_ok(&["login", "--user", "admin", "--password", PASSWORD, "--ca", ca.to_str().unwrap()]);
+    // The CA certificates are saved, not the path of their file.
     std::fs::remove_file(ca).unwrap();
-    let kept = std::fs::read_to_string(person.home.join("tessera/session.json")).unwrap();
+    let kept = std::fs::read_to_string(operator.home.join("tessera/session.json")).unwrap();
     assert!(kept.contains("BEGIN CERTIFICATE"), "{kept}");
-    person.reads(&["cluster", "status"]);
+    operator.run_ok(&["cluster", "status"]);
     let output = tessera(&["token", "list"])
-        .env("XDG_STATE_HOME", person.home)
+        .env("XDG_STATE_HOME", operator.home)
         .env("TESSERA_CA", "/none.pem")
         .output();
     assert!(stderr(&output.unwrap()).contains("cannot read /none.pem"));
 }
 
-/// alice in the default realm `office` and another alice in `shop`, who has three tokens.
-fn fill(person: &Person<'_>, place: &Path) {
-    let file = place.join("users.csv");
+/// Creates alice in the default realm `office`, and another alice with three tokens in `shop`.
+fn fill(operator: &Operator<'_>, temp: &Path) {
+    let file = temp.join("users.csv");
     std::fs::write(&file, "alice,1,Smith,Alice,a@example.com,,,x\nbob,2,Jones,Bob,b@example.com,,,x\n")
         .unwrap();
     for (resolver, realm) in [("staff", "office"), ("customers", "shop")] {
         let import =
             ["user", "import", file.to_str().unwrap(), "--resolver", resolver, "--plaintext-passwords"];
-        person.reads(&import);
-        person.reads(&["realm", "set", realm, "--resolver", resolver]);
+        operator.run_ok(&import);
+        operator.run_ok(&["realm", "set", realm, "--resolver", resolver]);
     }
-    person.reads(&["realm", "default", "office"]);
+    operator.run_ok(&["realm", "default", "office"]);
     for (serial, owner, realm) in [
         ("O1", "alice", "office"),
         ("B1", "bob", "office"),
@@ -78,47 +78,47 @@ fn fill(person: &Person<'_>, place: &Path) {
         ("S2", "alice", "shop"),
         ("S3", "alice", "shop"),
     ] {
-        person.reads(&["token", "init", "--serial", serial, "--owner", owner, "--realm", realm]);
+        operator.run_ok(&["token", "init", "--serial", serial, "--owner", owner, "--realm", realm]);
     }
 }
 
-fn finds_the_tokens_of_an_owner(person: &Person<'_>) {
+fn finds_the_tokens_of_an_owner(operator: &Operator<'_>) {
     let (alice, shop) = (["--owner", "alice"], ["--realm", "shop"]);
-    assert_eq!(person.serials(&alice), ["O1"]);
-    assert_eq!(person.serials(&[alice, shop].concat()), ["S1", "S2", "S3"]);
-    let dry_run = person.reads(&[&["token", "remove", "--dry-run"], &alice[..], &shop].concat());
+    assert_eq!(operator.serials(&alice), ["O1"]);
+    assert_eq!(operator.serials(&[alice, shop].concat()), ["S1", "S2", "S3"]);
+    let dry_run = operator.run_ok(&[&["token", "remove", "--dry-run"], &alice[..], &shop].concat());
     assert_eq!(dry_run, "S1\nS2\nS3\n");
-    let exported = person.reads(&[&["token", "export"], &alice[..], &shop].concat());
+    let exported = operator.run_ok(&[&["token", "export"], &alice[..], &shop].concat());
     assert_eq!(exported.lines().count(), 4, "{exported}");
-    assert_eq!(person.serials(&["--filter", "ALI"]), ["O1", "S1", "S2", "S3"]);
-    assert_eq!(person.serials(&["--filter", "alice", "--page", "2", "--page-size", "3"]), ["S3"]);
-    assert_eq!(person.reads(&["token", "disable", "--filter", "bob", "--dry-run"]), "B1\n");
+    assert_eq!(operator.serials(&["--filter", "ALI"]), ["O1", "S1", "S2", "S3"]);
+    assert_eq!(operator.serials(&["--filter", "alice", "--page", "2", "--page-size", "3"]), ["S3"]);
+    assert_eq!(operator.run_ok(&["token", "disable", "--filter", "bob", "--dry-run"]), "B1\n");
     for elsewhere in ["staff", "resolver"] {
-        assert_eq!(person.serials(&["--filter", elsewhere]), Vec::<String>::new(), "{elsewhere}");
+        assert_eq!(operator.serials(&["--filter", elsewhere]), Vec::<String>::new(), "{elsewhere}");
     }
 }
 
-/// A login with its realm; a user of the default realm whose token is in another realm; nobody.
-fn finds_owners_as_scripts_name_them(person: &Person<'_>) {
-    assert_eq!(person.serials(&["--owner", "alice@shop", "--realm", "shop"]), ["S1", "S2", "S3"]);
+/// Covers `login@realm`, a user of the default realm whose token is in another realm, and unassigned tokens.
+fn finds_owners_as_scripts_name_them(operator: &Operator<'_>) {
+    assert_eq!(operator.serials(&["--owner", "alice@shop", "--realm", "shop"]), ["S1", "S2", "S3"]);
     let unassign = ["token", "unassign", "--owner", "alice@shop", "--realm", "shop", "--dry-run"];
-    assert_eq!(person.reads(&unassign), "S1\nS2\nS3\n");
-    person.reads(&["realm", "set", "vpn", "--resolver", "customers"]);
-    person.reads(&["token", "set-realms", "B1", "office", "vpn"]);
-    assert_eq!(person.serials(&["--owner", "bob", "--realm", "vpn"]), ["B1"]);
-    // Only the owner named here counts: bob of vpn has no token.
+    assert_eq!(operator.run_ok(&unassign), "S1\nS2\nS3\n");
+    operator.run_ok(&["realm", "set", "vpn", "--resolver", "customers"]);
+    operator.run_ok(&["token", "set-realms", "B1", "office", "vpn"]);
+    assert_eq!(operator.serials(&["--owner", "bob", "--realm", "vpn"]), ["B1"]);
+    // Only the exact owner matches: bob in `vpn` has no token.
     let remove = ["token", "remove", "--owner", "bob", "--realm", "vpn"];
     for more in [&["--dry-run"][..], &[]] {
-        assert_eq!(person.gets(&[&remove[..], more].concat()).0, Some(1), "{more:?}");
+        assert_eq!(operator.run_script(&[&remove[..], more].concat()).0, Some(1), "{more:?}");
     }
-    person.reads(&["token", "init", "--serial", "N1", "--realm", "office"]);
+    operator.run_ok(&["token", "init", "--serial", "N1", "--realm", "office"]);
     let unassigned = ["token", "remove", "--owner", "''", "--type", "hmac", "--dry-run", "--realm"];
-    assert_eq!(person.reads(&[&unassigned[..], &["office"]].concat()), "N1\n");
-    assert_eq!(person.gets(&[&unassigned[..], &["shop"]].concat()).0, Some(1));
-    person.reads(&["token", "remove", "N1"]);
+    assert_eq!(operator.run_ok(&[&unassigned[..], &["office"]].concat()), "N1\n");
+    assert_eq!(operator.run_script(&[&unassigned[..], &["shop"]].concat()).0, Some(1));
+    operator.run_ok(&["token", "remove", "N1"]);
 }
 
-fn gets_empty_lists_for_what_does_not_exist(person: &Person<'_>) {
+fn gets_empty_lists_for_missing_objects(operator: &Operator<'_>) {
     let (realm, resolver) = ("there is no realm new\n", "there is no resolver new\n");
     for (arguments, result, note) in [
         (&["token", "list", "--realm", "new", "--json"][..], "[]\n", realm),
@@ -128,40 +128,41 @@ fn gets_empty_lists_for_what_does_not_exist(person: &Person<'_>) {
         (&["token", "challenges", "new", "--json"], "[]\n", "there is no token new\n"),
         (&["user", "list", "--realm", "new"], "LOGIN  ID  NAME  EMAIL  RESOLVER\n", realm),
     ] {
-        let (code, shown, said) = person.gets(arguments);
-        assert_eq!((code, shown.as_str(), said.as_str()), (Some(0), result, note), "{arguments:?}");
+        let (code, shown, messages) = operator.run_script(arguments);
+        assert_eq!((code, shown.as_str(), messages.as_str()), (Some(0), result, note), "{arguments:?}");
     }
-    let (code, shown, said) = person.gets(&["token", "export", "--realm", "new"]);
-    assert_eq!((code, shown.lines().count(), said.as_str()), (Some(0), 1, realm));
-    // A script that reads page by page continues until a page is refused.
+    let (code, shown, messages) = operator.run_script(&["token", "export", "--realm", "new"]);
+    assert_eq!((code, shown.lines().count(), messages.as_str()), (Some(0), 1, realm));
+    // A script that pages through results continues until it gets an error.
     let page = ["token", "list", "--filter", "alice", "--page-size", "3", "--page"];
-    assert_eq!(person.gets(&[&page[..], &["3"]].concat()).0, Some(1));
-    assert_eq!(person.gets(&["token", "list", "--filter", "nothing", "--page", "1"]).0, Some(0));
+    assert_eq!(operator.run_script(&[&page[..], &["3"]].concat()).0, Some(1));
+    assert_eq!(operator.run_script(&["token", "list", "--filter", "nothing", "--page", "1"]).0, Some(0));
 }
 
-fn is_told_what_does_not_exist(person: &Person<'_>) {
-    let (code, shown) = person.types(&["token", "list", "--realm", "new"], "");
+fn gets_errors_for_missing_objects(operator: &Operator<'_>) {
+    let (code, shown) = operator.run_on_terminal(&["token", "list", "--realm", "new"], "");
     assert_eq!((code, shown.as_str()), (Some(1), "tessera: there is no realm new\r\n"));
-    let (_, shown) = person.types(&["token", "list", "--owner", "nobody"], "");
-    assert!(shown.contains("the user stores list no user nobody"), "{shown}");
+    let (_, shown) = operator.run_on_terminal(&["token", "list", "--owner", "nobody"], "");
+    assert!(shown.contains("no resolver lists a user nobody"), "{shown}");
 }
 
-/// People get the short form, and scripts the same output as ever.
-fn reads_what_scripts_do_not(person: &Person<'_>) {
+/// Terminals get the short form, while scripts get the full, stable output.
+fn gets_the_short_form(operator: &Operator<'_>) {
     for arguments in [&["realm", "list"][..], &["user", "list"]] {
-        let (read, (_, shown)) = (person.reads(arguments), person.types(arguments, ""));
+        let (read, (_, shown)) = (operator.run_ok(arguments), operator.run_on_terminal(arguments, ""));
         assert!(read.contains("useridresolver.") && read.contains(".staff"), "{read}");
         assert!(shown.contains("staff") && !shown.contains("useridresolver"), "{shown}");
     }
-    person.reads(&["token", "limit", "O1", "--until", "2036-12-31"]);
+    operator.run_ok(&["token", "limit", "O1", "--until", "2036-12-31"]);
     let (read, (_, shown)) =
-        (person.reads(&["token", "show", "O1"]), person.types(&["token", "show", "O1"], ""));
+        (operator.run_ok(&["token", "show", "O1"]), operator.run_on_terminal(&["token", "show", "O1"], ""));
     assert!(read.contains("31/12/36 23:59") && read.contains(" GMT"), "{read}");
     assert!(shown.contains("2036-12-31 23:59") && !shown.contains(" GMT"), "{shown}");
-    let (read, (_, shown)) = (person.reads(&["cluster", "status"]), person.types(&["cluster", "status"], ""));
+    let (read, (_, shown)) =
+        (operator.run_ok(&["cluster", "status"]), operator.run_on_terminal(&["cluster", "status"], ""));
     assert!(read.contains("APPLIED") && !shown.contains("APPLIED"), "{read}{shown}");
     assert!(shown.contains("REACHABLE") && shown.contains("leader"), "{shown}");
-    let (_, shown) = person.types(&["audit", "search", "--action", "admin/init", "-n", "1"], "");
+    let (_, shown) = operator.run_on_terminal(&["audit", "search", "--action", "admin/init", "-n", "1"], "");
     let head: Vec<&str> = shown.lines().next().unwrap().split("  ").filter(|name| !name.is_empty()).collect();
     assert_eq!(head[..3], ["TIME (UTC)", "ACTION", "OK"], "{shown}");
     assert!(
@@ -170,29 +171,30 @@ fn reads_what_scripts_do_not(person: &Person<'_>) {
     );
 }
 
-fn finds_rows_by_the_time_they_show(person: &Person<'_>) {
+fn finds_rows_by_the_time_they_show(operator: &Operator<'_>) {
     let search = ["audit", "search", "--action", "admin/init", "-n", "1"];
-    let table = person.reads(&search);
+    let table = operator.run_ok(&search);
     let row: Vec<&str> = table.lines().nth(1).unwrap().split_whitespace().collect();
-    let found = person.reads(&[&search[..], &["--at", &format!("{} {}", row[1], row[2])]].concat());
+    let found = operator.run_ok(&[&search[..], &["--at", &format!("{} {}", row[1], row[2])]].concat());
     assert_eq!(found.lines().nth(1), table.lines().nth(1));
-    let nonsense = run(&["audit", "search", "--at", "last week", "--url", person.url], person.home);
+    let nonsense = run(&["audit", "search", "--at", "last week", "--url", operator.url], operator.home);
     assert_eq!(nonsense.status.code(), Some(2));
 }
 
-fn enrols_a_phone(person: &Person<'_>) {
-    let (code, shown) =
-        person.types(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"], "");
+fn enrolls_a_phone(operator: &Operator<'_>) {
+    let (code, shown) = operator
+        .run_on_terminal(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"], "");
     assert_eq!(code, Some(0), "{shown}");
-    // The site has no domain of its own.
+    // The cluster has no domain name to use as the issuer.
     assert!(shown.contains("otpauth://totp/Tessera:bob?secret="), "{shown}");
     // The dark border of the QR code's upper left corner, after the light one.
     assert!(shown.contains("\u{1b}[30;107m    █▀▀▀▀▀█ "), "{shown}");
 }
 
-fn enrolls_a_serial_again(person: &Person<'_>) {
-    person.reads(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"]);
-    let again = |arguments: &[&str]| person.gets(&[&["token", "init", "--type"], arguments].concat()).0;
+fn enrolls_a_serial_again(operator: &Operator<'_>) {
+    operator.run_ok(&["token", "init", "--type", "totp", "--owner", "bob", "--serial", "PHONE"]);
+    let again =
+        |arguments: &[&str]| operator.run_script(&[&["token", "init", "--type"], arguments].concat()).0;
     assert_eq!(again(&["totp", "--serial", "PHONE"]), Some(2), "the phone would show wrong OTPs");
     // The second step of a rollout: the server checks the code.
     let app = ["ocra2", "--serial", "APP"];
@@ -200,51 +202,52 @@ fn enrolls_a_serial_again(person: &Person<'_>) {
     assert_eq!(again(&[&app[..], &["--param", "activationcode=wrong"]].concat()), Some(1));
 }
 
-fn is_asked_before_a_removal(person: &Person<'_>) {
+fn confirms_removals(operator: &Operator<'_>) {
     let remove = ["token", "remove", "--owner", "alice", "--realm", "shop"];
     let provider = ["provider", "add", "gateway", "--type", "sms", "--class", "FileSMSProvider"];
-    person.reads(&[&provider[..], &["--set", "file=/dev/null"]].concat());
+    operator.run_ok(&[&provider[..], &["--set", "file=/dev/null"]].concat());
     for (arguments, question) in [
-        (&["resolver", "delete", "customers"][..], "Shall resolver customers be deleted, with its users"),
-        (&["provider", "remove", "gateway"], "Shall provider gateway be removed, with its password? [y/N] "),
-        (&["report", "delete", "--all"], "Shall these reports be deleted? [y/N] "),
-        (&["realm", "delete", "shop"], "3 tokens leave it. [y/N] "),
-        (&remove, "Shall 3 tokens be removed? [y/N] "),
-        (&["cluster", "remove", "1"], "Remove node 1 for ever?"),
+        (&["resolver", "delete", "customers"][..], "Delete resolver customers, including its imported users"),
+        (&["provider", "remove", "gateway"], "Remove provider gateway and its stored password? [y/N] "),
+        (&["report", "delete", "--all"], "Delete these reports? [y/N] "),
+        (&["realm", "delete", "shop"], "3 tokens will be removed from it. [y/N] "),
+        (&remove, "3 tokens will be removed. Continue? [y/N] "),
+        (&["cluster", "remove", "1"], "Permanently remove node 1?"),
     ] {
-        let (code, shown) = person.types(arguments, "n");
+        let (code, shown) = operator.run_on_terminal(arguments, "n");
         assert_eq!(code, Some(1), "{shown}");
         assert!(shown.contains(question) && shown.contains("nothing was changed"), "{shown}");
     }
-    assert_eq!(person.serials(&["--realm", "shop"]), ["S1", "S2", "S3"]);
+    assert_eq!(operator.serials(&["--realm", "shop"]), ["S1", "S2", "S3"]);
 }
 
-fn removes_without_a_question(person: &Person<'_>) {
+fn removes_without_a_prompt(operator: &Operator<'_>) {
     let remove = ["token", "remove", "--owner", "alice", "--realm", "shop"];
-    assert_eq!(person.reads(&remove), "3 tokens removed\n");
+    assert_eq!(operator.run_ok(&remove), "3 tokens removed\n");
     for (realm, logins) in [("office", &["LOGIN"][..]), ("shop", &["LOGIN", "alice", "bob"])] {
-        let without_token = person.reads(&["user", "list", "--realm", realm, "--without-token"]);
+        let without_token = operator.run_ok(&["user", "list", "--realm", realm, "--without-token"]);
         let shown: Vec<&str> = without_token.lines().filter_map(|line| line.split(' ').next()).collect();
         assert_eq!(shown, logins, "{realm}");
     }
-    assert_eq!(person.reads(&["realm", "delete", "shop"]), "realm shop deleted\n");
+    assert_eq!(operator.run_ok(&["realm", "delete", "shop"]), "realm shop deleted\n");
 }
 
-fn assigns_a_list(person: &Person<'_>, place: &Path) {
+fn assigns_a_list(operator: &Operator<'_>, temp: &Path) {
     for serial in ["L1", "L2"] {
-        person.reads(&["token", "init", "--serial", serial]);
+        operator.run_ok(&["token", "init", "--serial", serial]);
     }
-    let file = place.join("owners.csv");
+    let file = temp.join("owners.csv");
     let assign = ["token", "assign", "--file", file.to_str().unwrap()];
     std::fs::write(&file, "serial,login,pin\nL1,alice\nL2,bob,99\n").unwrap();
-    assert_eq!(person.reads(&assign), "2 tokens assigned\n");
-    assert_eq!(person.serials(&["--owner", "alice"]), ["L1", "O1"]);
+    assert_eq!(operator.run_ok(&assign), "2 tokens assigned\n");
+    assert_eq!(operator.serials(&["--owner", "alice"]), ["L1", "O1"]);
     std::fs::write(&file, "L1,alice\nL3,alice\n").unwrap();
-    let output = run(&[&assign[..], &["--url", person.url]].concat(), person.home);
+    let output = run(&[&assign[..], &["--url", operator.url]].concat(), operator.home);
     assert_eq!((output.status.code(), stdout(&output).as_str()), (Some(1), "1 token assigned\n"));
     let failed = "L3: the server reported error 1102: ";
     assert!(stderr(&output).contains(failed) && !stderr(&output).contains("ERR"), "{}", stderr(&output));
-    let told: Value = serde_json::from_str(&person.gets(&[&assign[..], &["--json"]].concat()).1).unwrap();
-    let reason = told["failed"][0]["reason"].as_str().unwrap();
+    let printed: Value =
+        serde_json::from_str(&operator.run_script(&[&assign[..], &["--json"]].concat()).1).unwrap();
+    let reason = printed["failed"][0]["reason"].as_str().unwrap();
     assert!(reason.starts_with("the server reported error 1102: ERR1102: "), "{reason}");
 }

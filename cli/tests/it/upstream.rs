@@ -5,13 +5,13 @@ use tessera_client::AuditQuery;
 use tokio::task::spawn_blocking;
 
 use crate::freeradius::{FreeRadius, OTP, PASSWORD, SECRET, program};
-use crate::policies::{SECOND_OTPS, SECOND_SEED, Site};
-use crate::support::Nobody;
+use crate::policies::{Fixture, SECOND_OTPS, SECOND_SEED};
+use crate::support::ClosedPort;
 
 /// The token's PIN when it is checked here; the second cluster has a different one.
 const PIN: &str = "local";
 
-impl Site {
+impl Fixture {
     /// Replaces hans's token with one whose OTPs another server checks.
     async fn upstream(&self, token_type: &str, parameters: &[(&str, &str)]) {
         let _ = self.post(0, "/admin/remove", &[("serial", "U1")]).await;
@@ -20,20 +20,21 @@ impl Site {
     }
 
     /// Triggers a challenge from the other server and returns its message; the answer must log in at another node.
-    async fn is_asked(&mut self, pass: &str, answer: &str) -> String {
+    async fn answer_challenge(&mut self, pass: &str, answer: &str) -> String {
         self.policy("authentication", "challenge_response=*").await;
         let reply = self.ask(&[("user", "hans"), ("pass", pass)]).await;
         let detail = &reply["detail"];
         let id = detail["transactionid"].as_str().unwrap_or_else(|| panic!("{reply}"));
-        self.turn += 1;
+        self.policy_node += 1;
         self.check_with("hans", "000000", &[("transactionid", id)], false).await;
         self.check_with("hans", answer, &[("transactionid", id)], true).await;
-        self.forget("P").await;
+        self.delete_policy("P").await;
         detail["message"].as_str().unwrap().to_owned()
     }
 
-    /// Nobody gets in while the other server does not answer; administrators can read why, and the token is not blamed.
-    async fn is_without_server(&self, pass: &str) {
+    /// While the upstream server is down, logins fail, the audit log says why, and the fail counter is
+    /// unchanged.
+    async fn assert_upstream_down(&self, pass: &str) {
         self.check("hans", pass, false).await;
         let filters = vec![("action".to_owned(), "validate/check".to_owned())];
         let newest = AuditQuery { filters, page_size: 1, ..AuditQuery::default() };
@@ -43,31 +44,31 @@ impl Site {
     }
 }
 
-pub(crate) async fn remote_tokens(site: &mut Site, second: &mut Site) {
+pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     let url = second.cluster.urls[0].clone();
-    site.forget("P").await;
-    site.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
+    env.delete_policy("P").await;
+    env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let bare = [("serial", "T1"), ("otpkey", SECOND_SEED), ("realm", "r1")];
     second.post(0, "/admin/init", &bare).await.unwrap();
-    site.upstream("remote", &[("remote.server", &url), ("remote.serial", "T1")]).await;
+    env.upstream("remote", &[("remote.server", &url), ("remote.serial", "T1")]).await;
     let with_pin = |otp: &str| format!("{PIN}{otp}");
-    site.check("hans", &with_pin(SECOND_OTPS[0]), true).await;
-    site.turn += 1;
-    site.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
-    site.check("hans", &with_pin("000000"), false).await;
-    // Only the server that checks the OTPs can tell the repeated one from a wrong one.
-    assert_eq!((site.fail_count("U1").await, second.fail_count("T1").await), (json!(2), json!(1)));
-    site.check("hans", &format!("wrong{}", SECOND_OTPS[1]), false).await;
+    env.check("hans", &with_pin(SECOND_OTPS[0]), true).await;
+    env.policy_node += 1;
+    env.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
+    env.check("hans", &with_pin("000000"), false).await;
+    // Only the upstream server can distinguish a replayed OTP from a wrong one.
+    assert_eq!((env.fail_count("U1").await, second.fail_count("T1").await), (json!(2), json!(1)));
+    env.check("hans", &format!("wrong{}", SECOND_OTPS[1]), false).await;
     assert_eq!(second.fail_count("T1").await, 1, "without the PIN nobody is asked");
-    site.check("hans", &with_pin(SECOND_OTPS[1]), true).await;
+    env.check("hans", &with_pin(SECOND_OTPS[1]), true).await;
 
     // The second cluster checks the PIN as well, which is 1234 there.
-    second.fresh("H1", SECOND_SEED, "hans").await;
+    second.reenroll("H1", SECOND_SEED, "hans").await;
     let there = [("remote.user", "hans"), ("remote.realm", "r1"), ("remote.local_checkpin", "0")];
-    site.upstream("remote", &[&[("remote.server", url.as_str())][..], &there].concat()).await;
-    site.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
+    env.upstream("remote", &[&[("remote.server", url.as_str())][..], &there].concat()).await;
+    env.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
     let pass = format!("1234{}", SECOND_OTPS[0]);
-    let reply = site.ask(&[("user", "hans"), ("pass", &pass), ("auth_info", "true")]).await;
+    let reply = env.ask(&[("user", "hans"), ("pass", &pass), ("auth_info", "true")]).await;
     let lengths: Value = json!([["pin_length", 4], ["otp_length", 6]]);
     assert_eq!(
         (&reply["result"]["value"], &reply["detail"]["auth_info"]),
@@ -75,42 +76,42 @@ pub(crate) async fn remote_tokens(site: &mut Site, second: &mut Site) {
         "{reply}"
     );
     second.policy("authentication", "challenge_response=*").await;
-    let message = site.is_asked("1234", SECOND_OTPS[1]).await;
+    let message = env.answer_challenge("1234", SECOND_OTPS[1]).await;
     assert_eq!(message, "Please enter your otp value: ");
 
-    let nobody = Nobody::new();
-    let gone = nobody.url();
-    site.upstream("remote", &[("remote.server", &gone), ("remote.serial", "T1")]).await;
-    site.is_without_server(&with_pin(SECOND_OTPS[2])).await;
+    let closed_port = ClosedPort::new();
+    let gone = closed_port.url();
+    env.upstream("remote", &[("remote.server", &gone), ("remote.serial", "T1")]).await;
+    env.assert_upstream_down(&with_pin(SECOND_OTPS[2])).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs freeradius"]
 async fn freeradius_decides_about_radius_tokens() {
     let radius = spawn_blocking(|| FreeRadius::start(program().unwrap())).await.unwrap();
-    let mut site = Site::start(3).await;
-    site.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
+    let mut env = Fixture::start(3).await;
+    env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let server = format!("127.0.0.1:{}", radius.port);
     let of =
         |user, secret| [("radius.server", server.as_str()), ("radius.user", user), ("radius.secret", secret)];
-    site.post(2, "/system/setConfig", &[("RADIUS_NAS_IDENTIFIER", "otp")]).await.unwrap();
-    site.upstream("radius", &of("hans", SECRET)).await;
-    site.check("hans", PASSWORD, true).await;
-    site.check("hans", "wrong", false).await;
-    site.upstream("radius", &[&of("max", SECRET)[..], &[("radius.local_checkpin", "1")]].concat()).await;
+    env.post(2, "/system/setConfig", &[("RADIUS_NAS_IDENTIFIER", "otp")]).await.unwrap();
+    env.upstream("radius", &of("hans", SECRET)).await;
+    env.check("hans", PASSWORD, true).await;
+    env.check("hans", "wrong", false).await;
+    env.upstream("radius", &[&of("max", SECRET)[..], &[("radius.local_checkpin", "1")]].concat()).await;
     for (pass, accepted) in
         [(format!("{PIN}{OTP}"), true), (format!("{PIN}000000"), false), (OTP.to_owned(), false)]
     {
-        site.check("hans", &pass, accepted).await;
+        env.check("hans", &pass, accepted).await;
     }
-    site.upstream("radius", &of("eva", SECRET)).await;
-    assert_eq!(site.is_asked("anything", "4711").await, "Enter code");
+    env.upstream("radius", &of("eva", SECRET)).await;
+    assert_eq!(env.answer_challenge("anything", "4711").await, "Enter code");
 
-    site.upstream("radius", &of("hans", "another secret")).await;
-    site.is_without_server(PASSWORD).await;
-    site.upstream("radius", &of("hans", SECRET)).await;
-    site.check("hans", PASSWORD, true).await;
+    env.upstream("radius", &of("hans", "another secret")).await;
+    env.assert_upstream_down(PASSWORD).await;
+    env.upstream("radius", &of("hans", SECRET)).await;
+    env.check("hans", PASSWORD, true).await;
     drop(radius);
-    site.is_without_server(PASSWORD).await;
-    site.cluster.stop();
+    env.assert_upstream_down(PASSWORD).await;
+    env.cluster.stop();
 }

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::support::{Nobody, stderr, stdout, tessera};
+use crate::support::{ClosedPort, stderr, stdout, tessera};
 
 #[test]
 fn exit_codes_tell_the_cases_apart() {
@@ -12,8 +12,8 @@ fn exit_codes_tell_the_cases_apart() {
         let output = command.env("HOME", home.path()).env_remove("XDG_STATE_HOME").output().unwrap();
         (output.status.code(), stderr(&output))
     };
-    let nobody = Nobody::new();
-    let nowhere = &nobody.url();
+    let closed_port = ClosedPort::new();
+    let nowhere = &closed_port.url();
     for (arguments, expected) in [
         (vec!["token", "frobnicate"], 2),
         (vec!["token", "list"], 2),
@@ -31,7 +31,7 @@ fn exit_codes_tell_the_cases_apart() {
 }
 
 #[test]
-fn the_ca_of_https_is_not_taken_for_that_between_nodes() {
+fn the_https_ca_is_not_used_as_the_cluster_ca() {
     let arguments = "cert node --cluster-id 7c9e6679-7425-40de-944b-e07fc1f90ae7 --node-id 1 --ca-key a --out b --key-out c";
     let mut command = tessera(&arguments.split(' ').collect::<Vec<_>>());
     let output = command.env("TESSERA_CA", "/etc/hostname").output().unwrap();
@@ -66,19 +66,19 @@ fn shells_complete_the_types_of_tokens() {
     }
 }
 
-/// In the shell itself, with a script in place of a program that has a session.
+/// Runs in a real bash, with a shell function standing in for a logged-in `tessera`.
 #[test]
 fn bash_completes_names_that_the_server_knows() {
-    let place = tempfile::tempdir().unwrap();
+    let temp = tempfile::tempdir().unwrap();
     let script = tessera(&["completion", "bash"]).output().unwrap().stdout;
-    std::fs::write(place.path().join("completion"), script).unwrap();
+    std::fs::write(temp.path().join("completion"), script).unwrap();
     let completed = |line: &str| {
         let words = format!(
             "tessera() {{ printf '%s\\n' \"$*\"; }}; source ./completion; COMP_WORDS=({line}); \
              COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _tessera_with_names tessera \"${{COMP_WORDS[-1]}}\" x; \
              printf '%s\\n' \"${{COMPREPLY[@]}}\""
         );
-        let output = Command::new("bash").args(["-c", &words]).current_dir(place.path()).output().unwrap();
+        let output = Command::new("bash").args(["-c", &words]).current_dir(temp.path()).output().unwrap();
         stdout(&output)
     };
     for (line, names) in [
@@ -96,18 +96,18 @@ fn bash_completes_names_that_the_server_knows() {
 }
 
 #[test]
-fn a_development_cluster_without_its_port_leaves_nothing() {
-    let place = tempfile::tempdir().unwrap();
-    let folder = place.path().join("tessera-dev");
-    let nobody = Nobody::new();
-    let port = nobody.address.rsplit(':').next().unwrap();
+fn a_port_conflict_leaves_no_dev_directory() {
+    let temp = tempfile::tempdir().unwrap();
+    let directory = temp.path().join("tessera-dev");
+    let closed_port = ClosedPort::new();
+    let port = closed_port.address.rsplit(':').next().unwrap();
     let output =
-        tessera(&["dev", "--data-dir", folder.to_str().unwrap(), "--http-port", port]).output().unwrap();
+        tessera(&["dev", "--data-dir", directory.to_str().unwrap(), "--http-port", port]).output().unwrap();
     assert_eq!(output.status.code(), Some(1));
     assert!(
-        stderr(&output).contains(&format!("127.0.0.1:{port} of node 1 is not free")),
+        stderr(&output).contains(&format!("cannot bind 127.0.0.1:{port} for node 1")),
         "{}",
         stderr(&output)
     );
-    assert!(!folder.exists());
+    assert!(!directory.exists());
 }

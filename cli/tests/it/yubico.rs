@@ -1,5 +1,5 @@
-//! A Yubikey validation server such as a site may run itself (Yubico validation protocol 2.0): it knows one key's OTPs, accepts
-//! each once, and signs its answers.
+//! A mock self-hosted YubiKey validation server (Yubico validation protocol 2.0). It knows one key's OTPs,
+//! accepts each once, and signs its responses.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -29,7 +29,7 @@ pub(crate) fn start() -> String {
     std::thread::spawn(move || {
         let mut seen = BTreeSet::new();
         for stream in listener.incoming() {
-            // A client that went away is not the server's problem.
+            // Ignore clients that disconnect.
             let _ = answer(stream.unwrap(), &mut seen);
         }
     });

@@ -1,4 +1,4 @@
-//! `tessera audit verify --file`: checking an exported audit trail, without a server.
+//! `tessera audit verify --file`: verify an exported audit log offline.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
@@ -25,22 +25,22 @@ struct ChainPosition {
     hash: String,
 }
 
-/// The first line.
+/// The first line of an export: the chain position that precedes its rows.
 #[derive(Deserialize)]
-struct Head {
+struct ExportHeader {
     before: ChainPosition,
 }
 
-/// The other lines.
+/// An exported row with its position in the chain.
 #[derive(Deserialize)]
-struct Line {
+struct ExportedRow {
     #[serde(flatten)]
-    place: ChainPosition,
+    position: ChainPosition,
     row: HistoryRow,
 }
 
 #[derive(Serialize)]
-struct Outcome {
+struct Verification {
     ok: bool,
     /// The last valid row.
     last: u64,
@@ -62,14 +62,15 @@ impl ChainPosition {
 
 pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<()> {
     let pem = std::fs::read_to_string(key).with_context(|| format!("cannot read {}", key.display()))?;
-    let key = PublicKey::from_pem(pem.trim_start_matches('\u{feff}'))
-        .with_context(|| format!("{} is no Ed25519 key: `tessera audit key` writes one", key.display()))?;
+    let key = PublicKey::from_pem(pem.trim_start_matches('\u{feff}')).with_context(|| {
+        format!("{} is not an Ed25519 public key; export one with `tessera audit key`", key.display())
+    })?;
     let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
     let mut lines = BufReader::new(file).lines();
-    // Editors put a byte order mark in front and blank lines behind when they save the file.
+    // Editors may add a byte order mark and trailing blank lines when they save the file.
     let first = lines.next().transpose()?.unwrap_or_default();
-    let head: Head = serde_json::from_str(first.trim_start_matches('\u{feff}'))
-        .with_context(|| format!("{} is no export of `tessera audit export`", path.display()))?;
+    let head: ExportHeader = serde_json::from_str(first.trim_start_matches('\u{feff}'))
+        .with_context(|| format!("{} was not written by `tessera audit export`", path.display()))?;
     let mut check = ExportCheck::new(head.before.read()?, key);
     let (mut fault, mut last_event) = (None, 0);
     for (number, line) in (2_u64..).zip(lines) {
@@ -77,41 +78,41 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
         if line.trim().is_empty() {
             continue;
         }
-        let line: Line =
-            serde_json::from_str(&line).with_context(|| format!("line {number} is not readable"))?;
-        let place = line.place.read()?;
-        if let Err(found) = check.add(place.number, &line.row, &place.hash) {
+        let line: ExportedRow =
+            serde_json::from_str(&line).with_context(|| format!("cannot parse line {number}"))?;
+        let position = line.position.read()?;
+        if let Err(found) = check.add(position.number, &line.row, &position.hash) {
             fault = Some(found.to_string());
             break;
         }
         if !matches!(line.row, HistoryRow::Seal(_)) {
-            last_event = place.number;
+            last_event = position.number;
         }
     }
     let (signatures, signed) = check.signed();
     // A signature for the row before the export covers none of the rows in it.
     let fault = fault.or_else(|| (signed <= head.before.number).then(|| UNSIGNED.to_owned()));
-    let outcome = Outcome { ok: fault.is_none(), last: check.last(), signatures, signed, fault };
+    let outcome = Verification { ok: fault.is_none(), last: check.last(), signatures, signed, fault };
     print(&outcome, last_event, format)?;
     match outcome.ok {
         true => Ok(()),
-        false => Err(Failed("the exported audit trail is not in order".to_owned()).into()),
+        false => Err(Failed("verification of the exported audit log failed".to_owned()).into()),
     }
 }
 
 /// `last_event` is the last row that is not a signature itself.
-fn print(outcome: &Outcome, last_event: u64, format: Format) -> anyhow::Result<()> {
+fn print(outcome: &Verification, last_event: u64, format: Format) -> anyhow::Result<()> {
     if format == Format::Json {
         return output::json(outcome);
     }
-    let Outcome { last, signatures, signed, fault, .. } = outcome;
+    let Verification { last, signatures, signed, fault, .. } = outcome;
     if let Some(fault) = fault {
         output::line(fault);
     }
     output::line(&format!("good up to row {last}, signed up to row {signed} by {signatures} signatures"));
     if *signed < last_event && fault.is_none() {
         output::line(&format!(
-            "the rows after row {signed} are not signed and may have been changed: export again"
+            "rows after row {signed} are unsigned and may have been modified; export the log again"
         ));
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! `tessera audit search` and `tessera audit export`: reading the audit trail.
+//! `tessera audit search` and `tessera audit export`.
 
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
@@ -8,10 +8,10 @@ use anyhow::Context as _;
 use clap::Args;
 use tessera_client::{AuditQuery, AuditRecord, Client, Download};
 
-use crate::command::moment::{Moment, shown};
+use crate::command::timestamp::{Timestamp, format_minutes};
 use crate::output::{self, Format};
 
-/// The columns as `/api/v2/auditlog/` names them; it ignores unknown names.
+/// The column names of `/api/v2/auditlog/`. They are validated here because the server ignores unknown names.
 const COLUMNS: [&str; 15] = [
     "id",
     "timestamp",
@@ -30,64 +30,65 @@ const COLUMNS: [&str; 15] = [
     "clearanceLevel",
 ];
 
-/// Which rows are wanted; `*` stands for any text.
+/// Row filters; `*` is a wildcard.
 #[derive(Args, Debug)]
 pub(crate) struct Filters {
-    /// Rows about this user
+    /// Filter by user
     #[arg(long, value_name = "LOGIN")]
     owner: Option<String>,
-    /// Rows about users in this realm
+    /// Filter by the user's realm
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
-    /// Rows about this token
+    /// Filter by token serial number
     #[arg(long, value_name = "SERIAL")]
     serial: Option<String>,
-    /// Calls of this path, as `validate/check` or `admin/*`
+    /// Filter by API path, such as `validate/check` or `admin/*`
     #[arg(long, value_name = "PATH")]
     action: Option<String>,
-    /// Calls of this administrator
+    /// Filter by administrator
     #[arg(long, value_name = "LOGIN")]
     administrator: Option<String>,
-    /// Calls from this address
+    /// Filter by client address
     #[arg(long, value_name = "ADDRESS")]
     client: Option<String>,
-    /// Rows of this day, minute or second in UTC, as 2026-11-21 or '2026-11-21 20:33'; `*` is any text here too
-    #[arg(long, value_name = "TIME", value_parser = written_at)]
+    /// Filter by day, minute or second in UTC, such as 2026-11-21 or '2026-11-21 20:33'; `*` is a wildcard
+    #[arg(long, value_name = "TIME", value_parser = time_pattern)]
     at: Option<String>,
-    /// Calls that did not succeed
+    /// Show only failed requests
     #[arg(long)]
     failed: bool,
     #[arg(
         long = "where",
         value_name = "COLUMN=TEXT",
-        value_parser = condition,
-        help = format!("Any column, as `info=*realm*`; may be repeated. Columns: {}", COLUMNS.join(", "))
+        value_parser = parse_filter,
+        help = format!("Filter by any column, such as `info=*realm*`; may be repeated. Columns: {}", COLUMNS.join(", "))
     )]
     others: Vec<(String, String)>,
 }
 
-fn condition(text: &str) -> Result<(String, String), String> {
+fn parse_filter(text: &str) -> Result<(String, String), String> {
     match text.split_once('=') {
         Some((name, pattern)) if !name.is_empty() && !pattern.is_empty() => {
-            let column = column(name)
-                .ok_or_else(|| format!("there is no column {name}; there are {}", COLUMNS.join(", ")))?;
-            let pattern = if column == "timestamp" { written_at(pattern)? } else { pattern.to_owned() };
+            let column = column(name).ok_or_else(|| {
+                format!("there is no column {name}; valid columns are {}", COLUMNS.join(", "))
+            })?;
+            let pattern = if column == "timestamp" { time_pattern(pattern)? } else { pattern.to_owned() };
             Ok((column.to_owned(), pattern))
         }
-        _ => Err("a column and a text are needed, as info=*realm*".to_owned()),
+        _ => Err("expected COLUMN=TEXT, such as info=*realm*".to_owned()),
     }
 }
 
-/// The pattern for the times of rows written then.
-fn written_at(text: &str) -> Result<String, String> {
+/// Converts a time from the command line into a pattern for the `timestamp` column.
+fn time_pattern(text: &str) -> Result<String, String> {
     if text.contains('*') {
-        // Tables show a blank where the server's times have a `T`.
+        // Tables show a space where the server's timestamps have a `T`.
         return Ok(text.trim().replace(' ', "T"));
     }
-    Moment::parse(text).map(|moment| moment.pattern()).map_err(|problem| problem.to_string())
+    Timestamp::parse(text).map(|timestamp| timestamp.pattern()).map_err(|problem| problem.to_string())
 }
 
-/// A column by its name here or in the CSV export, such as `tokenType`, `token_type` or `tokentype`.
+/// Resolves a column name in its API or CSV spelling, such as `tokenType`, `token_type` or `tokentype`.
 fn column(name: &str) -> Option<&'static str> {
     let name = match name {
         "number" => "id",
@@ -124,16 +125,16 @@ impl Filters {
 pub(crate) struct Search {
     #[command(flatten)]
     filters: Filters,
-    /// How many rows
+    /// Maximum number of rows to show
     #[arg(long, short = 'n', value_name = "ROWS", default_value_t = 20)]
     limit: u64,
-    /// Which page of so many rows, from 0
+    /// Page number, starting at 0; --limit sets the page size
     #[arg(long, value_name = "PAGE", default_value_t = 0)]
     page: u64,
-    /// The oldest rows first
+    /// Show the oldest rows first
     #[arg(long)]
     oldest: bool,
-    /// Shows numbers of rows, seconds and clients too, as files, programs and wide terminals get them
+    /// Also show row numbers, seconds and clients; implied on wide terminals and when output is redirected
     #[arg(long)]
     wide: bool,
 }
@@ -152,30 +153,33 @@ impl Search {
             return output::json(&found);
         }
         let rows = found.page_records.iter().map(row);
-        if self.wide || output::is_roomy() {
-            output::table(&HEAD, rows.map(Vec::from));
+        if self.wide || output::is_wide() {
+            output::table(&HEADER, rows.map(Vec::from));
         } else {
-            output::table_of_texts(&SHORT_HEAD, rows.map(short));
+            output::table_with_long_text(&SHORT_HEADER, rows.map(short_row));
         }
         let changed = found.page_records.iter().filter(|record| !record.signature_check);
         for record in changed {
-            output::note(&format!("row {} is not vouched for: run `tessera audit verify`", record.id));
+            output::note(&format!(
+                "row {} failed the signature check; run `tessera audit verify`",
+                record.id
+            ));
         }
         output::note(&format!("{} of {} rows", found.page_records.len(), found.total_records));
         Ok(())
     }
 }
 
-const HEAD: [&str; 9] =
+const HEADER: [&str; 9] =
     ["ROW", "TIME (UTC)", "ACTION", "OK", "USER", "SERIAL", "ADMINISTRATOR", "DETAIL", "CLIENT"];
 
-/// What is read most: when, who, what, and why not.
-const SHORT_HEAD: [&str; 7] = ["TIME (UTC)", "ACTION", "OK", "USER", "SERIAL", "ADMIN", "DETAIL"];
+/// The columns shown on narrow terminals.
+const SHORT_HEADER: [&str; 7] = ["TIME (UTC)", "ACTION", "OK", "USER", "SERIAL", "ADMIN", "DETAIL"];
 
-/// A row for [`SHORT_HEAD`]: the time to the minute, and administrators without their common realm.
-fn short([_, time, action, ok, user, serial, administrator, detail, _]: [String; 9]) -> Vec<String> {
+/// Shortens a row for [`SHORT_HEADER`]: drops the seconds and the `@linotp_admins` suffix.
+fn short_row([_, time, action, ok, user, serial, administrator, detail, _]: [String; 9]) -> Vec<String> {
     let plain = |login: &str| login.strip_suffix("@linotp_admins").unwrap_or(login).to_owned();
-    vec![shown(&time), action, ok, plain(&user), serial, plain(&administrator), detail]
+    vec![format_minutes(&time), action, ok, plain(&user), serial, plain(&administrator), detail]
 }
 
 fn row(record: &AuditRecord) -> [String; 9] {
@@ -201,20 +205,20 @@ fn row(record: &AuditRecord) -> [String; 9] {
 
 #[derive(Args, Debug)]
 pub(crate) struct Export {
-    /// The file, which must not exist yet
+    /// Output file; must not exist
     file: PathBuf,
-    /// Writes CSV for spreadsheets, without what is needed to check it
+    /// Write CSV for spreadsheets; a CSV export cannot be verified
     #[arg(long)]
     csv: bool,
-    /// Begins with this row
+    /// First row to export
     #[arg(long, value_name = "ROW", default_value_t = 1, conflicts_with = "csv")]
     from: u64,
 }
 
 impl Export {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let place = self.file.display();
-        let file = File::create_new(&self.file).with_context(|| format!("cannot create {place}"))?;
+        let path = self.file.display();
+        let file = File::create_new(&self.file).with_context(|| format!("cannot create {path}"))?;
         let exported = async {
             let download =
                 if self.csv { client.audit_csv(&[]).await? } else { client.audit_trail(self.from).await? };
@@ -222,11 +226,11 @@ impl Export {
         };
         let exported = exported.await;
         if exported.is_err() {
-            // An incomplete trail is useless.
+            // Do not leave a truncated export behind.
             let _ = std::fs::remove_file(&self.file);
         }
         let lines = exported?;
-        let text = format!("{lines} lines written to {place}");
+        let text = format!("{lines} lines written to {path}");
         output::result(format, &text, &serde_json::json!({ "lines": lines }))
     }
 }
@@ -235,15 +239,15 @@ impl Export {
 async fn save(mut download: Download, file: File) -> anyhow::Result<usize> {
     let mut file = BufWriter::new(file);
     let mut lines = 0;
-    while let Some(piece) = download.next().await? {
-        lines += piece.iter().filter(|byte| **byte == b'\n').count();
-        file.write_all(&piece).context("cannot write the file")?;
-        if output::is_watched() {
+    while let Some(chunk) = download.next().await? {
+        lines += chunk.iter().filter(|byte| **byte == b'\n').count();
+        file.write_all(&chunk).context("cannot write the file")?;
+        if output::stderr_is_terminal() {
             output::progress(&format!("{lines} lines"));
         }
     }
     file.flush().context("cannot write the file")?;
-    if output::is_watched() {
+    if output::stderr_is_terminal() {
         output::progress("");
     }
     Ok(lines)
@@ -254,19 +258,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_found_as_the_table_shows_them() {
+    fn time_filters_accept_the_table_format() {
         for (text, pattern) in [
             ("2026-11-21 20:33:12", "2026-11-21T20:33:12*"),
             ("2026-11-21 20:3*", "2026-11-21T20:3*"),
             ("*T20:33*", "*T20:33*"),
         ] {
-            assert_eq!(written_at(text).as_deref(), Ok(pattern));
+            assert_eq!(time_pattern(text).as_deref(), Ok(pattern));
         }
-        assert!(written_at("last week").is_err());
+        assert!(time_pattern("last week").is_err());
     }
 
     #[test]
-    fn columns_are_known_by_both_spellings() {
+    fn columns_accept_api_and_csv_spellings() {
         for (name, expected) in [
             ("tokenType", "tokenType"),
             ("token_type", "tokenType"),
@@ -275,13 +279,13 @@ mod tests {
             ("linotpServer", "linotpServer"),
             ("date", "timestamp"),
         ] {
-            assert_eq!(condition(&format!("{name}=a=b*")), Ok((expected.to_owned(), "a=b*".to_owned())));
+            assert_eq!(parse_filter(&format!("{name}=a=b*")), Ok((expected.to_owned(), "a=b*".to_owned())));
         }
         assert_eq!(
-            condition("date=2026-11-21 20:33:12"),
+            parse_filter("date=2026-11-21 20:33:12"),
             Ok(("timestamp".to_owned(), "2026-11-21T20:33:12*".to_owned()))
         );
-        let problem = condition("colour=red").unwrap_err();
+        let problem = parse_filter("colour=red").unwrap_err();
         assert!(problem.contains("no column colour") && problem.contains("clearanceLevel"), "{problem}");
     }
 }

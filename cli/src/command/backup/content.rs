@@ -1,14 +1,14 @@
-//! Describes the content of a backup.
+//! The summary printed by `tessera backup create` and `verify`.
 
 use std::path::Path;
 
 use serde_json::{Value, json};
 use tessera_node::backup::{Content, KeyReport};
 
-use super::{instant, told};
+use super::{display_time, rfc3339};
 use crate::output::{self, Format};
 
-/// Describes a backup. `checked`: its secrets were opened.
+/// Prints the summary. `checked` is true if decrypting the backup's secrets was attempted.
 pub(super) fn show(format: Format, path: &Path, content: &Content, checked: bool) -> anyhow::Result<()> {
     match format {
         Format::Json => output::json(&as_json(path, content, checked)),
@@ -39,7 +39,7 @@ fn as_json(path: &Path, content: &Content, checked: bool) -> Value {
         "node": header.node,
         "version": header.version,
         "level": header.level,
-        "taken_at": instant(header.taken_at),
+        "taken_at": rfc3339(header.taken_at),
         "revision": header.revision,
         "records": header.records,
         "counts": content.counts,
@@ -54,13 +54,13 @@ fn as_text(path: &Path, content: &Content, checked: bool) -> Vec<String> {
     let mut lines = vec![
         format!("{}: complete and correct", path.display()),
         format!("cluster   {}, node {}", header.cluster, header.node),
-        format!("taken     {} at revision {}", told(&instant(header.taken_at)), header.revision),
+        format!("taken     {} at revision {}", display_time(&rfc3339(header.taken_at)), header.revision),
         format!("format    level {}, version {}", header.level, header.version),
     ];
     let counts: Vec<String> = content.counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
     lines.push(format!("content   {} records: {}", header.records, counts.join(", ")));
-    lines.push(format!("not in it {} rows of the audit trail", header.history_number));
-    lines.extend(needed(&content.keys, checked));
+    lines.push(format!("excludes  {} audit log rows", header.history_number));
+    lines.extend(required_key_lines(&content.keys, checked));
     lines.push(match &content.included_keys {
         None => "includes  no cluster key".to_owned(),
         Some(ids) => {
@@ -71,20 +71,21 @@ fn as_text(path: &Path, content: &Content, checked: bool) -> Vec<String> {
     lines
 }
 
-/// A line for each key needed to read the backup.
+/// Returns one line for each cluster key needed to read the backup.
 ///
-/// After a rotation, the old key is no longer needed: what checks the PINs from its time is sealed under the newest one.
-fn needed(keys: &[KeyReport], checked: bool) -> Vec<String> {
+/// After a rotation the old key is not needed: the key that verifies PINs hashed under it is sealed under the
+/// newest key.
+fn required_key_lines(keys: &[KeyReport], checked: bool) -> Vec<String> {
     let mut needed: Vec<KeyReport> = keys.iter().filter(|key| key.sealed > 0).cloned().collect();
     if let Some(newest) = needed.iter_mut().max_by_key(|key| key.id) {
         newest.pins += keys.iter().filter(|key| key.sealed == 0).map(|key| key.pins).sum::<u64>();
     }
     let line = |key: KeyReport| {
         let state = match (checked, key.held, key.unreadable) {
-            (false, ..) => "not tried",
-            (true, false, _) => "key not given",
+            (false, ..) => "not checked",
+            (true, false, _) => "key not provided",
             (true, true, 0) => "all opened",
-            (true, true, _) => "some do not open",
+            (true, true, _) => "some failed to decrypt",
         };
         let KeyReport { id, check, sealed, pins, .. } = key;
         format!(
@@ -112,9 +113,9 @@ mod tests {
             unreadable: 0,
         };
         let current = "needs     cluster key 2 (check value c2): 512 secrets (all opened), 505 PINs";
-        assert_eq!(needed(&[key(1, 0, 500), key(2, 512, 5)], true), [current]);
+        assert_eq!(required_key_lines(&[key(1, 0, 500), key(2, 512, 5)], true), [current]);
         let former = "needs     cluster key 1 (check value c1): 3 secrets (all opened), 500 PINs";
-        let both = needed(&[key(1, 3, 500), key(2, 512, 505)], true);
+        let both = required_key_lines(&[key(1, 3, 500), key(2, 512, 505)], true);
         assert_eq!(both, [former, current]);
     }
 }

@@ -1,85 +1,82 @@
-//! Waits for a change to complete and reports its progress.
+//! Polling for the completion of a cluster change, with progress messages.
 
 use std::time::Duration;
 
-use tessera_client::{Client, ClientError, ClusterStatus};
+use tessera_client::{Client, ClusterStatus};
 use tokio::time::{Instant, sleep};
 
+use crate::exit::is_transient;
 use crate::output;
 
 /// Pause between checks.
-const POLL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The result of one check.
-pub(super) enum Seen<T> {
+/// The result of one poll.
+pub(super) enum Poll<T> {
     /// The change is complete.
     Done(T),
-    /// It is not; says what is in progress.
-    Still(String),
+    /// The change is still in progress, as described by the message.
+    Pending(String),
 }
 
-/// Waits until the change is complete, reporting on standard error whenever the progress changes.
+/// Polls until the change is complete, printing each new progress message to standard error.
 ///
 /// # Errors
-/// If it is not complete in time; the text includes the latest progress.
+/// On timeout; the error includes the last progress message.
 pub(super) async fn wait<T>(
-    what: &str,
+    change: &str,
     limit: Duration,
-    mut look: impl AsyncFnMut() -> anyhow::Result<Seen<T>>,
+    mut poll: impl AsyncFnMut() -> anyhow::Result<Poll<T>>,
 ) -> anyhow::Result<T> {
     let deadline = Instant::now() + limit;
-    let mut said = String::new();
+    let mut last_message = String::new();
     loop {
-        match look().await? {
-            Seen::Done(result) => return Ok(result),
-            Seen::Still(text) if text != said => {
+        match poll().await? {
+            Poll::Done(result) => return Ok(result),
+            Poll::Pending(text) if text != last_message => {
                 output::note(&text);
-                said = text;
+                last_message = text;
             }
-            Seen::Still(_) => {}
+            Poll::Pending(_) => {}
         }
         anyhow::ensure!(
             Instant::now() < deadline,
-            "{what} is not complete after {} s ({said}); it goes on without this command, see `tessera cluster status`",
+            "timed out waiting for {change} after {} s ({last_message}); it continues in the background, see \
+             `tessera cluster status`",
             limit.as_secs()
         );
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
-/// The status; `None` while no node can answer, such as during a change of leader.
+/// Fetches the cluster status. Returns `None` while no node can answer, for example during an election.
 ///
 /// # Errors
-/// Anything that waiting does not cure.
+/// If the failure is not transient.
 pub(super) async fn status(client: &Client) -> anyhow::Result<Option<ClusterStatus>> {
     match client.cluster_status().await {
         Ok(status) => Ok(Some(status)),
-        Err(
-            ClientError::Connect { .. }
-            | ClientError::Timeout { .. }
-            | ClientError::Broken { .. }
-            | ClientError::Status { code: 502..=504 },
-        ) => Ok(None),
+        Err(error) if is_transient(&error) => Ok(None),
         Err(error) => Err(error.into()),
     }
 }
 
-/// How many voters there are and how many may fail, as a sentence.
-pub(super) fn safety(status: &ClusterStatus) -> String {
+/// Describes how many voters are reachable and how many more failures the cluster tolerates.
+pub(super) fn quorum_summary(status: &ClusterStatus) -> String {
     let voters = status.nodes.iter().filter(|node| node.voter).count();
-    let answering = status.nodes.iter().filter(|node| node.voter && node.reachable).count();
-    let nodes = if voters == 1 { "node" } else { "nodes" };
-    let may = match status.tolerates {
-        None => "there is no majority, nothing can be decided".to_owned(),
-        Some(0) => "none may fail".to_owned(),
-        Some(number) => format!("{number} more may fail"),
+    let reachable = status.nodes.iter().filter(|node| node.voter && node.reachable).count();
+    let noun = if voters == 1 { "voter" } else { "voters" };
+    let tolerance = match status.tolerates {
+        None => "no quorum, the cluster is unavailable".to_owned(),
+        Some(0) => "one more failure loses quorum".to_owned(),
+        Some(number) => format!("{number} more can fail without losing quorum"),
     };
     let even = if voters % 2 == 0 && voters > 0 {
-        format!(" (an even number is no safer than {})", voters - 1)
+        format!(" (an even number of voters tolerates no more failures than {})", voters - 1)
     } else {
         String::new()
     };
-    format!("{answering} of {voters} {nodes} with a vote answer: {may}{even}")
+    format!("{reachable} of {voters} {noun} reachable; {tolerance}{even}")
 }
 
 #[cfg(test)]
@@ -89,28 +86,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_sentence_says_how_many_may_fail() {
+    fn the_summary_states_the_failure_tolerance() {
         let node = |reachable| NodeStatus { voter: true, reachable, ..NodeStatus::default() };
         let learner = NodeStatus { reachable: true, ..NodeStatus::default() };
         let sentence = |tolerates, nodes: &[NodeStatus]| {
-            safety(&ClusterStatus { tolerates, nodes: nodes.to_vec(), ..ClusterStatus::default() })
+            quorum_summary(&ClusterStatus { tolerates, nodes: nodes.to_vec(), ..ClusterStatus::default() })
         };
         for (tolerates, nodes, expected) in [
-            (Some(0), &[node(true)][..], "1 of 1 node with a vote answer: none may fail"),
+            (Some(0), &[node(true)][..], "1 of 1 voter reachable; one more failure loses quorum"),
             (
                 Some(1),
                 &[node(true), node(true), node(true), learner],
-                "3 of 3 nodes with a vote answer: 1 more may fail",
+                "3 of 3 voters reachable; 1 more can fail without losing quorum",
             ),
             (
                 None,
                 &[node(true), node(false), node(false)],
-                "1 of 3 nodes with a vote answer: there is no majority, nothing can be decided",
+                "1 of 3 voters reachable; no quorum, the cluster is unavailable",
             ),
             (
                 Some(0),
                 &[node(true), node(true)],
-                "2 of 2 nodes with a vote answer: none may fail (an even number is no safer than 1)",
+                "2 of 2 voters reachable; one more failure loses quorum (an even number of voters tolerates no \
+                 more failures than 1)",
             ),
         ] {
             assert_eq!(sentence(tolerates, nodes), expected);

@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::ClusterStatus;
 
-use super::progress::{self, Seen, status};
+use super::progress::{self, Poll, status};
 use crate::command::connection::Connection;
 use crate::output;
 
@@ -16,10 +16,10 @@ const WAIT_SECONDS: u64 = 300;
 
 #[derive(Args, Debug)]
 pub(crate) struct Snapshot {
-    /// Id of the node; all nodes unless given
+    /// Node ID [default: all nodes]
     #[arg(value_name = "ID")]
     node: Option<u64>,
-    /// How long the snapshot is waited for, in seconds
+    /// Seconds to wait for the snapshot
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
 }
@@ -29,39 +29,39 @@ impl Snapshot {
         let connected = connection.connect().await?;
         let client = &connected.client;
         let before = client.cluster_status().await?;
-        let begun = client.cluster_snapshot(self.node).await?;
-        let wanted: BTreeMap<String, i64> = begun
+        let requests = client.cluster_snapshot(self.node).await?;
+        let targets: BTreeMap<String, i64> = requests
             .iter()
-            .filter(|begun| begun.problem.is_none())
-            .map(|begun| (begun.node.to_string(), applied(&before, begun.node)))
+            .filter(|requests| requests.problem.is_none())
+            .map(|requests| (requests.node.to_string(), applied(&before, requests.node)))
             .collect();
         let limit = Duration::from_secs(self.wait);
-        let made = progress::wait("the snapshot", limit, async || {
+        let finished = progress::wait("the snapshot", limit, async || {
             let Some(now) = status(client).await? else {
-                return Ok(Seen::Still("waiting for a leader".to_owned()));
+                return Ok(Poll::Pending("waiting for a leader".to_owned()));
             };
             let waiting = now.nodes.iter().filter(|node| {
-                wanted.get(&node.id).is_some_and(|index| node.snapshot.unwrap_or_default() < *index)
+                targets.get(&node.id).is_some_and(|index| node.snapshot.unwrap_or_default() < *index)
             });
             let waiting: Vec<&str> = waiting.map(|node| node.id.as_str()).collect();
             if waiting.is_empty() {
-                return Ok(Seen::Done(now));
+                return Ok(Poll::Done(now));
             }
-            Ok(Seen::Still(format!("node {} is making its snapshot", waiting.join(", "))))
+            Ok(Poll::Pending(format!("waiting for the snapshot on node {}", waiting.join(", "))))
         })
         .await?;
-        let shown = made.nodes.iter().filter(|node| wanted.contains_key(&node.id));
+        let nodes = finished.nodes.iter().filter(|node| targets.contains_key(&node.id));
         let positions: BTreeMap<&str, i64> =
-            shown.map(|node| (node.id.as_str(), node.snapshot.unwrap_or_default())).collect();
+            nodes.map(|node| (node.id.as_str(), node.snapshot.unwrap_or_default())).collect();
         let lines: Vec<String> =
             positions.iter().map(|(id, index)| format!("node {id}: snapshot up to entry {index}")).collect();
         output::results(connection.format(), lines, &json!({ "snapshots": positions }))?;
-        let failed: Vec<String> = begun
+        let failed: Vec<String> = requests
             .into_iter()
-            .filter_map(|begun| Some(format!("node {}: {}", begun.node, begun.problem?)))
+            .filter_map(|requests| Some(format!("node {}: {}", requests.node, requests.problem?)))
             .collect();
         connected.finish()?;
-        anyhow::ensure!(failed.is_empty(), "not every node has made a snapshot: {}", failed.join("; "));
+        anyhow::ensure!(failed.is_empty(), "the snapshot failed on some nodes: {}", failed.join("; "));
         Ok(())
     }
 }

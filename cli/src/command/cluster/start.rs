@@ -1,4 +1,5 @@
-//! `tessera cluster init` and `tessera cluster join`: decide what a node with an empty data folder becomes.
+//! `tessera cluster init` and `join`: tell a node with an empty data directory to bootstrap or join a
+//! cluster.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -9,10 +10,10 @@ use serde_json::json;
 use tessera_node::NodeConfig;
 use tessera_node::start_request::{self, StartRequest};
 
-use super::progress::{self, Seen};
+use super::progress::{self, Poll};
 use crate::command::connection::Connection;
 use crate::command::prompt;
-use crate::exit::Usage;
+use crate::exit::UsageError;
 use crate::output;
 
 /// Default time to wait for the node, in seconds.
@@ -20,38 +21,43 @@ const WAIT_SECONDS: u64 = 600;
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// The node's configuration file
+    /// Node configuration file
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// How long the node is waited for, in seconds; 0 to leave the request and not to wait
+    /// Seconds to wait for the node to become ready; 0 writes the request and returns
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Join {
-    /// The node's configuration file
+    /// Node configuration file
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
-    /// The token that `tessera cluster token` or `replace` has printed; `-` reads it from standard input
+    /// Join token from `tessera cluster token` or `replace`; `-` reads it from standard input
     #[arg(long, env = "TESSERA_CLUSTER_JOIN_TOKEN", hide_env_values = true, value_name = "TOKEN")]
     token: String,
-    /// Where a node of the cluster is reached by other nodes; may be repeated
+    /// Cluster address of an existing member; may be repeated
     #[arg(long, value_name = "HOST:PORT")]
     peer: Vec<String>,
-    /// How long the node is waited for, in seconds; 0 to leave the request and not to wait
+    /// Seconds to wait for the node to become ready; 0 writes the request and returns
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
 }
 
-/// A usable configuration for a node whose data folder is empty.
-fn fresh(path: &Path) -> anyhow::Result<NodeConfig> {
+/// Loads and validates the configuration of a node that is not yet a cluster member.
+fn load_new_node_config(path: &Path) -> anyhow::Result<NodeConfig> {
     let config = NodeConfig::load(path, std::env::vars())?;
     let problems = config.check_files();
-    anyhow::ensure!(problems.is_empty(), "{} is not usable:\n  {}", path.display(), problems.join("\n  "));
+    anyhow::ensure!(
+        problems.is_empty(),
+        "invalid configuration in {}:\n  {}",
+        path.display(),
+        problems.join("\n  ")
+    );
     anyhow::ensure!(
         !start_request::is_admitted(&config.node.data_dir),
-        "{} belongs to a cluster already; a node joins with an empty data folder",
+        "{} already belongs to a cluster; a new node needs an empty data directory",
         config.node.data_dir.display()
     );
     Ok(config)
@@ -59,74 +65,78 @@ fn fresh(path: &Path) -> anyhow::Result<NodeConfig> {
 
 impl Init {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let config = fresh(&self.config)?;
+        let config = load_new_node_config(&self.config)?;
         StartRequest::Init.write(&config.node.data_dir)?;
-        started(&self.config, &config, connection, self.wait, "makes the cluster").await
+        wait_until_ready(&self.config, &config, connection, self.wait, "will bootstrap the cluster").await
     }
 }
 
 impl Join {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let config = fresh(&self.config)?;
+        let config = load_new_node_config(&self.config)?;
         let token = self.token()?;
         let id = config.node.id;
         if token.split_once('-').is_none_or(|(node, _)| node != id.to_string()) {
-            let text = format!("the token is not for node {id}, which {} describes", self.config.display());
-            return Err(Usage(text).into());
+            let text = format!(
+                "the join token was not issued for node {id}, the node configured in {}",
+                self.config.display()
+            );
+            return Err(UsageError(text).into());
         }
         let mut peers = self.peer.clone();
         if peers.is_empty() && config.cluster.join.is_empty() {
             peers = known_peers(connection).await?;
         }
         StartRequest::Join { peers, token: token.as_str().into() }.write(&config.node.data_dir)?;
-        started(&self.config, &config, connection, self.wait, "joins").await
+        wait_until_ready(&self.config, &config, connection, self.wait, "joins").await
     }
 
     fn token(&self) -> anyhow::Result<String> {
         if self.token != "-" {
             return Ok(self.token.clone());
         }
-        Ok(prompt::typed_secret("Join token")?.expose().trim().to_owned())
+        Ok(prompt::secret_from_stdin("Join token")?.expose().trim().to_owned())
     }
 }
 
-/// The members' addresses, from a server that is a member.
+/// Fetches the cluster addresses of the reachable members from a server.
 async fn known_peers(connection: &Connection) -> anyhow::Result<Vec<String>> {
     let connected = connection.connect().await.context(
-        "where is the cluster? Give --peer HOST:PORT, or `join` in the configuration, or log in at one of its nodes",
+        "cannot find the cluster; pass --peer HOST:PORT, set `cluster.join` in the configuration, or \
+         log in to one of its nodes",
     )?;
     let status = connected.client.cluster_status().await?;
     let peers: Vec<String> =
         status.nodes.iter().filter(|node| node.reachable).map(|node| node.raft_addr.clone()).collect();
     connected.finish()?;
-    anyhow::ensure!(!peers.is_empty(), "the server names no member that answers");
+    anyhow::ensure!(!peers.is_empty(), "the server reports no reachable members");
     Ok(peers)
 }
 
 /// Waits until the node is ready.
-async fn started(
+async fn wait_until_ready(
     path: &Path,
     config: &NodeConfig,
     connection: &Connection,
     seconds: u64,
-    what: &str,
+    action: &str,
 ) -> anyhow::Result<()> {
     let (id, url) = (config.node.id, &config.http.url);
-    let begin = format!("node {id} {what} as soon as `tessera server --config {}` runs", path.display());
+    let pending = format!("node {id} {action} as soon as `tessera server --config {}` runs", path.display());
     if seconds == 0 {
-        return output::result(connection.format(), &begin, &json!({ "node": id, "ready": false }));
+        return output::result(connection.format(), &pending, &json!({ "node": id, "ready": false }));
     }
     let client = connection.anonymous_at(std::slice::from_ref(url))?;
-    let what = format!("the start of node {id}");
-    let waiting = progress::wait(&what, Duration::from_secs(seconds), async || {
+    let action = format!("the start of node {id}");
+    let waiting = progress::wait(&action, Duration::from_secs(seconds), async || {
         if let Some(reason) = start_request::refusal(&config.node.data_dir) {
-            anyhow::bail!("node {id} was refused: {reason}");
+            anyhow::bail!("the cluster rejected node {id}: {reason}");
         }
         let health = client.readyz().await.into_iter().next();
         Ok(match health {
-            Some(health) if health.healthy => Seen::Done(()),
-            Some(health) if health.error.is_none() => Seen::Still(format!("node {id}: {}", health.message)),
-            _ => Seen::Still(begin.clone()),
+            Some(health) if health.healthy => Poll::Done(()),
+            Some(health) if health.error.is_none() => Poll::Pending(format!("node {id}: {}", health.message)),
+            _ => Poll::Pending(pending.clone()),
         })
     });
     waiting.await?;

@@ -4,19 +4,19 @@ use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{ClusterStatus, NodeStatus};
 
-use super::progress::safety;
-use crate::command::compare;
+use super::compare;
+use super::progress::quorum_summary;
 use crate::command::connection::Connection;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct Status {
-    /// Shows the positions in the log too, as files, programs and wide terminals get them
+    /// Also show log positions; implied on wide terminals and when output is redirected
     #[arg(long)]
     wide: bool,
 }
 
-/// The columns, and whether they are for experts.
+/// Each column's header, and whether it appears only in wide output.
 const COLUMNS: [(&str, bool); 12] = [
     ("ID", false),
     ("ROLE", false),
@@ -32,9 +32,14 @@ const COLUMNS: [(&str, bool); 12] = [
     ("REACHABLE", false),
 ];
 
-/// Leaves out the experts' columns.
+/// Drops the columns that appear only in wide output.
 fn short<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
-    cells.into_iter().zip(COLUMNS).filter(|(_, (_, is_expert))| !is_expert).map(|(cell, _)| cell).collect()
+    cells
+        .into_iter()
+        .zip(COLUMNS)
+        .filter(|(_, (_, is_wide_only))| !is_wide_only)
+        .map(|(cell, _)| cell)
+        .collect()
 }
 
 impl Status {
@@ -46,14 +51,14 @@ impl Status {
             Format::Text => {
                 let head = COLUMNS.map(|(name, _)| name);
                 let rows = status.nodes.iter().map(row);
-                if self.wide || output::is_roomy() {
+                if self.wide || output::is_wide() {
                     output::table(&head, rows);
                 } else {
                     output::table(&short(head), rows.map(short));
                 }
-                output::line(&safety(&status));
+                output::line(&quorum_summary(&status));
                 compare::alarms(&status.nodes).iter().for_each(|alarm| output::line(alarm));
-                for line in going_on(&status).iter().chain(&warnings) {
+                for line in pending_changes(&status).iter().chain(&warnings) {
                     output::line(line);
                 }
             }
@@ -75,13 +80,13 @@ fn summary(status: &ClusterStatus, warnings: &[String]) -> Value {
     })
 }
 
-/// Membership changes in progress.
-fn going_on(status: &ClusterStatus) -> Vec<String> {
+/// Describes the membership changes in progress.
+fn pending_changes(status: &ClusterStatus) -> Vec<String> {
     let mut lines = Vec::new();
     for node in &status.nodes {
         match node.condition.as_str() {
             "joining" => {
-                lines.push(format!("node {} is joining and gets a vote when it has caught up", node.id));
+                lines.push(format!("node {} is joining and becomes a voter once it has caught up", node.id));
             }
             "leaving" if node.hindrance.is_empty() => {
                 lines.push(format!("node {} is being removed", node.id));
@@ -90,8 +95,9 @@ fn going_on(status: &ClusterStatus) -> Vec<String> {
             _ => {}
         }
     }
-    lines.extend(status.expected.iter().map(|id| format!("node {id} is expected and has not come yet")));
-    lines.extend(status.invited.iter().map(|id| format!("node {id} has a join token and has not come yet")));
+    lines.extend(status.expected.iter().map(|id| format!("node {id} is expected but has not joined yet")));
+    lines
+        .extend(status.invited.iter().map(|id| format!("node {id} has a join token but has not joined yet")));
     lines
 }
 
@@ -157,8 +163,8 @@ mod tests {
             version: "0.1.0".to_owned(),
             ..NodeStatus::default()
         };
-        let shown = as_json(&node);
-        let keys: Vec<&str> = shown.as_object().unwrap().keys().map(String::as_str).collect();
+        let json = as_json(&node);
+        let keys: Vec<&str> = json.as_object().unwrap().keys().map(String::as_str).collect();
         let mut expected = [
             "id",
             "role",
@@ -182,7 +188,7 @@ mod tests {
         let mut keys = keys;
         keys.sort_unstable();
         assert_eq!(keys, expected);
-        assert_eq!((shown["id"].as_u64(), shown["term"].as_i64()), (Some(2), Some(3)));
+        assert_eq!((json["id"].as_u64(), json["term"].as_i64()), (Some(2), Some(3)));
         assert_eq!(row(&node), ["2", "leader", "yes", "3", "40", "-", "-", "-", "0.1.0", "-", "-", "yes"]);
         assert_eq!(short(row(&node)), ["2", "leader", "yes", "-", "0.1.0", "-", "yes"]);
         let gone = NodeStatus { reachable: false, ..node };
@@ -190,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_going_on_is_said() {
+    fn pending_membership_changes_are_listed() {
         let node = |id: &str, condition: &str, hindrance: &str| NodeStatus {
             id: id.to_owned(),
             condition: condition.to_owned(),
@@ -204,7 +210,7 @@ mod tests {
             node("4", "leaving", "no majority"),
         ];
         let status = ClusterStatus { nodes, expected: vec![5], invited: vec![6], ..ClusterStatus::default() };
-        let lines = going_on(&status);
+        let lines = pending_changes(&status);
         assert_eq!(lines.len(), 5, "{lines:?}");
         assert!(lines[0].starts_with("node 2 is joining") && lines[1] == "node 3 is being removed");
         assert_eq!(lines[2], "node 4 cannot be removed yet: no majority");

@@ -6,29 +6,29 @@ use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{Client, JoinToken};
 
-use super::progress::{self, Seen, safety, status};
+use super::progress::{self, Poll, quorum_summary, status};
 use crate::command::connection::Connection;
 use crate::output::{self, Format};
 
-/// Default time in seconds for which a replacement's token is valid and waited for.
+/// Default lifetime of a replacement's join token in seconds, which is also the time to wait for the node.
 const REPLACE_SECONDS: u64 = 3600;
 
 #[derive(Args, Debug)]
 pub(crate) struct Token {
-    /// How long the token can be used, in seconds; an hour unless given
+    /// Lifetime of the join token in seconds [default: 3600]
     #[arg(long, value_name = "SECONDS")]
     lifetime: Option<u64>,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Replace {
-    /// Id of the old node
+    /// ID of the node to replace
     #[arg(value_name = "OLD")]
     old: u64,
-    /// How long the token can be used, and the change is waited for, in seconds
+    /// Lifetime of the join token in seconds, and the time to wait for the replacement
     #[arg(long, value_name = "SECONDS", default_value_t = REPLACE_SECONDS)]
     lifetime: u64,
-    /// Prints the token and does not wait for the new node
+    /// Print the join token without waiting for the new node
     #[arg(long)]
     no_wait: bool,
 }
@@ -54,11 +54,12 @@ fn show(token: &JoinToken, format: Format) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What to do with the token. The command is indented so that it stays whole and can be copied.
+/// Returns instructions for using the token. The command is indented so that it is not wrapped and can be
+/// copied.
 fn next_steps(node: u64) -> String {
     format!(
-        "The token works once, for node {node}. Make the node's certificate with the cluster's id, which is in the \
-         configuration of every node, and the name of the new machine:\n  \
+        "The token is valid once, for node {node}. Issue the node's certificate, using the cluster ID from \
+            any node's configuration and the new machine's host name:\n  \
          tessera cert node --cluster-id CLUSTER_ID --node-id {node} --host HOST --ca ca.pem --ca-key ca-key.pem --out \
          node.pem --key-out node-key.pem\n\
          Then set `id = {node}` in its configuration, and run `tessera cluster join` there."
@@ -81,32 +82,37 @@ impl Replace {
         show(&token, connection.format())?;
         if !self.no_wait && connection.format() == Format::Text {
             let limit = Duration::from_secs(self.lifetime);
-            let done = replaced(&connected.client, self.old, token.node, limit).await?;
+            let done = wait_for_replacement(&connected.client, self.old, token.node, limit).await?;
             output::line(&done);
         }
         connected.finish()
     }
 }
 
-/// Waits until the new node votes and the old one is gone.
-async fn replaced(client: &Client, old: u64, new: u64, limit: Duration) -> anyhow::Result<String> {
+/// Waits until the new node is a voter and the old one is removed.
+async fn wait_for_replacement(
+    client: &Client,
+    old: u64,
+    new: u64,
+    limit: Duration,
+) -> anyhow::Result<String> {
     let (old_id, new_id) = (old.to_string(), new.to_string());
     progress::wait(&format!("the replacement of node {old}"), limit, async || {
         let Some(status) = status(client).await? else {
-            return Ok(Seen::Still("waiting for a leader".to_owned()));
+            return Ok(Poll::Pending("waiting for a leader".to_owned()));
         };
-        let old_is_there = status.nodes.iter().any(|node| node.id == old_id);
+        let old_is_member = status.nodes.iter().any(|node| node.id == old_id);
         Ok(match status.nodes.iter().find(|node| node.id == new_id) {
-            Some(node) if node.voter && !old_is_there => {
-                Seen::Done(format!("node {new} has taken the place of node {old}; {}", safety(&status)))
+            Some(node) if node.voter && !old_is_member => {
+                Poll::Done(format!("node {new} replaced node {old}; {}", quorum_summary(&status)))
             }
-            Some(node) if node.voter => Seen::Still(format!("node {new} votes, removing node {old}")),
-            Some(node) => Seen::Still(format!(
+            Some(node) if node.voter => Poll::Pending(format!("node {new} is a voter, removing node {old}")),
+            Some(node) => Poll::Pending(format!(
                 "node {new} is catching up, {} entries behind",
                 node.lag.unwrap_or_default()
             )),
-            None if !old_is_there => Seen::Still(format!("node {old} is removed, adding node {new}")),
-            None => Seen::Still(format!("waiting for node {new} to join")),
+            None if !old_is_member => Poll::Pending(format!("node {old} removed, adding node {new}")),
+            None => Poll::Pending(format!("waiting for node {new} to join")),
         })
     })
     .await

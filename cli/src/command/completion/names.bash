@@ -1,4 +1,4 @@
-# Names that only the server knows: none without a session.
+# Complete realm, resolver and token names from the server. Requires a saved session.
 _tessera_with_names() {
     local cur=${COMP_WORDS[COMP_CWORD]} names=
     case ${COMP_WORDS[COMP_CWORD - 1]} in

@@ -1,4 +1,4 @@
-# Names that only the server knows: none without a session.
+# Complete realm, resolver and token names from the server. Requires a saved session.
 function __tessera_names
     tessera completion --names $argv[1] --begin (commandline -ct) 2>/dev/null </dev/null
 end

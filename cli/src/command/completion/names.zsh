@@ -1,4 +1,4 @@
-# Names that only the server knows: none without a session.
+# Complete realm, resolver and token names from the server. Requires a saved session.
 _tessera_names() {
     local -a names
     names=(${(f)"$(tessera completion --names $1 --begin "$PREFIX" 2>/dev/null </dev/null)"})

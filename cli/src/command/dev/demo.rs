@@ -1,17 +1,15 @@
-//! The demo of a development cluster: a realm with two users, each with a token.
+//! Demo data for a development cluster: a realm with two users, each with a token.
 
 use std::fmt::Write as _;
 use std::fs;
 
 use anyhow::Context as _;
-use serde::{Deserialize, Serialize};
 use tessera_client::{Client, InitRequest, Policy, Secret, ShowRequest, UserRef, passwd_resolver_spec};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_node::entropy;
 
-use super::ADMIN;
-use super::folder::Folder;
+use super::directory::{ADMIN, DemoSeeds, Directory};
 
 const REALM: &str = "demo";
 const RESOLVER: &str = "demo";
@@ -26,47 +24,40 @@ alice:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1001:1001:Alice Exa
 bob:$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4:1002:1002:Bob Example,,+49 151 2,+49 30 2,bob@example.com:/home/bob:/usr/sbin/nologin
 ";
 
-/// What they may do in the portal.
+/// The self-service actions that the demo users are allowed.
 const SELFSERVICE: &str = "enrollTOTP, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, enable, delete, \
                            history, fresh_factor=5m";
 
-/// The seeds of the demo tokens, in hexadecimal. They are shown on purpose: a demo has no secrets.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Demo {
-    hotp_seed: String,
-    totp_seed: String,
-}
-
-/// What is needed to show a login.
-pub(super) struct Ready {
+/// The values for an example login.
+pub(super) struct ExampleLogin {
     otp: String,
-    /// A command that shows the OTP after it.
+    /// A shell command that prints the OTP following `otp`.
     pub(super) next: String,
 }
 
-/// Creates the demo unless the folder has one, and computes the next OTP of its HOTP token.
-pub(super) async fn set_up(client: &Client, folder: &mut Folder) -> anyhow::Result<Ready> {
-    client.login(ADMIN, folder.admin_password()).await?;
-    let demo = match folder.demo() {
+/// Creates the demo data unless it exists, and computes the next OTP of the HOTP token.
+pub(super) async fn set_up(client: &Client, directory: &mut Directory) -> anyhow::Result<ExampleLogin> {
+    client.login(ADMIN, directory.admin_password()).await?;
+    let demo = match directory.demo() {
         Some(demo) => demo.clone(),
         None => {
-            let demo = enrol(client, folder).await?;
-            folder.keep_demo(demo.clone())?;
+            let demo = enroll(client, directory).await?;
+            directory.save_demo(demo.clone())?;
             demo
         }
     };
     let request = ShowRequest { serial: Some(HOTP_SERIAL.to_owned()), ..ShowRequest::default() };
     let page = client.show_tokens(&request).await?;
-    // Anyone who removed the demo token does not want to see it used.
+    // The demo token may have been removed, in which case the counter does not matter.
     let counter =
         page.rows.first().and_then(|token| u64::try_from(token.next_counter).ok()).unwrap_or_default();
-    let seed = from_hex(&demo.hotp_seed).context("dev.json holds no usable seed")?;
+    let seed = from_hex(&demo.hotp_seed).context("dev.json contains an invalid seed")?;
     let otp = Hotp::new(&seed, HashAlgorithm::Sha1, DIGITS)?.code(counter).as_str().to_owned();
-    Ok(Ready { otp, next: format!("oathtool --hotp -c {} {}", counter + 1, demo.hotp_seed) })
+    Ok(ExampleLogin { otp, next: format!("oathtool --hotp -c {} {}", counter + 1, demo.hotp_seed) })
 }
 
-async fn enrol(client: &Client, folder: &Folder) -> anyhow::Result<Demo> {
-    let users = folder.path().join("users");
+async fn enroll(client: &Client, directory: &Directory) -> anyhow::Result<DemoSeeds> {
+    let users = directory.path().join("users");
     if !users.exists() {
         fs::write(&users, USERS)?;
     }
@@ -81,8 +72,8 @@ async fn enrol(client: &Client, folder: &Folder) -> anyhow::Result<Demo> {
         ..Policy::default()
     };
     client.set_policy(&policy, false).await?;
-    client.set_config("selfservice.url", &folder.node(*folder.ids().start()).url, None).await?;
-    let demo = Demo { hotp_seed: random_seed()?, totp_seed: random_seed()? };
+    client.set_config("selfservice.url", &directory.node(*directory.ids().start()).url, None).await?;
+    let demo = DemoSeeds { hotp_seed: random_seed()?, totp_seed: random_seed()? };
     for (token_type, serial, login, seed) in
         [("hmac", HOTP_SERIAL, "alice", &demo.hotp_seed), ("totp", TOTP_SERIAL, "bob", &demo.totp_seed)]
     {
@@ -101,14 +92,14 @@ async fn enrol(client: &Client, folder: &Folder) -> anyhow::Result<Demo> {
     Ok(demo)
 }
 
-impl Ready {
-    /// Three lines to paste: a login, its replay at another node, and the token.
-    pub(super) fn curl_lines(&self, folder: &Folder) -> [String; 3] {
-        let first = folder.node(*folder.ids().start()).url;
-        let last = folder.node(*folder.ids().end()).url;
+impl ExampleLogin {
+    /// Returns three example commands: log in, replay the OTP on another node, and show the token.
+    pub(super) fn curl_lines(&self, directory: &Directory) -> [String; 3] {
+        let first = directory.node(*directory.ids().start()).url;
+        let last = directory.node(*directory.ids().end()).url;
         let otp = &self.otp;
-        let jar = quoted(&folder.path().join("cookies.txt").display().to_string());
-        let password = quoted(&format!("password={}", folder.admin_password()));
+        let jar = quoted(&directory.path().join("cookies.txt").display().to_string());
+        let password = quoted(&format!("password={}", directory.admin_password()));
         [
             format!("curl -s {first}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
             format!("curl -s {last}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
@@ -120,7 +111,7 @@ impl Ready {
     }
 }
 
-/// Quotes a text as one shell word.
+/// Quotes `text` as a single shell word.
 fn quoted(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-=+:,@%".contains(c);
     if !text.is_empty() && text.chars().all(plain) {
@@ -151,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_survive_a_shell() {
+    fn shell_words_are_quoted() {
         assert_eq!(quoted("/tmp/a-b"), "/tmp/a-b");
         assert_eq!(quoted("password=a b"), "'password=a b'");
         assert_eq!(quoted("it's"), r"'it'\''s'");

@@ -1,7 +1,7 @@
 //! The server processes of a development cluster.
 //!
-//! A child's standard input is a pipe whose other end is held here. The child stops when that end closes. The operating system
-//! closes it even if this process is killed, so no server is left behind.
+//! Each child's standard input is a pipe from this process, and the child stops when the pipe closes. The
+//! operating system closes the pipe even if this process is killed, so no server is orphaned.
 
 use std::fs::OpenOptions;
 use std::process::{ExitStatus, Stdio};
@@ -13,7 +13,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::folder::Folder;
+use super::directory::Directory;
 
 /// How long a node may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -21,30 +21,31 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 /// The running servers.
 pub(super) struct Children {
     pids: Vec<u32>,
-    deaths: mpsc::Receiver<String>,
+    exits: mpsc::Receiver<String>,
     stop: watch::Sender<bool>,
     tasks: JoinSet<()>,
 }
 
 impl Children {
     /// Starts the server of every node.
-    pub(super) fn start(folder: &Folder) -> anyhow::Result<Self> {
+    pub(super) fn start(directory: &Directory) -> anyhow::Result<Self> {
         let stop = watch::Sender::new(false);
-        let (died, deaths) = mpsc::channel(16);
-        let mut children = Self { pids: Vec::new(), deaths, stop, tasks: JoinSet::new() };
-        for id in folder.ids() {
-            let child = spawn(folder, id).with_context(|| format!("cannot start node {id}"))?;
+        let (exited, exits) = mpsc::channel(16);
+        let mut children = Self { pids: Vec::new(), exits, stop, tasks: JoinSet::new() };
+        for id in directory.ids() {
+            let child = spawn(directory, id).with_context(|| format!("cannot start node {id}"))?;
             children.pids.push(child.id().unwrap_or_default());
-            let (stopping, died) = (children.stop.subscribe(), died.clone());
-            let place = folder.node(id);
-            let (log, config) = (place.log.display().to_string(), place.config.display().to_string());
+            let (stopping, exited) = (children.stop.subscribe(), exited.clone());
+            let layout = directory.node(id);
+            let (log, config) = (layout.log.display().to_string(), layout.config.display().to_string());
             children.tasks.spawn(async move {
-                if let Some(status) = attend(child, stopping).await {
+                if let Some(status) = supervise(child, stopping).await {
                     let report = format!(
-                        "node {id} died ({status}), see {log}; `tessera server --config {config}` brings it back"
+                        "node {id} exited ({status}), see {log}; restart it with `tessera server \
+                         --config {config}`"
                     );
-                    // Nobody is listening any more if everything is stopping.
-                    let _ = died.send(report).await;
+                    // The receiver is gone during shutdown.
+                    let _ = exited.send(report).await;
                 }
             });
         }
@@ -56,58 +57,61 @@ impl Children {
         self.pids.clone()
     }
 
-    /// Waits for a node to die and reports it; `None` when none is left.
-    pub(super) async fn next_death(&mut self) -> Option<String> {
-        self.deaths.recv().await
+    /// Waits for a node to exit and returns the message to print, or `None` when no node is left.
+    pub(super) async fn next_exit(&mut self) -> Option<String> {
+        self.exits.recv().await
     }
 
-    /// The first unreported death, if any.
-    pub(super) fn death_so_far(&mut self) -> Option<String> {
-        self.deaths.try_recv().ok()
+    /// Returns the message for a node that has already exited, without waiting.
+    pub(super) fn try_next_exit(&mut self) -> Option<String> {
+        self.exits.try_recv().ok()
     }
 
-    /// Stops all nodes and waits until they are gone.
+    /// Stops all nodes and waits for them to exit.
     pub(super) async fn stop(mut self) {
         self.stop.send_replace(true);
         while self.tasks.join_next().await.is_some() {}
     }
 }
 
-/// The keys that may be the same for all nodes and that people trying things out want to change.
-const PASSED_ON: [&str; 2] = ["TESSERA_HTTP_DISABLED_CONTROLLERS", "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"];
+/// Environment variables passed on to the nodes: useful for experiments, and safe to share between nodes.
+const INHERITED_VARIABLES: [&str; 2] =
+    ["TESSERA_HTTP_DISABLED_CONTROLLERS", "TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"];
 
-fn spawn(folder: &Folder, id: u16) -> anyhow::Result<Child> {
-    let place = folder.node(id);
-    let log = OpenOptions::new().create(true).append(true).open(&place.log)?;
+fn spawn(directory: &Directory, id: u16) -> anyhow::Result<Child> {
+    let layout = directory.node(id);
+    let log = OpenOptions::new().create(true).append(true).open(&layout.log)?;
     let mut command = Command::new(std::env::current_exe()?);
     command
         .args(["server", "--stop-with-parent", "--config"])
-        .arg(&place.config)
+        .arg(&layout.config)
         .stdin(Stdio::piped())
         .stdout(log.try_clone()?)
         .stderr(log)
-        // Ctrl-C in a terminal reaches only this process, which then stops the nodes in its own way.
+        // A separate process group keeps Ctrl-C from reaching the nodes; this process stops them itself.
         .process_group(0)
         .kill_on_drop(true);
     // A variable meant for one server must not give all nodes the same address.
     for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("TESSERA_") && !PASSED_ON.iter().any(|kept| name == *kept) {
+        if name.to_string_lossy().starts_with("TESSERA_")
+            && !INHERITED_VARIABLES.iter().any(|state| name == *state)
+        {
             command.env_remove(name);
         }
     }
     Ok(command.spawn()?)
 }
 
-/// Waits until a child dies by itself, or stops it on request; then there is nothing to report.
-async fn attend(mut child: Child, mut stopping: watch::Receiver<bool>) -> Option<ExitStatus> {
-    // Waiting for a child closes its standard input, which is the signal to stop.
+/// Returns the exit status if the child exits on its own, or `None` after stopping it on request.
+async fn supervise(mut child: Child, mut stopping: watch::Receiver<bool>) -> Option<ExitStatus> {
+    // `Child::wait` would close standard input, which tells the node to stop.
     let input = child.stdin.take();
     tokio::select! {
         status = child.wait() => return status.ok(),
         _ = stopping.wait_for(|stop| *stop) => drop(input),
     }
     if timeout(STOP_TIMEOUT, child.wait()).await.is_err() {
-        // It may have just ended.
+        // The child may have exited in the meantime.
         let _ = child.kill().await;
     }
     None

@@ -1,4 +1,4 @@
-//! `tessera provider add`: creates a provider from flags, known defaults, and answers to questions about the rest.
+//! `tessera provider add`: build a provider from flags, defaults and interactive prompts.
 
 use std::path::PathBuf;
 
@@ -7,9 +7,9 @@ use clap::{Args, ValueEnum as _};
 use serde_json::{Map, Value, json};
 use tessera_client::{Client, NewProvider, ProviderType, Secret};
 
-use super::Sends;
-use crate::command::prompt::{self, given_or_asked};
-use crate::exit::Usage;
+use super::ProviderKind;
+use crate::command::prompt::{self, value_or_prompt};
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -20,102 +20,104 @@ pub(super) const EXAMPLES: &str = "Examples:
       --from otp@example.com --account ''
   tessera provider add gateway --seconds 3,10
 
-The last one changes how long a provider that exists may take and leaves the rest. With --set every setting can be given by its \
-name in the web interface.";
+The last example changes only the timeout of an existing provider. Use --set for any setting, by its API \
+name.";
 
 #[derive(Args, Debug)]
 pub(crate) struct Add {
-    /// Name of the provider: letters, digits, '_' and '-'
+    /// Provider name: letters, digits, '_' and '-'
     name: Option<String>,
-    /// What it sends
+    /// Provider type
     #[arg(long = "type", value_name = "TYPE")]
-    sends: Option<Sends>,
-    /// What it speaks, where that is not the usual: `RestSMSProvider`, `SmtpSMSProvider` …
+    sends: Option<ProviderKind>,
+    /// Provider class, such as `RestSMSProvider` or `SmtpSMSProvider` [default: the usual class for the type]
     #[arg(long, value_name = "CLASS")]
     class: Option<String>,
-    /// URL of the gateway; name of the mail server, with its port if that is not the usual
+    /// Gateway URL, or mail server host with an optional port
     #[arg(long, value_name = "SERVER")]
     server: Option<String>,
-    /// The account there; empty for none
+    /// Account name at the provider; empty for no authentication
     #[arg(long, value_name = "ACCOUNT")]
     account: Option<String>,
-    /// File with the password of that account, `-` for a line of standard input; asked for unless given
+    /// File containing the account password; `-` reads it from standard input [default: prompt]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
-    /// The sender: an address of e-mails, a number of calls and of SMS by SMPP
+    /// Sender: an address for email, a phone number for voice calls and SMPP
     #[arg(long, value_name = "SENDER")]
     from: Option<String>,
-    /// SMS: the gateway's parameter for the number
+    /// SMS: name of the gateway's phone number parameter
     #[arg(long, value_name = "NAME")]
     number_key: Option<String>,
-    /// SMS: the gateway's parameter for the text
+    /// SMS: name of the gateway's message text parameter
     #[arg(long, value_name = "NAME")]
     text_key: Option<String>,
-    /// SMS: what the gateway's answer begins with when it has taken a message; without it every answer is a success
+    /// SMS: prefix of the gateway's response on success [default: accept any response]
     #[arg(long, value_name = "TEXT")]
     success: Option<String>,
-    /// E-mails: without encryption
+    /// Email: connect without TLS
     #[arg(long)]
     plain: bool,
-    /// PEM file with the only certificate authorities to accept, instead of those each node trusts
+    /// PEM file with the CA certificates to trust instead of each node's trust store
     #[arg(long, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
-    /// How long it may take: seconds, or two numbers of them, to connect and to reply
+    /// Timeout in seconds, or connect and read timeouts separated by a comma
     #[arg(long, value_name = "SECONDS")]
     seconds: Option<String>,
-    /// A further setting by its name in the web interface, such as `MSISDN=true`; may be repeated
+    /// Additional setting by its API name, such as `MSISDN=true`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = setting)]
     set: Vec<(String, Value)>,
-    /// Use it where no policy names another one
+    /// Make this the default provider for its type
     #[arg(long)]
     default: bool,
-    /// Do not ask the provider afterwards whether it can be reached
+    /// Skip the connection test
     #[arg(long)]
     no_test: bool,
 }
 
-/// Anything that is not JSON is text.
+/// Parses `NAME=VALUE`. A value that is not valid JSON is taken as a string.
 fn setting(text: &str) -> Result<(String, Value), String> {
-    let (name, value) = text.split_once('=').ok_or("'=' is missing")?;
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
     Ok((name.trim().to_owned(), value))
 }
 
-/// What a class calls its settings.
-struct Names {
+/// The names that a provider class uses for its connection settings.
+struct SettingNames {
     server: &'static str,
     account: &'static str,
     password: &'static str,
 }
 
-const WEB: Names = Names { server: "URL", account: "USERNAME", password: "PASSWORD" };
-const MAIL: Names = Names { server: "SMTP_SERVER", account: "SMTP_USER", password: "SMTP_PASSWORD" };
-const MAIL_TO_GATEWAY: Names = Names { server: "mailserver", account: "mailuser", password: "mailpassword" };
+const HTTP: SettingNames = SettingNames { server: "URL", account: "USERNAME", password: "PASSWORD" };
+const SMTP: SettingNames =
+    SettingNames { server: "SMTP_SERVER", account: "SMTP_USER", password: "SMTP_PASSWORD" };
+const SMTP_TO_SMS: SettingNames =
+    SettingNames { server: "mailserver", account: "mailuser", password: "mailpassword" };
 
-const CENTRE: Names = Names { server: "server", account: "system_id", password: "password" };
+const SMPP: SettingNames = SettingNames { server: "server", account: "system_id", password: "password" };
 
 /// Classes that can only be tested by sending a message.
 const WITHOUT_TEST: [&str; 2] = ["DeviceSMSProvider", "FileSMSProvider"];
 
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let name = given_or_asked(self.name.clone(), "NAME", "Name of the provider", "")?;
-        let mut known = super::all(client, self.sends.map(Into::into)).await?;
-        known.retain(|(_, provider)| provider.name == name);
-        let (sends, known) = match (self.sends, known.pop()) {
-            (Some(sends), known) => (sends.into(), known.map(|(_, provider)| provider)),
-            (None, Some((sends, provider))) if known.is_empty() => (sends, Some(provider)),
-            (None, _) => (asked_type()?, None),
+        let name = value_or_prompt(self.name.clone(), "NAME", "Provider name", "")?;
+        let mut existing = super::all(client, self.sends.map(Into::into)).await?;
+        existing.retain(|(_, provider)| provider.name == name);
+        let (sends, existing) = match (self.sends, existing.pop()) {
+            (Some(sends), existing) => (sends.into(), existing.map(|(_, provider)| provider)),
+            (None, Some((sends, provider))) if existing.is_empty() => (sends, Some(provider)),
+            (None, _) => (prompt_type()?, None),
         };
-        let class = self.class.clone().or_else(|| known.as_ref().map(|known| known.class.clone()));
+        let class = self.class.clone().or_else(|| existing.as_ref().map(|existing| existing.class.clone()));
         let class = match class {
             Some(class) => class,
-            None => usual_class(sends)?,
+            None => default_class(sends)?,
         };
-        let config = known.as_ref().map_or("{}", |known| known.config.as_str());
+        let config = existing.as_ref().map_or("{}", |existing| existing.config.as_str());
         let mut settings = Settings(serde_json::from_str(config).unwrap_or_default());
-        self.fill(&mut settings, &class, known.is_some())?;
-        let timeout = self.seconds.clone().or_else(|| known.map(|known| known.timeout));
+        self.fill(&mut settings, &class, existing.is_some())?;
+        let timeout = self.seconds.clone().or_else(|| existing.map(|existing| existing.timeout));
         let provider = NewProvider {
             sends,
             name,
@@ -133,58 +135,63 @@ impl Add {
             output::line(&format!("provider {name} set"));
         }
         let tested = super::test(client, format, (sends, name), None).await;
-        tested.context("it is stored; correct it with the same command")
+        tested.context("the provider was saved; rerun the command to correct its settings")
     }
 
     fn fill(&self, settings: &mut Settings, class: &str, exists: bool) -> anyhow::Result<()> {
         let is = |name: &str| class.contains(name);
         if is("SMTPEmailProvider") {
-            self.server(settings, &MAIL, "Mail server, with its port if it is not 587")?;
-            settings.need("EMAIL_FROM", self.from.as_ref(), ("--from", "Sender of the e-mails"), "")?;
+            self.server(settings, &SMTP, "Mail server (add the port unless it is 587)")?;
+            settings.set_required("EMAIL_FROM", self.from.as_ref(), ("--from", "Sender address"), "")?;
             if !exists {
                 settings.0.insert("START_TLS".to_owned(), Value::Bool(true));
             }
-            self.login(settings, &MAIL, exists)?;
+            self.login(settings, &SMTP, exists)?;
         } else if is("SmtpSMSProvider") {
-            self.server(settings, &MAIL_TO_GATEWAY, "Mail server, with its port if it is not 25")?;
-            settings.need("mailsender", self.from.as_ref(), ("--from", "Sender of the e-mails"), "")?;
-            let question = "Address of the gateway; <phone> stands for the number";
+            self.server(settings, &SMTP_TO_SMS, "Mail server (add the port unless it is 25)")?;
+            settings.set_required("mailsender", self.from.as_ref(), ("--from", "Sender address"), "")?;
+            let question = "Gateway email address (<phone> is replaced by the number)";
             let given =
                 self.set.iter().find(|(name, _)| name == "mailto").and_then(|(_, value)| value.as_str());
-            settings.need("mailto", given.map(str::to_owned).as_ref(), ("--set mailto=…", question), "")?;
-            self.login(settings, &MAIL_TO_GATEWAY, exists)?;
+            settings.set_required(
+                "mailto",
+                given.map(str::to_owned).as_ref(),
+                ("--set mailto=…", question),
+                "",
+            )?;
+            self.login(settings, &SMTP_TO_SMS, exists)?;
         } else if is("SMPPSMSProvider") {
-            self.server(settings, &CENTRE, "SMS centre; its port, unless it is 5100, by --set port=…")?;
-            settings.may("source_addr", self.from.as_ref());
-            self.login(settings, &CENTRE, exists)?;
+            self.server(settings, &SMPP, "SMSC host (use --set port=… unless the port is 5100)")?;
+            settings.set_optional("source_addr", self.from.as_ref());
+            self.login(settings, &SMPP, exists)?;
         } else if is("CustomVoiceProvider") {
-            settings.need(
+            settings.set_required(
                 "server_url",
                 self.server.as_ref(),
-                ("--server", "URL of the voice service"),
+                ("--server", "Voice service URL"),
                 "",
             )?;
             self.twilio(settings)?;
         } else if is("DefaultPushProvider") {
-            let question = ("--server", "URL of the push service");
-            settings.need("push_url", self.server.as_ref(), question, "")?;
+            let question = ("--server", "Push service URL");
+            settings.set_required("push_url", self.server.as_ref(), question, "")?;
         } else if is("HttpSMSProvider") || is("RestSMSProvider") {
-            self.server(settings, &WEB, "URL of the gateway")?;
-            let question = ("--number-key", "The gateway's parameter for the number");
-            settings.need("SMS_PHONENUMBER_KEY", self.number_key.as_ref(), question, "phone")?;
-            let question = ("--text-key", "The gateway's parameter for the text");
-            settings.need("SMS_TEXT_KEY", self.text_key.as_ref(), question, "sms")?;
-            settings.may("RETURN_SUCCESS", self.success.as_ref());
-            if self.success.is_none() && !exists && is("HttpSMSProvider") && prompt::is_possible() {
-                let begins =
-                    prompt::ask("What its answer begins with when it takes a message; - for anything", "-")?;
-                settings.may("RETURN_SUCCESS", Some(&begins).filter(|begins| *begins != "-"));
+            self.server(settings, &HTTP, "Gateway URL")?;
+            let question = ("--number-key", "Name of the phone number parameter");
+            settings.set_required("SMS_PHONENUMBER_KEY", self.number_key.as_ref(), question, "phone")?;
+            let question = ("--text-key", "Name of the message text parameter");
+            settings.set_required("SMS_TEXT_KEY", self.text_key.as_ref(), question, "sms")?;
+            settings.set_optional("RETURN_SUCCESS", self.success.as_ref());
+            if self.success.is_none() && !exists && is("HttpSMSProvider") && prompt::is_interactive() {
+                let prefix = prompt::ask("Prefix of a successful response (- accepts any)", "-")?;
+                settings.set_optional("RETURN_SUCCESS", Some(&prefix).filter(|prefix| *prefix != "-"));
             }
             if is("RestSMSProvider") {
-                // REST providers have the timeout here, not beside the settings.
-                settings.may("TIMEOUT", self.seconds.as_ref());
+                // REST providers read the timeout from their settings, not from the provider's `timeout`
+                // field.
+                settings.set_optional("TIMEOUT", self.seconds.as_ref());
             }
-            self.login(settings, &WEB, exists)?;
+            self.login(settings, &HTTP, exists)?;
         }
         if self.plain {
             for name in ["START_TLS", "USE_SSL", "start_tls", "use_ssl"] {
@@ -200,16 +207,16 @@ impl Add {
         Ok(())
     }
 
-    fn server(&self, settings: &mut Settings, names: &Names, question: &str) -> anyhow::Result<()> {
-        settings.need(names.server, self.server.as_ref(), ("--server", question), "")
+    fn server(&self, settings: &mut Settings, names: &SettingNames, question: &str) -> anyhow::Result<()> {
+        settings.set_required(names.server, self.server.as_ref(), ("--server", question), "")
     }
 
-    /// Account and password. An existing provider keeps its own unless new ones are given.
-    fn login(&self, settings: &mut Settings, names: &Names, exists: bool) -> anyhow::Result<()> {
+    /// Sets the account and password. An existing provider keeps its credentials unless new ones are given.
+    fn login(&self, settings: &mut Settings, names: &SettingNames, exists: bool) -> anyhow::Result<()> {
         let account = match &self.account {
             Some(account) => account.clone(),
-            None if exists || !prompt::is_possible() => settings.text(names.account),
-            None => prompt::ask("Account there; - for none", "-")?,
+            None if exists || !prompt::is_interactive() => settings.text(names.account),
+            None => prompt::ask("Account name (- for none)", "-")?,
         };
         if account.is_empty() || account == "-" {
             settings.0.remove(names.account);
@@ -217,29 +224,31 @@ impl Add {
             return Ok(());
         }
         settings.0.insert(names.account.to_owned(), Value::from(account));
-        let is_known = settings.0.contains_key(names.password);
-        if let Some(secret) = self.secret(is_known)? {
+        let has_password = settings.0.contains_key(names.password);
+        if let Some(secret) = self.secret(has_password)? {
             settings.0.insert(names.password.to_owned(), Value::from(secret.expose()));
         }
         Ok(())
     }
 
-    /// The password; `None` keeps the current one.
-    fn secret(&self, is_known: bool) -> anyhow::Result<Option<Secret>> {
+    /// Reads the password. `None` keeps the current one.
+    fn secret(&self, has_password: bool) -> anyhow::Result<Option<Secret>> {
         match &self.secret_file {
             Some(path) => prompt::secret_from(path).map(Some),
-            None if is_known => Ok(None),
-            None if prompt::is_possible() => prompt::ask_secret("Password of that account").map(Some),
-            None => Err(Usage("--secret-file is missing: the password of the account".to_owned()).into()),
+            None if has_password => Ok(None),
+            None if prompt::is_interactive() => prompt::ask_secret("Account password").map(Some),
+            None => {
+                Err(UsageError("--secret-file is missing: the account needs a password".to_owned()).into())
+            }
         }
     }
 
-    /// What the voice service needs for calls through Twilio.
+    /// Fills in the Twilio settings of a voice provider.
     fn twilio(&self, settings: &mut Settings) -> anyhow::Result<()> {
-        let known = settings.0.remove("twilioConfig").and_then(|known| known.as_object().cloned());
-        let mut twilio = Settings(known.unwrap_or_default());
-        twilio.need("accountSid", self.account.as_ref(), ("--account", "Account SID at Twilio"), "")?;
-        twilio.need("callerNumber", self.from.as_ref(), ("--from", "Number that calls"), "")?;
+        let existing = settings.0.remove("twilioConfig").and_then(|existing| existing.as_object().cloned());
+        let mut twilio = Settings(existing.unwrap_or_default());
+        twilio.set_required("accountSid", self.account.as_ref(), ("--account", "Twilio account SID"), "")?;
+        twilio.set_required("callerNumber", self.from.as_ref(), ("--from", "Caller number"), "")?;
         if let Some(token) = self.secret(twilio.0.contains_key("authToken"))? {
             twilio.0.insert("authToken".to_owned(), Value::from(token.expose()));
         }
@@ -256,45 +265,45 @@ impl Settings {
         self.0.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
     }
 
-    fn may(&mut self, name: &str, given: Option<&String>) {
+    fn set_optional(&mut self, name: &str, given: Option<&String>) {
         if let Some(given) = given {
             self.0.insert(name.to_owned(), Value::from(given.as_str()));
         }
     }
 
-    /// A required setting: the given value, the current one, or the answer of the person at the terminal. Without a terminal,
-    /// the suggestion is used.
-    fn need(
+    /// Sets a required setting from the flag, the current value or a prompt, in that order. Without a
+    /// terminal, `suggestion` replaces the prompt.
+    fn set_required(
         &mut self,
         name: &str,
         given: Option<&String>,
         (flag, question): (&str, &str),
         suggestion: &str,
     ) -> anyhow::Result<()> {
-        let known = self.text(name);
+        let existing = self.text(name);
         let value = match given {
             Some(given) => given.clone(),
-            None if !known.is_empty() => known,
-            None if !suggestion.is_empty() && !prompt::is_possible() => suggestion.to_owned(),
-            None => given_or_asked(None, flag, question, suggestion)?,
+            None if !existing.is_empty() => existing,
+            None if !suggestion.is_empty() && !prompt::is_interactive() => suggestion.to_owned(),
+            None => value_or_prompt(None, flag, question, suggestion)?,
         };
         self.0.insert(name.to_owned(), Value::from(value));
         Ok(())
     }
 }
 
-fn asked_type() -> anyhow::Result<ProviderType> {
-    let answer = given_or_asked(None, "--type", "What it sends (sms, email, voice, push)", "sms")?;
-    let sends = Sends::from_str(&answer, true);
-    sends
-        .map(Into::into)
-        .map_err(|_| Usage(format!("there is no type '{answer}': sms, email, voice or push")).into())
+fn prompt_type() -> anyhow::Result<ProviderType> {
+    let answer = value_or_prompt(None, "--type", "Provider type (sms, email, voice, push)", "sms")?;
+    let sends = ProviderKind::from_str(&answer, true);
+    sends.map(Into::into).map_err(|_| {
+        UsageError(format!("unknown type '{answer}'; expected sms, email, voice or push")).into()
+    })
 }
 
-fn usual_class(sends: ProviderType) -> anyhow::Result<String> {
+fn default_class(sends: ProviderType) -> anyhow::Result<String> {
     Ok(match sends {
-        ProviderType::Sms if prompt::is_possible() => prompt::ask(
-            "What it speaks (HttpSMSProvider, RestSMSProvider, SmtpSMSProvider, SMPPSMSProvider)",
+        ProviderType::Sms if prompt::is_interactive() => prompt::ask(
+            "Provider class (HttpSMSProvider, RestSMSProvider, SmtpSMSProvider, SMPPSMSProvider)",
             "HttpSMSProvider",
         )?,
         ProviderType::Sms => "HttpSMSProvider".to_owned(),

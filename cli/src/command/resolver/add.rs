@@ -1,4 +1,4 @@
-//! `tessera resolver add`: creates a resolver from flags, and asks for missing ones.
+//! `tessera resolver add`: build a resolver from flags and interactive prompts.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -8,8 +8,8 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, Secret};
 
-use crate::command::prompt::{self, given_or_asked};
-use crate::exit::Usage;
+use crate::command::prompt::{self, value_or_prompt};
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -25,78 +25,78 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera resolver add files --type passwd --file /etc/tessera/users
   tessera resolver add files --type passwd --file users --in-cluster
 
-With --set every parameter of the web interface can be given by its name.";
+Use --set for any other parameter, by its API name.";
 
-/// Where the users are.
+/// The values of `--type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Kind {
-    /// A file in passwd format, on every node
+enum ResolverType {
+    /// A passwd-format file on every node
     Passwd,
     /// An LDAP directory such as OpenLDAP
     Ldap,
     /// Active Directory
     Ad,
-    /// A table of PostgreSQL, MySQL, MariaDB or SQLite
+    /// A PostgreSQL, MySQL, MariaDB or SQLite table
     Sql,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Add {
-    /// Name of the resolver: at least four letters, digits, '_' or '-'
+    /// Resolver name: at least four letters, digits, '_' or '-'
     name: Option<String>,
-    /// Where the users are
+    /// Resolver type
     #[arg(long = "type", value_name = "TYPE")]
-    kind: Option<Kind>,
-    /// passwd: the file, under the same name on every node
+    kind: Option<ResolverType>,
+    /// passwd: path of the file on every node
     #[arg(long, value_name = "FILE")]
     file: Option<String>,
-    /// passwd: keep the text of the file in the cluster, so that it is the same on all nodes
+    /// passwd: store the file's contents in the cluster, so that all nodes share them
     #[arg(long, requires = "file")]
     in_cluster: bool,
-    /// LDAP: the servers with commas between them, the preferred one first; SQL: the database server
+    /// LDAP: server URLs in order of preference, separated by commas; SQL: database host
     #[arg(long, value_name = "SERVER")]
     server: Option<String>,
-    /// LDAP: where in the directory the users are
+    /// LDAP: base DN for user searches
     #[arg(long, value_name = "DN")]
     base: Option<String>,
-    /// The account the nodes look users up with; empty for none
+    /// LDAP bind DN or database user; empty for none
     #[arg(long, value_name = "ACCOUNT")]
     account: Option<String>,
-    /// File with the password of that account, `-` for a line of standard input; asked for unless given
+    /// File containing the account password; `-` reads it from standard input [default: prompt]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
-    /// PEM file with the certificate authorities to accept: for LDAP instead of those each node trusts, for SQL beside them
+    /// PEM file with CA certificates; replaces each node's trust store for LDAP, and extends it for SQL
     #[arg(long, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
-    /// SQL: the kind of database
+    /// SQL: database driver
     #[arg(long, value_name = "postgresql|mysql|sqlite")]
     driver: Option<String>,
-    /// SQL: the database; for SQLite its file
+    /// SQL: database name, or the file path for SQLite
     #[arg(long, value_name = "DATABASE")]
     database: Option<String>,
-    /// SQL: the table or view
+    /// SQL: table or view that holds the users
     #[arg(long, value_name = "TABLE")]
     table: Option<String>,
-    /// A field and the attribute or column it is in, such as `email=mail`; may be repeated
+    /// Map a user field to an attribute or column, such as `email=mail`; may be repeated
     #[arg(long, value_name = "FIELD=NAME", value_parser = pair)]
     map: Vec<(String, String)>,
-    /// A further parameter by its name in the web interface, such as `SIZELIMIT=1000`; may be repeated
+    /// Additional parameter by its API name, such as `SIZELIMIT=1000`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
     set: Vec<(String, String)>,
-    /// Do not ask the user store afterwards whether it works
+    /// Skip the connection test
     #[arg(long)]
     no_test: bool,
 }
 
 fn pair(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("'=' is missing")?;
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.trim().to_owned(), value.to_owned()))
 }
 
-/// Parameters as the web interface sends them.
+/// Resolver parameters by their API names.
 type Parameters = BTreeMap<String, String>;
 
-/// What most directories need; the values are those suggested by LinOTP's web interface.
+/// Defaults that suit most directories, as suggested by LinOTP's admin UI.
 const LDAP: [(&str, &str); 7] = [
     ("LOGINNAMEATTRIBUTE", "uid"),
     ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
@@ -116,7 +116,7 @@ const ACTIVE_DIRECTORY: [(&str, &str); 7] = [
     ("EnforceTLS", "True"),
 ];
 /// Personal attributes, which have the same names in all directories.
-const PERSON: [(&str, &str); 5] = [
+const USER_ATTRIBUTES: [(&str, &str); 5] = [
     ("phone", "telephoneNumber"),
     ("mobile", "mobile"),
     ("email", "mail"),
@@ -138,16 +138,16 @@ const COLUMNS: [(&str, &str); 8] = [
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let kind = self.kind()?;
-        let name = given_or_asked(self.name.clone(), "NAME", "Name of the resolver", "")?;
+        let name = value_or_prompt(self.name.clone(), "NAME", "Resolver name", "")?;
         let exists = client.resolver(&name).await?.is_some();
         let (type_name, parameters, secret) = match kind {
-            Kind::Passwd => ("passwdresolver", self.passwd()?, None),
-            Kind::Ldap | Kind::Ad => {
+            ResolverType::Passwd => ("passwdresolver", self.passwd()?, None),
+            ResolverType::Ldap | ResolverType::Ad => {
                 let parameters = self.ldap(kind)?;
                 let secret = self.secret(&parameters, "BINDDN", exists)?;
                 ("ldapresolver", parameters, secret.map(|secret| ("BINDPW", secret)))
             }
-            Kind::Sql => {
+            ResolverType::Sql => {
                 let parameters = self.sql()?;
                 let secret = self.secret(&parameters, "User", exists)?;
                 ("sqlresolver", parameters, secret.map(|secret| ("Password", secret)))
@@ -165,23 +165,25 @@ impl Add {
         if format == Format::Text {
             output::line(&format!("resolver {name} set"));
         }
-        super::test(client, format, &name).await.context("it is stored; correct it with the same command")
+        super::test(client, format, &name)
+            .await
+            .context("the resolver was saved; rerun the command to correct its settings")
     }
 
-    fn kind(&self) -> anyhow::Result<Kind> {
+    fn kind(&self) -> anyhow::Result<ResolverType> {
         match self.kind {
             Some(kind) => Ok(kind),
             None => {
-                let answer = given_or_asked(None, "--type", "Type (passwd, ldap, ad, sql)", "ldap")?;
-                Kind::from_str(&answer, true).map_err(|_| {
-                    Usage(format!("there is no type '{answer}': passwd, ldap, ad or sql")).into()
+                let answer = value_or_prompt(None, "--type", "Type (passwd, ldap, ad, sql)", "ldap")?;
+                ResolverType::from_str(&answer, true).map_err(|_| {
+                    UsageError(format!("unknown type '{answer}'; expected passwd, ldap, ad or sql")).into()
                 })
             }
         }
     }
 
     fn passwd(&self) -> anyhow::Result<Parameters> {
-        let file = given_or_asked(self.file.clone(), "--file", "The file, on every node", "")?;
+        let file = value_or_prompt(self.file.clone(), "--file", "Path of the file on every node", "")?;
         let mut all = Parameters::new();
         if self.in_cluster {
             let text = std::fs::read_to_string(&file).with_context(|| format!("cannot read {file}"))?;
@@ -191,20 +193,20 @@ impl Add {
         Ok(self.with_set(all))
     }
 
-    fn ldap(&self, kind: Kind) -> anyhow::Result<Parameters> {
+    fn ldap(&self, kind: ResolverType) -> anyhow::Result<Parameters> {
         let (preset, login) = match kind {
-            Kind::Ad => (ACTIVE_DIRECTORY, "sAMAccountName"),
-            Kind::Passwd | Kind::Ldap | Kind::Sql => (LDAP, "uid"),
+            ResolverType::Ad => (ACTIVE_DIRECTORY, "sAMAccountName"),
+            ResolverType::Passwd | ResolverType::Ldap | ResolverType::Sql => (LDAP, "uid"),
         };
         let mut all = owned(&preset);
-        let question = "Servers, such as ldaps://dc1.example,ldaps://dc2.example";
-        all.insert("LDAPURI".to_owned(), given_or_asked(self.server.clone(), "--server", question, "")?);
-        let question = "Where the users are, such as ou=people,dc=example";
-        all.insert("LDAPBASE".to_owned(), given_or_asked(self.base.clone(), "--base", question, "")?);
-        let question = "Account that may look users up, as a DN; - for none";
-        let account = given_or_asked(self.account.clone(), "--account", question, "-")?;
+        let question = "Server URLs, such as ldaps://dc1.example,ldaps://dc2.example";
+        all.insert("LDAPURI".to_owned(), value_or_prompt(self.server.clone(), "--server", question, "")?);
+        let question = "Base DN, such as ou=people,dc=example";
+        all.insert("LDAPBASE".to_owned(), value_or_prompt(self.base.clone(), "--base", question, "")?);
+        let question = "Bind DN (- for anonymous)";
+        let account = value_or_prompt(self.account.clone(), "--account", question, "-")?;
         all.insert("BINDDN".to_owned(), if account == "-" { String::new() } else { account });
-        let mut map = owned(&PERSON);
+        let mut map = owned(&USER_ATTRIBUTES);
         map.insert("username".to_owned(), login.to_owned());
         map.extend(self.map.iter().cloned());
         all.insert("USERINFO".to_owned(), serde_json::to_string(&map)?);
@@ -213,30 +215,30 @@ impl Add {
 
     fn sql(&self) -> anyhow::Result<Parameters> {
         let set = |name: &str| self.set.iter().find(|(set, _)| set == name).map(|(_, value)| value.clone());
-        // A complete URL makes the parts unnecessary.
+        // A full connection URL makes the individual settings unnecessary.
         let has_url = set("Connect").is_some();
         let mut all = Parameters::new();
         let mut take =
             |given: &Option<String>, parameter: &str, flag: &str, question: &str, suggestion: &str| {
                 let value = match given.clone().or_else(|| set(parameter)) {
                     None if has_url && parameter != "Table" => String::new(),
-                    given => given_or_asked(given, flag, question, suggestion)?,
+                    given => value_or_prompt(given, flag, question, suggestion)?,
                 };
                 all.insert(parameter.to_owned(), value.clone());
                 anyhow::Ok(value)
             };
-        let question = "Kind of database (postgresql, mysql, sqlite)";
+        let question = "Database driver (postgresql, mysql, sqlite)";
         let driver = take(&self.driver, "Driver", "--driver", question, "postgresql")?;
-        take(&self.database, "Database", "--database", "Database, or the file of SQLite", "")?;
+        take(&self.database, "Database", "--database", "Database name, or file path for SQLite", "")?;
         if !driver.starts_with("sqlite") {
             take(&self.server, "Server", "--server", "Database server", "localhost")?;
-            take(&self.account, "User", "--account", "Account that may read the table", "")?;
+            take(&self.account, "User", "--account", "Database user", "")?;
         }
         take(&self.table, "Table", "--table", "Table or view", "users")?;
         let mut map = owned(&COLUMNS);
         map.extend(self.map.iter().cloned());
         all.insert("Map".to_owned(), serde_json::to_string(&map)?);
-        // Lists are complete, as with directories.
+        // Do not truncate user lists, as with LDAP resolvers.
         all.insert("Limit".to_owned(), "0".to_owned());
         self.with_certificate(all)
     }
@@ -255,17 +257,19 @@ impl Add {
         parameters
     }
 
-    /// The account's password. Without one, the server keeps that of an existing resolver.
+    /// Reads the account password. With `None`, the server keeps an existing resolver's password.
     fn secret(&self, parameters: &Parameters, account: &str, exists: bool) -> anyhow::Result<Option<Secret>> {
         match self.secret_file.as_deref() {
             Some(path) => prompt::secret_from(path).map(Some),
             None if parameters.get(account).is_none_or(String::is_empty) => Ok(Some(Secret::new(""))),
-            None if prompt::is_possible() => {
-                let note = if exists { "; empty to keep it" } else { "" };
-                prompt::ask_secret(&format!("Password of that account{note}")).map(Some)
+            None if prompt::is_interactive() => {
+                let note = if exists { " (empty keeps the current one)" } else { "" };
+                prompt::ask_secret(&format!("Account password{note}")).map(Some)
             }
             None if exists => Ok(None),
-            None => Err(Usage("--secret-file is missing: the password of the account".to_owned()).into()),
+            None => {
+                Err(UsageError("--secret-file is missing: the account needs a password".to_owned()).into())
+            }
         }
     }
 }

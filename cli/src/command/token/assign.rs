@@ -1,4 +1,4 @@
-//! `tessera token assign`: assigns a token to its owner, or all tokens in a list.
+//! `tessera token assign`: assign one token, or all tokens listed in a CSV file.
 
 use std::path::{Path, PathBuf};
 
@@ -11,34 +11,33 @@ use tessera_core::secret::SecretText;
 use tessera_core::text_file::decoded;
 use zeroize::Zeroizing;
 
-use super::many;
+use super::batch;
 use crate::output::{self, Format};
 
-/// Shown by `--help`.
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token assign OATH0001 alice --realm demo
   tessera token assign --file owners.csv --realm demo
 
-Each line of the file has a serial number and a login, and may have a PIN: OATH0001,alice,1234.";
+Each line of the file holds a serial number, a login and an optional PIN: OATH0001,alice,1234.";
 
 #[derive(Args, Debug)]
 pub(crate) struct Assign {
     /// Serial number
     #[arg(required_unless_present = "file", requires = "to")]
     serial: Option<String>,
-    /// The new owner's login
+    /// New owner's login
     #[arg(value_name = "OWNER")]
     to: Option<String>,
-    /// A CSV file of serial numbers, logins and PINs instead
+    /// Read serial numbers, logins and PINs from this CSV file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["serial", "pin"])]
     file: Option<PathBuf>,
-    /// How the text of the file was saved, if not in Unicode: `windows-1252` is the ANSI of Windows
+    /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
     #[arg(long, value_name = "ENCODING", requires = "file")]
     encoding: Option<String>,
-    /// The new owner's realm; the default realm unless given
+    /// New owner's realm [default: the default realm]
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
-    /// Sets the PIN too
+    /// Also set this PIN
     #[arg(long)]
     pin: Option<String>,
 }
@@ -53,11 +52,11 @@ impl Assign {
                 let (client, user) = (client.clone(), user(&row.login));
                 async move {
                     let pin = row.pin.as_ref().map(SecretText::expose);
-                    many::persist(|_| client.assign_token(&row.serial, &user, pin)).await
+                    batch::with_retries(|_| client.assign_token(&row.serial, &user, pin)).await
                 }
             };
-            let failed = many::each(rows, |row| row.serial.clone(), assigned).await;
-            return many::report(format, "assigned", total, &failed);
+            let failed = batch::each(rows, |row| row.serial.clone(), assigned).await;
+            return batch::report(format, "assigned", total, &failed);
         }
         let (serial, to) =
             (self.serial.as_deref().unwrap_or_default(), self.to.as_deref().unwrap_or_default());
@@ -72,7 +71,7 @@ impl Assign {
 
 fn read(path: &Path, encoding: &str) -> anyhow::Result<Vec<Assignment>> {
     let content = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
-    let problem = || format!("{} cannot be used", path.display());
+    let problem = || format!("cannot parse {}", path.display());
     let text = Zeroizing::new(decoded(content, encoding).with_context(problem)?);
     parse(&text).with_context(problem)
 }

@@ -5,17 +5,15 @@ use serde_json::json;
 use tessera_client::{Client, TokenSelector};
 
 use super::OwnerOptions;
-use super::mass::tell;
-use crate::command::moment::Moment;
-use crate::exit::Usage;
+use super::batch::print_changed;
+use crate::command::timestamp::Timestamp;
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// Shown by `--help`.
 pub(super) const SET_EXAMPLES: &str = "Examples:
   tessera token set OATH0001 --description 'spare key' --fail-limit 5
   tessera token set --owner alice --realm demo --window 20";
 
-/// Shown by `--help`.
 pub(super) const LIMIT_EXAMPLES: &str = "Examples:
   tessera token limit OATH0001 --until '2026-12-31 23:59'
   tessera token limit OATH0001 OATH0002 --successes 5
@@ -25,7 +23,7 @@ Times are in UTC.";
 
 #[derive(Args, Debug)]
 pub(crate) struct Set {
-    /// Serial number; with `*` every token like it
+    /// Serial number; `*` is a wildcard
     #[arg(required_unless_present = "owner", conflicts_with = "owner")]
     serial: Option<String>,
     #[command(flatten)]
@@ -33,28 +31,28 @@ pub(crate) struct Set {
     /// Description
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
-    /// Failures after which the token is locked
+    /// Number of failed logins that locks the token
     #[arg(long, value_name = "NUMBER")]
     fail_limit: Option<u32>,
-    /// OTPs a login may look ahead
+    /// Look-ahead window for logins, in OTPs
     #[arg(long, value_name = "NUMBER")]
     window: Option<u32>,
-    /// OTPs a resynchronisation may look ahead
+    /// Look-ahead window for resynchronisation, in OTPs
     #[arg(long, value_name = "NUMBER")]
     sync_window: Option<u32>,
-    /// Digits of the OTP
+    /// OTP length
     #[arg(long, value_name = "NUMBER")]
     digits: Option<u32>,
-    /// Hash: sha1, sha256 or sha512
+    /// Hash algorithm: sha1, sha256 or sha512
     #[arg(long, value_name = "HASH")]
     hashlib: Option<String>,
-    /// totp: seconds of a time step
+    /// totp: time step in seconds
     #[arg(long, value_name = "SECONDS")]
     time_step: Option<u32>,
-    /// totp: seconds the device is ahead
+    /// totp: seconds by which the device's clock is ahead
     #[arg(long, value_name = "SECONDS", allow_negative_numbers = true)]
     time_shift: Option<i64>,
-    /// Telephone number
+    /// Phone number
     #[arg(long, value_name = "NUMBER")]
     phone: Option<String>,
 }
@@ -77,12 +75,12 @@ impl Set {
         let settings: Vec<(&str, &str)> =
             all.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
         if settings.is_empty() {
-            return Err(Usage("nothing to set: give at least one property".to_owned()).into());
+            return Err(UsageError("nothing to set: specify at least one property".to_owned()).into());
         }
         let changed = client.set_tokens(&selector, &settings).await?;
         let tokens = changed.values().copied().max().unwrap_or(0);
         anyhow::ensure!(tokens > 0, "no token changed");
-        tell(format, "changed", u64::try_from(tokens)?)
+        print_changed(format, "changed", u64::try_from(tokens)?)
     }
 }
 
@@ -91,16 +89,16 @@ pub(crate) struct Limit {
     /// Serial numbers
     #[arg(required = true, value_name = "SERIAL")]
     serials: Vec<String>,
-    /// The first day or minute the tokens are good, as 2026-12-01 or '2026-12-01 08:00', or `unlimited`
+    /// Start of the validity period, such as 2026-12-01 or '2026-12-01 08:00', or `unlimited`
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
-    /// The last day or minute they are good, or `unlimited`
+    /// Last day or minute of the validity period, or `unlimited`
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// Logins, right and wrong ones, or `unlimited`
+    /// Maximum number of login attempts, or `unlimited`
     #[arg(long, value_name = "NUMBER")]
     logins: Option<String>,
-    /// Successful logins, or `unlimited`
+    /// Maximum number of successful logins, or `unlimited`
     #[arg(long, value_name = "NUMBER")]
     successes: Option<String>,
 }
@@ -109,44 +107,49 @@ impl Limit {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let time = |text: Option<String>, limit| text.map(|text| seconds(&text, limit)).transpose();
         let all = [
-            ("validityPeriodStart", time(self.from, Moment::seconds)?),
-            ("validityPeriodEnd", time(self.until, Moment::last_minute)?),
+            ("validityPeriodStart", time(self.from, Timestamp::seconds)?),
+            ("validityPeriodEnd", time(self.until, Timestamp::last_minute)?),
             ("countAuthMax", self.logins),
             ("countAuthSuccessMax", self.successes),
         ];
         let limits: Vec<(&str, &str)> =
             all.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
         if limits.is_empty() {
-            return Err(
-                Usage("nothing to limit: give --from, --until, --logins or --successes".to_owned()).into()
-            );
+            return Err(UsageError(
+                "nothing to limit: pass --from, --until, --logins or --successes".to_owned(),
+            )
+            .into());
         }
         let serials: Vec<&str> = self.serials.iter().map(String::as_str).collect();
-        // The server ignores tokens that do not exist, but a person wants to know about a typo.
+        // The server ignores unknown serials, which would hide a typo.
         for serial in &serials {
             let page = client.show_tokens(&super::list::by_serial(serial)).await?;
             anyhow::ensure!(!page.rows.is_empty(), "there is no token {serial}");
         }
         client.limit_tokens(&serials, &limits).await?;
-        output::result(format, &format!("{} limited", serials.join(", ")), &json!({ "serials": serials }))
+        output::result(
+            format,
+            &format!("limits set for {}", serials.join(", ")),
+            &json!({ "serials": serials }),
+        )
     }
 }
 
-/// A limit in seconds since 1970, as the server wants it; `unlimited` stays.
-fn seconds(text: &str, limit: fn(&Moment) -> u64) -> Result<String, Usage> {
+/// Converts a time limit into the Unix timestamp that the server expects. `unlimited` is passed through.
+fn seconds(text: &str, limit: fn(&Timestamp) -> u64) -> Result<String, UsageError> {
     if text == "unlimited" {
         return Ok(text.to_owned());
     }
-    let moment =
-        Moment::parse(text).map_err(|Usage(text)| Usage(format!("{text}, nor the word unlimited")))?;
-    Ok(limit(&moment).to_string())
+    let timestamp =
+        Timestamp::parse(text).map_err(|UsageError(text)| UsageError(format!("{text}, or 'unlimited'")))?;
+    Ok(limit(&timestamp).to_string())
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct SetRealms {
     /// Serial number
     serial: String,
-    /// The realms, which replace those it is in; none takes it out of all
+    /// New realms, replacing the current ones; omit to remove the token from all realms
     #[arg(value_name = "REALM", value_delimiter = ',')]
     realms: Vec<String>,
 }
@@ -154,8 +157,8 @@ pub(crate) struct SetRealms {
 impl SetRealms {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let realms: Vec<&str> = self.realms.iter().map(String::as_str).collect();
-        // The server ignores realms that do not exist: a typo would remove the token from all others. Administrators who may
-        // change tokens may lack the right to see the realms.
+        // The server ignores unknown realms, so a typo would remove the token from all its realms. The check
+        // is skipped for administrators who may not list realms.
         if let Ok(known) = client.list_realms().await {
             for realm in &realms {
                 let name = realm.trim().to_lowercase();
@@ -163,48 +166,48 @@ impl SetRealms {
             }
         }
         client.set_token_realms(&self.serial, &realms).await?;
-        let place = if realms.is_empty() { "no realm".to_owned() } else { realms.join(", ") };
+        let realm_list = if realms.is_empty() { "no realm".to_owned() } else { realms.join(", ") };
         let value = json!({ "serial": self.serial, "realms": realms });
-        output::result(format, &format!("{} is in {place} now", self.serial), &value)
+        output::result(format, &format!("{} is now in {realm_list}", self.serial), &value)
     }
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct FromTo {
-    /// The token that has it
+    /// Serial number of the source token
     from: String,
-    /// The token that gets it
+    /// Serial number of the target token
     to: String,
 }
 
 impl FromTo {
     pub(super) async fn copy_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
         client.copy_token_pin(&self.from, &self.to).await?;
-        self.tell(format, "PIN")
+        self.print_copied(format, "PIN")
     }
 
     pub(super) async fn copy_owner(self, client: &Client, format: Format) -> anyhow::Result<()> {
         client.copy_token_owner(&self.from, &self.to).await?;
-        self.tell(format, "owner")
+        self.print_copied(format, "owner")
     }
 
-    fn tell(&self, format: Format, what: &str) -> anyhow::Result<()> {
-        let text = format!("{} has the {what} of {} now", self.to, self.from);
+    fn print_copied(&self, format: Format, what: &str) -> anyhow::Result<()> {
+        let text = format!("{} now has the {what} of {}", self.to, self.from);
         output::result(format, &text, &json!({ "from": self.from, "to": self.to }))
     }
 }
 
-/// What is said about one token.
+/// The arguments of `set-pin` and `set-device-pin`.
 #[derive(Args, Debug)]
 pub(crate) struct SetPin {
     /// Serial number
     serial: String,
-    /// The new PIN
+    /// New PIN
     pin: String,
 }
 
 impl SetPin {
-    /// The PIN typed before the OTP.
+    /// Sets the PIN that is entered before the OTP.
     pub(super) async fn otp_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let changed = client.set_tokens(&TokenSelector::serial(&self.serial), &[("pin", &self.pin)]).await?;
         anyhow::ensure!(
@@ -215,7 +218,7 @@ impl SetPin {
         output::result(format, &format!("PIN of {} set", self.serial), &json!({ "serial": self.serial }))
     }
 
-    /// The PIN typed into the device.
+    /// Sets the PIN that is entered on the device.
     pub(super) async fn device_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
         client.set_user_pin(&self.serial, &self.pin).await?;
         output::result(
@@ -234,11 +237,11 @@ mod tests {
     fn times_are_sent_as_seconds() {
         // date -u -d '2026-12-01 23:59' +%s
         for text in ["2026-12-01 23:59", "2026-12-01T23:59", "2026-12-01"] {
-            assert_eq!(seconds(text, Moment::last_minute).unwrap(), "1796169540");
+            assert_eq!(seconds(text, Timestamp::last_minute).unwrap(), "1796169540");
         }
-        assert_eq!(seconds("unlimited", Moment::seconds).unwrap(), "unlimited");
+        assert_eq!(seconds("unlimited", Timestamp::seconds).unwrap(), "unlimited");
         for text in ["2026-13-01 10:00", "never", ""] {
-            assert!(seconds(text, Moment::seconds).is_err(), "{text}");
+            assert!(seconds(text, Timestamp::seconds).is_err(), "{text}");
         }
     }
 }

@@ -13,9 +13,9 @@ use crate::command::realm;
 use crate::output::{self, Format};
 
 /// Tokens per request.
-const PAGE: u64 = 5000;
+const PAGE_SIZE: u64 = 5000;
 
-const HEAD: [&str; 16] = [
+const HEADER: [&str; 16] = [
     "serial",
     "type",
     "owner",
@@ -36,19 +36,19 @@ const HEAD: [&str; 16] = [
 
 #[derive(Args, Debug)]
 pub(crate) struct Export {
-    /// The file; standard output unless given. A file that is there already is not overwritten
+    /// Output file; must not exist [default: standard output]
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Only tokens in this realm
+    /// Filter by realm
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
-    /// Only tokens of this owner
+    /// Filter by owner
     #[arg(long, value_name = "LOGIN")]
     owner: Option<String>,
-    /// Only serial numbers like this; `*` is a wild card
+    /// Filter by serial number; `*` is a wildcard
     #[arg(long, value_name = "PATTERN")]
     serial: Option<String>,
-    /// Attributes of the owners to add as columns, for example email,phone
+    /// Owner attributes to add as columns, such as email,phone
     #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
     user_fields: Vec<String>,
 }
@@ -68,7 +68,7 @@ impl Export {
                 Ok(())
             }
         };
-        let head: Vec<String> = HEAD.iter().map(|name| (*name).to_owned()).collect();
+        let head: Vec<String> = HEADER.iter().map(|name| (*name).to_owned()).collect();
         put(&line(&[head, self.user_fields.clone()].concat()))?;
         let (mut page, mut is_empty) = (1, true);
         loop {
@@ -78,7 +78,7 @@ impl Export {
                 realm: self.realm.clone(),
                 sort_by: Some("TokenSerialnumber".to_owned()),
                 page: Some(page),
-                page_size: Some(PAGE),
+                page_size: Some(PAGE_SIZE),
                 user_fields: self.user_fields.clone(),
                 ..ShowRequest::default()
             };
@@ -88,11 +88,11 @@ impl Export {
                 let of_owner = self.user_fields.iter().map(|field| attribute(token, field));
                 put(&line(&cells(token).into_iter().chain(of_owner).collect::<Vec<_>>()))?;
             }
-            if output::is_watched() && self.output.is_some() && found.pages > 1 {
+            if output::stderr_is_terminal() && self.output.is_some() && found.pages > 1 {
                 output::progress(&format!("page {page} of {}", found.pages));
             }
             if found.pages <= i64::try_from(page).unwrap_or(i64::MAX) {
-                if output::is_watched() && self.output.is_some() {
+                if output::stderr_is_terminal() && self.output.is_some() {
                     output::progress("");
                 }
                 break;
@@ -100,14 +100,15 @@ impl Export {
             page += 1;
         }
         match &self.realm {
-            // CSV is for programs, like JSON.
-            Some(name) if is_empty => realm::must_exist(client, Format::Json, name).await,
+            // CSV is read by programs, so a missing realm is only a note, as with JSON.
+            Some(name) if is_empty => realm::ensure_exists(client, Format::Json, name).await,
             _ => Ok(()),
         }
     }
 }
 
-/// An attribute of the owner; some are included in every list.
+/// Returns an attribute of the token's owner. `username` and `description` have their own fields in every
+/// row.
 fn attribute(token: &TokenRow, field: &str) -> String {
     let name = format!("User.{field}");
     match (field, token.extra.get(&name)) {
@@ -140,7 +141,7 @@ fn cells(token: &TokenRow) -> [String; 16] {
     ]
 }
 
-/// JSON text on one line.
+/// Reformats JSON onto one line. Other text is returned unchanged.
 fn compact(text: &str) -> String {
     match serde_json::from_str::<serde_json::Value>(text) {
         Ok(value) => value.to_string(),
@@ -148,7 +149,7 @@ fn compact(text: &str) -> String {
     }
 }
 
-/// A line of CSV; cells are quoted where necessary, and none is a formula for a spreadsheet.
+/// Formats a CSV line, quoting cells where necessary and escaping spreadsheet formulas.
 pub(super) fn line(cells: &[String]) -> String {
     let quoted = cells.iter().map(|cell| harmless(cell)).map(|cell| {
         if cell.contains(['"', ',', '\n', '\r']) {
@@ -176,13 +177,13 @@ mod tests {
     }
 
     #[test]
-    fn information_is_on_one_line() {
+    fn token_info_is_on_one_line() {
         let token = TokenRow {
             serial: "A".to_owned(),
             info: serde_json::Value::String("{\n\"hashlib\": \"sha1\"\n}".to_owned()),
             ..TokenRow::default()
         };
         assert_eq!(cells(&token)[14], "{\"hashlib\":\"sha1\"}");
-        assert_eq!(cells(&token).len(), HEAD.len());
+        assert_eq!(cells(&token).len(), HEADER.len());
     }
 }

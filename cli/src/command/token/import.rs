@@ -14,7 +14,6 @@ use super::export::line;
 use crate::command::prompt;
 use crate::output::{self, Format};
 
-/// Shown by `--help`.
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token import tokens.csv --format oathcsv --realm demo --dry-run
   tessera token import tokens.csv --format oathcsv --realm demo \\
@@ -23,97 +22,96 @@ pub(super) const EXAMPLES: &str = "Examples:
     --preshared-key 12345678901234567890123456789012
   tessera token import keys.xml --format pskc --file-password -
 
-A repeated import leaves tokens that are there already with the same seed as they are, so an import that was \
-interrupted is repeated as it was.";
+Existing tokens with the same seed are left unchanged, so you can safely rerun an interrupted import.";
 
-/// How often an interrupted import is restarted.
+/// Maximum number of attempts for an interrupted import.
 const ATTEMPTS: usize = 5;
-/// Failed rows shown on the terminal; the report has all of them.
-const SHOWN_MAX: usize = 50;
+/// Maximum number of failed rows to print; `--report` includes all of them.
+const LISTED_MAX: usize = 50;
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum FileFormat {
     #[value(name = "aladdin-xml", alias = "safenet", help = "SafeNet and Aladdin XML")]
     SafeNet,
-    /// serial, key, type, digits or suite, time step, hash
+    /// CSV: serial, key, type, digits or suite, time step, hash
     #[value(name = "oathcsv", alias = "oath-csv")]
     OathCsv,
-    /// Both CSV dialects of Yubico's tools
+    /// Either CSV dialect of Yubico's tools
     #[value(name = "yubikeycsv", alias = "yubikey-csv")]
     YubikeyCsv,
     /// Feitian XML
     Feitian,
     /// PSKC, RFC 6030
     Pskc,
-    /// Day passwords: serial, blank, secret
+    /// Day passwords: serial and secret, separated by a space
     Dpw,
     #[value(name = "dat", alias = "etoken", help = "eToken and SafeWord DAT")]
     Dat,
 }
 
-/// How the users of a file are to be taken.
+/// How to interpret the user names in a token file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Owners {
-    /// By their logins
+enum OwnerFormat {
+    /// Use the names as logins
     AsWritten,
-    /// By addresses, whose domain is no part of the login
+    /// Strip the domain from email-style names
     WithoutDomain,
-    /// Not at all: the tokens come without owners
+    /// Import the tokens unassigned
     Ignored,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Import {
-    /// The token file
+    /// Token file
     file: PathBuf,
-    /// Its format
+    /// File format
     #[arg(long, value_name = "FORMAT")]
     format: FileFormat,
-    /// The realm the tokens come into; none unless given
+    /// Realm to import the tokens into [default: none]
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
-    /// Tells what would happen and changes nothing
+    /// Show what would change without importing
     #[arg(long)]
     dry_run: bool,
-    /// Imports nothing if one row cannot be imported
+    /// Import nothing if any row fails
     #[arg(long)]
     strict: bool,
-    /// Imports the tokens disabled
+    /// Import the tokens as disabled
     #[arg(long)]
     disabled: bool,
-    /// Writes what became of every row to this file, as CSV
+    /// Write the result for each row to this CSV file
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// How the file names users; they get their tokens with the PINs of the file
-    #[arg(long, value_enum, value_name = "HOW", default_value_t = Owners::AsWritten)]
-    owners: Owners,
-    /// How the text was saved, if not in Unicode: `windows-1252` is the ANSI of Windows
+    /// How to interpret user names in the file; tokens are assigned to these users with the file's PINs
+    #[arg(long, value_enum, value_name = "HOW", default_value_t = OwnerFormat::AsWritten)]
+    owners: OwnerFormat,
+    /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
     #[arg(long, value_name = "ENCODING")]
     encoding: Option<String>,
-    /// pskc: the pre-shared key, hexadecimal digits; `-` reads it from standard input
+    /// pskc: pre-shared key in hexadecimal; `-` reads it from standard input
     #[arg(long, value_name = "KEY", conflicts_with = "file_password")]
     preshared_key: Option<String>,
-    /// pskc: the password of the file; `-` reads it from standard input
+    /// pskc: file password; `-` reads it from standard input
     #[arg(long, value_name = "PASSWORD")]
     file_password: Option<String>,
-    /// pskc: skips serial numbers that are not four letters or digits and eight hexadecimal digits
+    /// pskc: skip serial numbers that are not four letters or digits followed by eight hexadecimal digits
     #[arg(long)]
     check_serials: bool,
-    /// aladdin-xml: the hash of all tokens; by the length of the seed unless given
+    /// aladdin-xml: hash algorithm for all tokens [default: inferred from the seed length]
     #[arg(long, value_name = "HASH")]
     hashlib: Option<String>,
-    /// dat: the day from which the devices count, for example 2000-01-01
+    /// dat: date from which the devices count time, such as 2000-01-01
     #[arg(long, value_name = "DATE")]
     start_date: Option<String>,
 }
 
-/// What is known about the import so far.
+/// The results received from the server so far.
 #[derive(Default)]
 struct Progress {
     total: u64,
     done: u64,
     rows: Vec<ImportRow>,
-    /// The first tokens as the server understood them, in a dry run.
+    /// In a dry run, the first tokens as the server parsed them.
     first: Vec<PreviewedToken>,
     stopped: Option<String>,
 }
@@ -134,7 +132,7 @@ impl Progress {
             }
             ImportLine::First(first) => self.first = first,
             ImportLine::Done { error } => self.stopped = error,
-            // The client may learn lines that this program does not know.
+            // `ImportLine` is non-exhaustive; ignore unknown variants.
             _ => {}
         }
     }
@@ -143,34 +141,34 @@ impl Progress {
         self.rows.iter().filter(|row| row.outcome == outcome).count()
     }
 
-    /// Whether the whole file was imported.
-    fn verdict(&self) -> anyhow::Result<()> {
+    /// Returns an error unless the whole file was imported.
+    fn ensure_complete(&self) -> anyhow::Result<()> {
         if let Some(reason) = &self.stopped {
-            anyhow::ensure!(!is_passing(reason), "the import stopped early: {reason}; repeat it");
-            anyhow::bail!("the import was refused: {reason}");
+            anyhow::ensure!(!is_transient(reason), "the import stopped early: {reason}; run it again");
+            anyhow::bail!("the import was rejected: {reason}");
         }
         let (failed, skipped) = (self.count("failed"), self.count("skipped"));
         anyhow::ensure!(failed == 0, "{failed} rows were not imported");
-        anyhow::ensure!(skipped == 0 || skipped < self.rows.len(), "no row of the file is a token");
+        anyhow::ensure!(skipped == 0 || skipped < self.rows.len(), "the file contains no importable tokens");
         Ok(())
     }
 }
 
-/// Whether an import that a node aborted may succeed later or on another node. The report has only the text; as a whole reply
-/// it would be a 503.
-fn is_passing(reason: &str) -> bool {
+/// Returns true if an aborted import may succeed later or on another node. The streamed report carries only
+/// the error text; as a complete response, these errors would be a 503.
+fn is_transient(reason: &str) -> bool {
     let passing = [RunError::Unavailable, RunError::OutcomeUnknown, RunError::Busy];
     passing.iter().any(|problem| problem.to_string() == reason)
 }
 
-/// Reads a file, within the size that a node accepts.
+/// Reads the file, failing early if it exceeds the server's size limit.
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     const MIB: u64 = 1024 * 1024;
     let problem = || format!("cannot read {}", path.display());
     let length = std::fs::metadata(path).with_context(problem)?.len();
     anyhow::ensure!(
         length <= FILE_BYTES_MAX as u64,
-        "{} has {} MiB, and no node takes more than {}: divide it",
+        "{} is {} MiB, but the limit is {} MiB; split the file",
         path.display(),
         length.div_ceil(MIB),
         FILE_BYTES_MAX as u64 / MIB
@@ -190,13 +188,13 @@ impl Import {
             write_report(path, &progress.rows)?;
         }
         self.show(&progress, format)?;
-        progress.verdict()
+        progress.ensure_complete()
     }
 
     /// The key or password for a PSKC file.
     fn secret(&self) -> anyhow::Result<Option<String>> {
         match self.preshared_key.as_deref().or(self.file_password.as_deref()) {
-            Some("-") => Ok(Some(prompt::typed_secret("Key or password of the file")?.expose().to_owned())),
+            Some("-") => Ok(Some(prompt::secret_from_stdin("File key or password")?.expose().to_owned())),
             given => Ok(given.map(str::to_owned)),
         }
     }
@@ -232,7 +230,7 @@ impl Import {
 
     fn show(&self, progress: &Progress, format: Format) -> anyhow::Result<()> {
         if progress.rows.is_empty() && progress.stopped.is_none() {
-            output::note("The file has no tokens.");
+            output::note("The file contains no tokens.");
         }
         let outcomes = ["created", "replaced", "unchanged", "failed", "skipped"];
         let counts = outcomes.map(|outcome| (outcome, progress.count(outcome)));
@@ -250,20 +248,20 @@ impl Import {
         if !progress.first.is_empty() {
             let names = progress.first.iter().any(|token| !token.user.is_empty() || token.has_pin);
             let head = &["LINE", "SERIAL", "TYPE", "OTP", "USER", "PIN"];
-            let shown = if names { head.len() } else { 4 };
+            let columns = if names { head.len() } else { 4 };
             let rows =
-                progress.first.iter().map(|token| token_cells(token).into_iter().take(shown).collect());
-            output::table(head.get(..shown).unwrap_or(head), rows);
+                progress.first.iter().map(|token| token_cells(token).into_iter().take(columns).collect());
+            output::table(head.get(..columns).unwrap_or(head), rows);
             output::line("");
         }
-        let troubled = || progress.rows.iter().filter(|row| !row.reason.is_empty());
-        for ImportRow { line, serial, outcome, reason } in troubled().take(SHOWN_MAX) {
+        let with_reason = || progress.rows.iter().filter(|row| !row.reason.is_empty());
+        for ImportRow { line, serial, outcome, reason } in with_reason().take(LISTED_MAX) {
             let serial = if serial.is_empty() { String::new() } else { format!(" {serial}") };
             output::line(&format!("line {line}{serial}: {outcome}: {reason}"));
         }
-        let hidden = troubled().count().saturating_sub(SHOWN_MAX);
+        let hidden = with_reason().count().saturating_sub(LISTED_MAX);
         if hidden > 0 {
-            output::line(&format!("and {hidden} more; --report FILE writes all of them"));
+            output::line(&format!("and {hidden} more; use --report FILE to get all of them"));
         }
         let counted: Vec<String> =
             counts.iter().map(|(outcome, count)| format!("{count} {outcome}")).collect();
@@ -273,7 +271,8 @@ impl Import {
     }
 }
 
-/// Sends the file, again if the connection or the node fails halfway, which creates no duplicates. A refusal is final.
+/// Uploads the file, retrying if the connection or node fails midway; a retry creates no duplicates. A
+/// rejection is not retried.
 async fn send(
     client: &Client,
     parameters: &[(&'static str, String)],
@@ -282,23 +281,23 @@ async fn send(
 ) -> anyhow::Result<Progress> {
     let parameters: Vec<(&str, &str)> =
         parameters.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    let watched = output::is_watched();
+    let show_progress = output::stderr_is_terminal();
     let mut attempt = 1;
     loop {
         let mut progress = Progress::default();
         let mut take = |line| {
             progress.take(line);
-            if watched {
+            if show_progress {
                 output::progress(&output::bar(progress.done, progress.total));
             }
         };
         let end = client.import_tokens(&parameters, name, content, &mut take).await;
-        if watched {
+        if show_progress {
             output::note("");
         }
         let problem = match end {
             Ok(()) => match &progress.stopped {
-                Some(reason) if is_passing(reason) && attempt < ATTEMPTS => reason.clone(),
+                Some(reason) if is_transient(reason) && attempt < ATTEMPTS => reason.clone(),
                 _ => return Ok(progress),
             },
             Err(
@@ -309,13 +308,13 @@ async fn send(
             ) if attempt < ATTEMPTS => error.to_string(),
             Err(error) => return Err(error.into()),
         };
-        output::note(&format!("the import broke off ({problem}) and is begun again"));
+        output::note(&format!("import interrupted ({problem}), retrying"));
         attempt += 1;
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     }
 }
 
-/// A token as shown by a dry run.
+/// Returns the table cells for a token in a dry run.
 fn token_cells(token: &PreviewedToken) -> Vec<String> {
     let PreviewedToken { line, serial, token_type, digits, hash, time_step, suite, counter, user, .. } =
         token;
@@ -374,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn progress_counts_what_was_tried() {
+    fn progress_counts_processed_rows() {
         let mut progress = Progress::default();
         progress.take(ImportLine::Read { total: 4, skipped: vec![row(1, "")], failed: vec![row(2, "")] });
         progress.take(ImportLine::Rows(vec![row(3, "created"), row(4, "failed")]));
@@ -385,30 +384,32 @@ mod tests {
 
     #[test]
     fn an_import_that_imported_nothing_has_failed() {
-        let verdict = |outcomes: &[&str], stopped: Option<&str>| {
+        let ensure_complete = |outcomes: &[&str], stopped: Option<&str>| {
             let rows = outcomes.iter().map(|outcome| row(1, outcome)).collect();
             let progress = Progress { rows, stopped: stopped.map(str::to_owned), ..Progress::default() };
-            progress.verdict().map_err(|problem| problem.to_string())
+            progress.ensure_complete().map_err(|problem| problem.to_string())
         };
-        assert_eq!(verdict(&["created", "skipped"], None), Ok(()));
-        assert_eq!(verdict(&["unchanged"], None), Ok(()));
-        assert_eq!(verdict(&["skipped", "skipped"], None).unwrap_err(), "no row of the file is a token");
-        assert_eq!(verdict(&["created", "failed"], None).unwrap_err(), "1 rows were not imported");
-        let refused = verdict(&[], Some("there is no realm nosuch")).unwrap_err();
-        assert_eq!(refused, "the import was refused: there is no realm nosuch");
-        assert!(verdict(&[], Some("the cluster is not available")).unwrap_err().ends_with("repeat it"));
+        assert_eq!(ensure_complete(&["created", "skipped"], None), Ok(()));
+        assert_eq!(ensure_complete(&["unchanged"], None), Ok(()));
+        assert_eq!(
+            ensure_complete(&["skipped", "skipped"], None).unwrap_err(),
+            "the file contains no importable tokens"
+        );
+        assert_eq!(ensure_complete(&["created", "failed"], None).unwrap_err(), "1 rows were not imported");
+        let refused = ensure_complete(&[], Some("there is no realm nosuch")).unwrap_err();
+        assert_eq!(refused, "the import was rejected: there is no realm nosuch");
+        assert!(
+            ensure_complete(&[], Some("the cluster is not available")).unwrap_err().ends_with("run it again")
+        );
     }
 
     #[test]
-    fn a_file_that_no_node_takes_is_not_sent() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("tokens.csv");
+    fn an_oversized_file_is_not_sent() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("tokens.csv");
         std::fs::File::create(&path).unwrap().set_len(300 * 1024 * 1024).unwrap();
         let text = read(&path).unwrap_err().to_string();
-        assert!(
-            text.ends_with("tokens.csv has 300 MiB, and no node takes more than 256: divide it"),
-            "{text}"
-        );
+        assert!(text.ends_with("tokens.csv is 300 MiB, but the limit is 256 MiB; split the file"), "{text}");
         std::fs::write(&path, "a").unwrap();
         assert_eq!(read(&path).unwrap(), b"a");
     }

@@ -1,4 +1,4 @@
-//! `tessera token init`: enrolling a token of any type.
+//! `tessera token init`: enroll a token of any type.
 
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -6,10 +6,9 @@ use tessera_client::{Client, InitRequest, Secret};
 
 use super::list::by_serial;
 use super::{OwnerOptions, TYPES, qr};
-use crate::exit::Usage;
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// Shown by `--help`.
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token init --type totp --owner alice --realm demo --pin 1234
   tessera token init --type totp --owner bob --verify
@@ -28,7 +27,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera token init --type remote --owner alice --pin 1234 \\
     --param remote.server=https://otp.example.com --param remote.serial=OATH7
   tessera token init --type radius --owner alice --param radius.user=alice \\
-    --param radius.server=10.0.0.5 --param radius.secret=geheim
+    --param radius.server=10.0.0.5 --param radius.secret=s3cret
   tessera token init --type ocra2 --owner alice \\
     --suite OCRA-1:HOTP-SHA256-8:QN08
   tessera token init --type ocra2 --genkey --shared-secret --owner alice
@@ -38,85 +37,86 @@ pub(super) const EXAMPLES: &str = "Examples:
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// Type of the token; most apps on phones want totp
+    /// Token type; most authenticator apps use totp
     #[arg(long = "type", value_name = "TYPE", value_parser = TYPES, default_value = "hmac")]
     token_type: String,
-    /// Serial number; generated unless given
+    /// Serial number [default: generated]
     #[arg(long)]
     serial: Option<String>,
-    /// The seed: hexadecimal digits; the text of a dpw; the password of a pw
+    /// Seed in hexadecimal; for dpw the secret text, for pw the password
     #[arg(long, value_name = "SEED", conflicts_with = "genkey")]
     otpkey: Option<String>,
-    /// Has the server generate the seed, which is shown once; needed where a token gets another seed
+    /// Generate the seed on the server and show it once; required to replace an existing token's seed
     #[arg(long)]
     genkey: bool,
-    /// The token counts only once `token verify` has seen a right OTP; until then its owner has no token
+    /// Keep the token pending until `token verify` confirms an OTP; until then it does not count as the
+    /// owner's token
     #[arg(long)]
     verify: bool,
-    /// Digits of the OTP
+    /// OTP length
     #[arg(long, value_name = "NUMBER")]
     digits: Option<u32>,
-    /// Hash: sha1, sha256 or sha512
+    /// Hash algorithm: sha1, sha256 or sha512
     #[arg(long, value_name = "HASH")]
     hashlib: Option<String>,
-    /// PIN that goes before the OTP
+    /// PIN to enter before the OTP
     #[arg(long)]
     pin: Option<String>,
     /// Description
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
-    /// A further parameter by the server's name; may be repeated
+    /// Additional parameter by its API name; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = parameter)]
     param: Vec<(String, String)>,
     #[command(flatten)]
-    of_type: OfType,
+    type_options: TypeOptions,
     #[command(flatten)]
     owner: OwnerOptions,
 }
 
-/// What single types need.
+/// Options that apply only to certain token types.
 #[derive(Args, Debug)]
-struct OfType {
-    /// totp: seconds of a time step
+struct TypeOptions {
+    /// totp: time step in seconds
     #[arg(long, value_name = "SECONDS")]
     time_step: Option<u32>,
-    /// motp, ocra2: the PIN that is typed into the device
+    /// motp, ocra2: PIN to enter on the device
     #[arg(long, value_name = "PIN")]
     device_pin: Option<String>,
-    /// pw, spass: good for one successful login
+    /// pw, spass: allow only one successful login
     #[arg(long)]
     once: bool,
-    /// yubikey: the public identity, modhex characters in front of every OTP
+    /// yubikey: public ID, the modhex prefix of every OTP
     #[arg(long, value_name = "MODHEX")]
     public_uid: Option<String>,
-    /// forward: the token whose OTPs are taken
+    /// forward: serial number of the token that checks the OTPs
     #[arg(long, value_name = "SERIAL")]
     forward_to: Option<String>,
-    /// yubico: the 12 characters in front of every OTP
+    /// yubico: the 12-character prefix of every OTP
     #[arg(long, value_name = "ID")]
     yubico_id: Option<String>,
-    /// sms, voice: the number OTPs are sent to
+    /// sms, voice: phone number to send OTPs to
     #[arg(long, value_name = "NUMBER")]
     phone: Option<String>,
-    /// email: the address OTPs are sent to
+    /// email: address to send OTPs to
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
-    /// ocra2: the suite, for example OCRA-1:HOTP-SHA256-8:QN08
+    /// ocra2: OCRA suite, such as OCRA-1:HOTP-SHA256-8:QN08
     #[arg(long, value_name = "SUITE")]
     suite: Option<String>,
-    /// ocra2: first phase of a roll-out, shows the shared secret for the app
+    /// ocra2: start a rollout and show the shared secret for the app
     #[arg(long, requires = "genkey")]
     shared_secret: bool,
-    /// ocra2: second phase of a roll-out, with the code of the app
+    /// ocra2: continue a rollout with the app's activation code
     #[arg(long, value_name = "CODE", conflicts_with = "shared_secret")]
     activation_code: Option<String>,
-    /// ocra2: what the challenge of the second phase is about
+    /// ocra2: message for the challenge in the second rollout phase
     #[arg(long, value_name = "TEXT", requires = "activation_code")]
     message: Option<String>,
 }
 
-impl OfType {
-    /// The parameters, as the server names them.
+impl TypeOptions {
+    /// Returns the options as API parameters.
     fn parameters(self, token_type: &str) -> Vec<(String, String)> {
         let is_ocra = token_type.eq_ignore_ascii_case("ocra2");
         let present = |is_set: bool| is_set.then(|| "1".to_owned());
@@ -139,35 +139,35 @@ impl OfType {
 }
 
 impl Init {
-    /// Whether a type that accepts any seed got neither a seed nor the code of an app that has one.
+    /// Returns true if the type accepts any seed, but neither a seed nor an app's activation code was given.
     fn lacks_seed(&self) -> bool {
         const ANY_SEED: [&str; 3] = ["hmac", "totp", "ocra2"];
         const INSTEAD: [&str; 3] = ["otpkey", "genkey", "activationcode"];
         let is_given = self.otpkey.is_some()
             || self.genkey
-            || self.of_type.activation_code.is_some()
+            || self.type_options.activation_code.is_some()
             || self.param.iter().any(|(name, _)| INSTEAD.contains(&name.as_str()));
         !is_given && ANY_SEED.iter().any(|name| self.token_type.eq_ignore_ascii_case(name))
     }
 
     pub(super) async fn run(mut self, client: &Client, format: Format) -> anyhow::Result<()> {
         if self.lacks_seed() {
-            // A new seed makes the device with the old one useless, so it has to be requested explicitly.
+            // A new seed invalidates the existing device, so it must be requested explicitly.
             if let Some(serial) = &self.serial
                 && !client.show_tokens(&by_serial(serial)).await?.rows.is_empty()
             {
-                let text = format!("there is a token {serial} already; --genkey gives it another seed");
-                return Err(Usage(text).into());
+                let text = format!("token {serial} already exists; pass --genkey to replace its seed");
+                return Err(UsageError(text).into());
             }
             self.genkey = true;
         }
         let verify = self.verify.then(|| ("verify".to_owned(), "1".to_owned()));
-        // The first of the two steps of this type; the second one brings what the key has answered.
+        // U2F enrollment has two phases; the second one carries the key's response.
         let is_first =
             self.token_type.eq_ignore_ascii_case("u2f") && self.param.iter().all(|(name, _)| name != "phase");
         let phase = is_first.then(|| ("phase".to_owned(), "registration1".to_owned()));
         let flags = verify.into_iter().chain(phase).collect();
-        let extra = [self.of_type.parameters(&self.token_type), flags, self.param].concat();
+        let extra = [self.type_options.parameters(&self.token_type), flags, self.param].concat();
         let request = InitRequest {
             user: self.owner.user(),
             token_type: self.token_type,
@@ -183,12 +183,12 @@ impl Init {
         let token = client.init_token(&request).await?;
         let shown = |secret: &Option<Secret>| secret.as_ref().map(|secret| secret.expose().to_owned());
         let (seed, url) = (shown(&token.otpkey), shown(&token.enrollment_url));
-        let further = further(&token.detail);
+        let extra_fields = extra_fields(&token.detail);
         match format {
             Format::Json => {
                 let mut shown = json!({ "serial": token.serial, "otpkey": seed, "enrollment_url": url });
                 if let Some(members) = shown.as_object_mut() {
-                    members.extend(further);
+                    members.extend(extra_fields);
                 }
                 output::json(&shown)
             }
@@ -197,11 +197,14 @@ impl Init {
                 for text in seed.iter().chain(&url) {
                     output::line(text);
                 }
-                for (name, value) in &further {
+                for (name, value) in &extra_fields {
                     output::line(&format!("{name}: {}", text(value)));
                 }
                 let url = url.or_else(|| shown(&token.pairing_url));
-                let code = url.as_deref().zip(output::room()).and_then(|(url, width)| qr::lines(url, width));
+                let code = url
+                    .as_deref()
+                    .zip(output::terminal_width())
+                    .and_then(|(url, width)| qr::lines(url, width));
                 for line in code.into_iter().flatten() {
                     output::raw(format!("{line}\n").as_bytes());
                 }
@@ -212,20 +215,21 @@ impl Init {
 }
 
 fn parameter(text: &str) -> Result<(String, String), &'static str> {
-    let (name, value) = text.split_once('=').ok_or("NAME=VALUE is needed")?;
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
-/// What is returned for a single type: plain texts, the codes of a list, and what a browser needs.
-fn further(detail: &Map<String, Value>) -> Map<String, Value> {
-    let is_told = |name: &str, value: &Value| match value {
+/// Selects the type-specific response fields to print: strings, code lists and the browser's registration
+/// request.
+fn extra_fields(detail: &Map<String, Value>) -> Map<String, Value> {
+    let is_printed = |name: &str, value: &Value| match value {
         Value::String(text) => name != "serial" && !text.is_empty(),
         Value::Array(_) => true,
         Value::Object(_) => name == "registerrequest",
         Value::Null | Value::Bool(_) | Value::Number(_) => false,
     };
-    let told = detail.iter().filter(|(name, value)| is_told(name, value));
-    told.map(|(name, value)| (name.clone(), value.clone())).collect()
+    let fields = detail.iter().filter(|(name, value)| is_printed(name, value));
+    fields.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
 fn text(value: &Value) -> String {
@@ -241,11 +245,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_of_the_type_are_told_and_images_are_not() {
+    fn type_specific_strings_are_printed_but_images_are_not() {
         let detail = json!({
             "serial": "S", "url": "", "sharedsecret": "00", "ocraurl": { "value": "x", "img": "y" },
         });
-        let told = further(detail.as_object().unwrap());
-        assert_eq!(Value::Object(told), json!({ "sharedsecret": "00" }));
+        let fields = extra_fields(detail.as_object().unwrap());
+        assert_eq!(Value::Object(fields), json!({ "sharedsecret": "00" }));
     }
 }

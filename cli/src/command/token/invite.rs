@@ -1,35 +1,34 @@
-//! `tessera token invite`: a link by which somebody sets up a token.
+//! `tessera token invite`: create an enrollment link for a user.
 
 use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, InviteRequest, Secret, UserRef};
 
-use crate::command::moment::shown_to_the_second;
+use crate::command::timestamp::format_seconds;
 use crate::output::{self, Format};
 
-/// Shown by `--help`.
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token invite alice --realm demo
   tessera token invite bob --type fido2 --print";
 
 #[derive(Args, Debug)]
 pub(crate) struct Invite {
-    /// Login of the user
+    /// User's login
     #[arg(value_name = "LOGIN")]
     owner: String,
-    /// The user's realm; the default realm if not given
+    /// User's realm [default: the default realm]
     #[arg(long)]
     realm: Option<String>,
-    /// Type of the token
+    /// Token type
     #[arg(long = "type", value_name = "TYPE", value_parser = ["totp", "hmac", "fido2", "push", "qr"], default_value = "totp")]
     token_type: String,
-    /// Its PIN; without one the user chooses it, if a policy lets them
+    /// Token PIN; if omitted, the user chooses one where a policy allows it
     #[arg(long)]
     pin: Option<String>,
-    /// Its description
+    /// Token description
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
-    /// Prints the link instead of sending it by e-mail
+    /// Print the link instead of emailing it
     #[arg(long)]
     print: bool,
 }
@@ -43,22 +42,23 @@ impl Invite {
             description: self.description,
             send: !self.print,
         };
-        let made = client.invite_to_token(&request).await?;
-        let (serial, until) = (&made.serial, shown_to_the_second(&made.expires));
-        let link = made.sent_to.is_none().then(|| made.link.expose());
-        let text = match &made.sent_to {
-            Some(address) => format!("The link to {serial} was sent to {address}."),
-            None => made.link.expose().to_owned(),
+        let invitation = client.invite_to_token(&request).await?;
+        let (serial, until) = (&invitation.serial, format_seconds(&invitation.expires));
+        let link = invitation.sent_to.is_none().then(|| invitation.link.expose());
+        let text = match &invitation.sent_to {
+            Some(address) => format!("The enrollment link for {serial} was sent to {address}."),
+            None => invitation.link.expose().to_owned(),
         };
         output::result(
             format,
             &text,
-            &json!({ "serial": serial, "link": link, "expires": made.expires, "sent_to": made.sent_to }),
+            &json!({ "serial": serial, "link": link, "expires": invitation.expires, "sent_to": invitation.sent_to }),
         )?;
-        output::note(&format!("It works once, until {until}."));
+        output::note(&format!("The link can be used once and expires at {until}."));
         anyhow::ensure!(
-            self.print || made.sent_to.is_some(),
-            "the link was not sent: that needs the user's address and an email provider that works; pass it on yourself"
+            self.print || invitation.sent_to.is_some(),
+            "failed to email the link: this requires the user's email address and a working email \
+             provider; send the link yourself"
         );
         Ok(())
     }

@@ -5,26 +5,26 @@ use serde_json::{Map, Value, json};
 use tessera_client::{Client, ShowRequest, TokenPage, TokenRow};
 
 use super::OwnerOptions;
-use super::search::{self, FoundTokens};
-use crate::command::moment::{Moment, shown};
+use crate::command::timestamp::{Timestamp, format_minutes};
+use crate::command::token_search::{self, FoundTokens};
 use crate::command::{realm, user};
-use crate::output::{self, Format};
+use crate::output::{self, Format, plain};
 
 #[derive(Args, Debug)]
 pub(crate) struct List {
-    /// Serial number; `*` is a wild card
+    /// Filter by serial number; `*` is a wildcard
     #[arg(long, value_name = "PATTERN")]
     serial: Option<String>,
-    /// Only tokens with this text in their serial, type, description or owner
+    /// Show only tokens with this text in their serial, type, description or owner
     #[arg(long, value_name = "TEXT")]
     filter: Option<String>,
-    /// Column to sort by, by the server's name: `TokenSerialnumber`, `TokenType`, `FailCount`, `CreationDate`, …
+    /// Column to sort by, by its API name: `TokenSerialnumber`, `TokenType`, `FailCount`, `CreationDate`, …
     #[arg(long, value_name = "COLUMN")]
     sort: Option<String>,
-    /// The last one first
+    /// Sort in descending order
     #[arg(long, requires = "sort")]
     descending: bool,
-    /// Page, from 1; all tokens unless given
+    /// Page number, starting at 1 [default: all tokens]
     #[arg(long, value_name = "NUMBER")]
     page: Option<u64>,
     /// Tokens per page
@@ -48,12 +48,12 @@ impl List {
             ..ShowRequest::default()
         };
         let page = match self.filter {
-            Some(text) if !search::is_word(&text) => found(client, request, &text).await?,
+            Some(text) if !token_search::is_keyword(&text) => search_page(client, request, &text).await?,
             filter => client.show_tokens(&ShowRequest { filter, ..request }).await?,
         };
         if page.rows.is_empty() {
             if let Some(name) = &realm {
-                realm::must_exist(client, format, name).await?;
+                realm::ensure_exists(client, format, name).await?;
             }
             if let Some(login) = &owner {
                 user::note_if_unknown(client, login, realm).await;
@@ -76,21 +76,22 @@ impl List {
     }
 }
 
-/// A page of the tokens that contain a text.
-async fn found(client: &Client, request: ShowRequest, text: &str) -> anyhow::Result<TokenPage> {
+/// Returns the requested page of the tokens that contain `text`.
+async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyhow::Result<TokenPage> {
     let (page, size) = (request.page, request.page_size);
-    let FoundTokens { mut tokens, without_owners } = search::containing(client, &request, text).await?;
-    if let Some(problem) = without_owners {
-        output::note(&format!("Not looked for in the logins of owners: {problem}"));
+    let FoundTokens { mut tokens, owner_search_error } =
+        token_search::containing(client, &request, text).await?;
+    if let Some(problem) = owner_search_error {
+        output::note(&format!("Owner logins were not searched: {problem}"));
     }
-    search::sort(&mut tokens, request.sort_by.as_deref(), request.descending);
+    token_search::sort(&mut tokens, request.sort_by.as_deref(), request.descending);
     let total = tokens.len();
     let Some(page) = page.map(|page| page.max(1)) else {
         return Ok(TokenPage { rows: tokens, ..TokenPage::default() });
     };
     let size = match size {
         Some(size) => size,
-        // The server's own page size.
+        // Use the server's default page size.
         None => {
             let first = ShowRequest { page: Some(1), ..request };
             u64::try_from(client.show_tokens(&first).await?.page_size).unwrap_or_default()
@@ -98,7 +99,7 @@ async fn found(client: &Client, request: ShowRequest, text: &str) -> anyhow::Res
     };
     let size = usize::try_from(size)?.max(1);
     let pages = total.div_ceil(size);
-    // Like the server: scripts continue until a page is refused.
+    // Fail like the server does: scripts keep paging until they get an error.
     anyhow::ensure!(
         page <= u64::try_from(pages)?.max(1),
         "there is no page {page}, the list has {pages} pages"
@@ -113,15 +114,15 @@ async fn found(client: &Client, request: ShowRequest, text: &str) -> anyhow::Res
     })
 }
 
-/// The table of a list. The end of locks is the last column and only appears if there is one: scripts cut columns out of this
-/// table.
+/// Builds the token table. LOCKED UNTIL comes last and appears only if a token has a timed lock, because
+/// scripts select columns by position.
 fn columns(tokens: &[TokenRow]) -> (Vec<&'static str>, Vec<Vec<String>>) {
     let mut head = vec!["SERIAL", "TYPE", "OWNER", "REALMS", "ACTIVE", "FAILS", "COUNT", "DESCRIPTION"];
     let mut rows: Vec<Vec<String>> = tokens.iter().map(row).collect();
     if tokens.iter().any(|token| token.locked_until().is_some()) {
         head.push("LOCKED UNTIL");
         for (cells, token) in rows.iter_mut().zip(tokens) {
-            cells.push(token.locked_until().map(shown).unwrap_or_default());
+            cells.push(token.locked_until().map(format_minutes).unwrap_or_default());
         }
     }
     (head, rows)
@@ -168,7 +169,7 @@ fn as_json(token: &TokenRow) -> Value {
     value
 }
 
-/// A request for one token.
+/// Builds a request for one token.
 pub(super) fn by_serial(serial: &str) -> ShowRequest {
     ShowRequest { serial: Some(serial.to_owned()), ..ShowRequest::default() }
 }
@@ -181,8 +182,8 @@ pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyho
     let value = as_json(token);
     match (format, value.as_object()) {
         (Format::Text, Some(members)) => {
-            let told = if output::room().is_some() { readable } else { plain };
-            let rows = members.iter().map(|(name, value)| vec![name.clone(), told(value)]);
+            let format_value = if output::terminal_width().is_some() { readable } else { plain };
+            let rows = members.iter().map(|(name, value)| vec![name.clone(), format_value(value)]);
             output::table(&["FIELD", "VALUE"], rows);
             Ok(())
         }
@@ -190,30 +191,26 @@ pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyho
     }
 }
 
-/// A value as scripts get it.
-fn plain(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
-}
-
-/// A value for people: times in the uniform form, even inside the object that comes as text with its own line breaks.
+/// Formats a value for a terminal, normalising timestamps, including those inside the JSON-encoded `info`
+/// string.
 fn readable(value: &Value) -> String {
     let text = plain(value);
     match serde_json::from_str::<Map<String, Value>>(&text) {
         Ok(members) => {
-            let told =
+            let format_value =
                 |value: Value| value.as_str().map(|text| Value::from(time_or_text(text))).unwrap_or(value);
             let members: Map<String, Value> =
-                members.into_iter().map(|(name, value)| (name, told(value))).collect();
+                members.into_iter().map(|(name, value)| (name, format_value(value))).collect();
             Value::from(members).to_string()
         }
         Err(_) => time_or_text(&text),
     }
 }
 
-/// Descriptions may be plain dates; those stay as they are.
+/// Normalises `text` if it is a timestamp. A bare date is left alone, since it may be a description.
 fn time_or_text(text: &str) -> String {
-    let is_time = text.contains(':') && Moment::parse(text).is_ok();
-    if is_time { shown(text) } else { text.to_owned() }
+    let is_time = text.contains(':') && Timestamp::parse(text).is_ok();
+    if is_time { format_minutes(text) } else { text.to_owned() }
 }
 
 #[cfg(test)]
@@ -221,7 +218,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_of_a_token_have_one_form_for_people() {
+    fn token_timestamps_are_normalised_for_terminals() {
         let info = "{\n\"validity_period_end\": \"31/12/26 23:59\",\n\"hashlib\": \"sha1\"\n}";
         for (value, read) in [
             (json!(info), r#"{"hashlib":"sha1","validity_period_end":"2026-12-31 23:59"}"#),
@@ -235,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_a_lock_is_shown_where_there_is_one() {
+    fn locked_until_appears_only_for_locked_tokens() {
         let end = "Fri, 18 Dec 2026 18:42:55 GMT";
         let token = |value: Value| -> TokenRow { serde_json::from_value(value).unwrap() };
         let open = token(json!({ "LinOtp.TokenSerialnumber": "A" }));

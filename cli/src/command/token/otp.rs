@@ -10,7 +10,7 @@ use crate::output::{self, Format};
 pub(crate) struct Otp {
     /// Serial number
     serial: String,
-    /// How many; a policy may allow fewer
+    /// Number of OTPs to show; a policy may set a lower limit
     #[arg(long, short = 'n', value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     count: u32,
 }
@@ -19,11 +19,15 @@ impl Otp {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let values = match client.next_otps(&self.serial, self.count).await {
             Err(ClientError::Status { code: 404 }) => anyhow::bail!(
-                "the servers do not tell OTPs: `gettoken` is in their http.disabled_controllers, see docs/tokens.md"
+                "OTP retrieval is disabled: `gettoken` is in the servers' http.disabled_controllers; \
+                 see docs/tokens.md"
             ),
             answered => answered?,
         };
-        anyhow::ensure!(!values.is_empty(), "no policy of scope gettoken allows you a value of this token");
+        anyhow::ensure!(
+            !values.is_empty(),
+            "no policy in scope gettoken allows you to retrieve OTPs for this token"
+        );
         match format {
             Format::Json => {
                 let row = |value: &tessera_client::DueOtp| json!({ "due": value.due, "time": value.time, "otp": value.otp.expose() });

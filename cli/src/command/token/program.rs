@@ -1,7 +1,8 @@
-//! Programs hardware tokens one by one and enrols each of them.
+//! Programs and enrolls hardware tokens one at a time.
 //!
-//! The vendors' programs write to the devices. They get secrets on standard input, never on the command line, where every user
-//! of the machine could read them; only `--print` writes such a command line, for another machine.
+//! Vendor tools write to the devices. They receive secrets on standard input, never on the command line,
+//! where other users of the machine could read them. Only `--print` emits such command lines, for use on
+//! another machine.
 
 mod etoken;
 mod yubikey;
@@ -23,12 +24,13 @@ use crate::output;
 /// Random bytes for a device's secret.
 fn random<const N: usize>() -> anyhow::Result<Zeroizing<[u8; N]>> {
     let mut bytes = Zeroizing::new([0; N]);
-    getrandom::fill(&mut *bytes).map_err(|_| anyhow::anyhow!("the operating system gave no random bytes"))?;
+    getrandom::fill(&mut *bytes)
+        .map_err(|_| anyhow::anyhow!("failed to get random bytes from the operating system"))?;
     Ok(bytes)
 }
 
 /// Maps each byte to a character of the alphabet. Unbiased if the alphabet's length divides 256.
-fn spelled(bytes: &[u8], alphabet: &str) -> String {
+fn to_alphabet(bytes: &[u8], alphabet: &str) -> String {
     let alphabet: Vec<char> = alphabet.chars().collect();
     bytes.iter().filter_map(|byte| alphabet.get(usize::from(*byte) % alphabet.len().max(1))).collect()
 }
@@ -37,9 +39,9 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Waits until the operator has inserted the next device; `false` at the end.
+/// Waits until the operator has inserted the next device. Returns `false` if the operator quits.
 fn next_device(what: &str) -> anyhow::Result<bool> {
-    output::note(&format!("Insert the next {what} and press Enter; x and Enter to leave."));
+    output::note(&format!("Insert the next {what} and press Enter, or type x and Enter to quit."));
     let mut line = String::new();
     let length = std::io::stdin().read_line(&mut line).context("cannot read standard input")?;
     Ok(length > 0 && !line.trim().eq_ignore_ascii_case("x"))
@@ -54,14 +56,14 @@ fn run(program: &Path, arguments: &[String], input: &str) -> anyhow::Result<Stri
         .stdout(Stdio::piped())
         .stderr(Stdio::inherit())
         .spawn()
-        .with_context(|| format!("cannot run {name}: install it, or name it with --program"))?;
+        .with_context(|| format!("cannot run {name}; install it, or pass its path with --program"))?;
     if let Some(mut stdin) = child.stdin.take() {
-        // A program that ends without reading reports the reason itself.
+        // A program that exits without reading its input reports its own error.
         let _ = stdin.write_all(input.as_bytes());
     }
-    let end = child.wait_with_output().with_context(|| format!("{name} does not end"))?;
+    let end = child.wait_with_output().with_context(|| format!("failed to wait for {name}"))?;
     anyhow::ensure!(end.status.success(), "{name} failed ({})", end.status);
-    String::from_utf8(end.stdout).with_context(|| format!("{name} printed something that is no text"))
+    String::from_utf8(end.stdout).with_context(|| format!("the output of {name} is not valid UTF-8"))
 }
 
 #[cfg(test)]
@@ -69,8 +71,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_are_spelled_in_an_alphabet() {
-        assert_eq!(spelled(&[0, 1, 15, 16, 255], "cbdefghijklnrtuv"), "cbvcv");
+    fn bytes_map_to_an_alphabet() {
+        assert_eq!(to_alphabet(&[0, 1, 15, 16, 255], "cbdefghijklnrtuv"), "cbvcv");
         assert_eq!(hex(&[0, 10, 255]), "000aff");
     }
 

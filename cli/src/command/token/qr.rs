@@ -1,4 +1,4 @@
-//! A QR code for a phone's camera, drawn with characters.
+//! Renders a QR code with Unicode block characters.
 
 use qrcode::{Color, EcLevel, QrCode};
 
@@ -8,16 +8,16 @@ const BORDER: usize = 4;
 const BEGIN: &str = "\u{1b}[30;107m";
 const END: &str = "\u{1b}[0m";
 
-/// The lines of the symbol, with two modules stacked in each character; `None` if it is wider than the terminal.
+/// Renders the symbol with two modules stacked in each character. Returns `None` if it is wider than `width`.
 pub(super) fn lines(text: &str, width: usize) -> Option<Vec<String>> {
-    // The lowest correction level gives the smallest symbol, and a screen has no stains.
+    // The lowest error correction level gives the smallest symbol, and is enough on a screen.
     let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;
     let (size, side) = (code.width(), code.width() + 2 * BORDER);
     let modules = code.to_colors();
     let is_dark = |x: usize, y: usize| {
         let inside = |at: usize| at.checked_sub(BORDER).filter(|at| *at < size);
-        let place = inside(x).zip(inside(y)).map(|(x, y)| y * size + x);
-        place.and_then(|place| modules.get(place)) == Some(&Color::Dark)
+        let index = inside(x).zip(inside(y)).map(|(x, y)| y * size + x);
+        index.and_then(|index| modules.get(index)) == Some(&Color::Dark)
     };
     let line = |y: usize| {
         let cells = (0..side).map(|x| match (is_dark(x, y), is_dark(x, y + 1)) {

@@ -8,10 +8,10 @@ use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct EndSessions {
-    /// Login of the user
+    /// User's login
     #[arg(value_name = "LOGIN")]
     owner: String,
-    /// The user's realm; the default realm if not given
+    /// User's realm [default: the default realm]
     #[arg(long)]
     realm: Option<String>,
 }

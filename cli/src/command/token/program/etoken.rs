@@ -6,37 +6,35 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, InitRequest, Secret, UserRef};
 
-use super::{hex, next_device, random, run, spelled};
-use crate::exit::Usage;
+use super::{hex, next_device, random, run, to_alphabet};
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// Shown by `--help`.
 pub(in crate::command::token) const EXAMPLES: &str = "Example:
   tessera token program-etokens --program ./init-etoken --label 'ACME VPN'
 
-Tessera cannot write these devices by itself: the library for it belongs to their vendor. PROGRAM is a program or script of \
-yours that uses it. It reads lines from standard input:
-  key=<40 hexadecimal digits>    the seed of the OTPs
-  userpin=<8 digits>             the PIN that opens the card
-  sopin=<12 digits>              the PIN of the security officer
+These devices can be programmed only with their vendor's library. PROGRAM is your own program or script \
+that uses that library. It receives these lines on standard input:
+  key=<40 hexadecimal digits>    OTP seed
+  userpin=<8 digits>             user PIN of the card
+  sopin=<12 digits>              security officer PIN
   label=<text>
-initialises the device that is connected, prints `serial=<serial number>` and ends with exit code 0.";
+It must initialise the connected device, print `serial=<serial number>` and exit with code 0.";
 
-/// The characters in a PIN.
 const DIGITS: &str = "0123456789";
 
 #[derive(Args, Debug)]
 pub(crate) struct ProgramETokens {
-    /// The program that writes a device with the vendor's library
+    /// Program that initialises a device using the vendor's library
     #[arg(long, value_name = "PROGRAM")]
     program: Option<PathBuf>,
-    /// The name of the card
+    /// Card label
     #[arg(long, value_name = "TEXT", default_value = "Tessera")]
     label: String,
-    /// Description of the tokens
+    /// Token description
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
-    /// The realm the tokens come into
+    /// Realm to enroll the tokens in
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
 }
@@ -44,11 +42,11 @@ pub(crate) struct ProgramETokens {
 impl ProgramETokens {
     pub(in crate::command::token) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let Some(program) = &self.program else {
-            let text = "eToken NG-OTP devices need their vendor's library: give --program, see --help";
-            return Err(Usage(text.to_owned()).into());
+            let text = "eToken NG-OTP devices require their vendor's library; pass --program (see --help)";
+            return Err(UsageError(text.to_owned()).into());
         };
         if self.label.contains(['\n', '\r']) {
-            return Err(Usage("--label is one line".to_owned()).into());
+            return Err(UsageError("--label must not contain line breaks".to_owned()).into());
         }
         while next_device("eToken")? {
             let seed = hex(&*random::<20>()?);
@@ -65,7 +63,7 @@ impl ProgramETokens {
                     let value = json!({ "serial": serial, "user_pin": user_pin, "so_pin": officer_pin });
                     output::result(format, &text, &value)?;
                 }
-                // The next device may work.
+                // Continue with the next device.
                 Err(problem) => output::error(&format!("{problem:#}")),
             }
         }
@@ -95,14 +93,14 @@ impl ProgramETokens {
     }
 }
 
-/// Random digits, all equally likely.
+/// Generates uniformly distributed random digits.
 fn digits<const N: usize>() -> anyhow::Result<String> {
-    let mut fair = Vec::with_capacity(N);
-    while fair.len() < N {
+    let mut unbiased = Vec::with_capacity(N);
+    while unbiased.len() < N {
         let bytes = random::<32>()?;
-        fair.extend(bytes.iter().copied().filter(|byte| *byte < 250).take(N - fair.len()));
+        unbiased.extend(bytes.iter().copied().filter(|byte| *byte < 250).take(N - unbiased.len()));
     }
-    Ok(spelled(&fair, DIGITS))
+    Ok(to_alphabet(&unbiased, DIGITS))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Yubikeys, programmed with Yubico's `ykman`.
+//! YubiKey programming with Yubico's `ykman`.
 
 use std::path::PathBuf;
 
@@ -6,64 +6,64 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, InitRequest, Secret, TokenSelector, UserRef};
 
-use super::{hex, next_device, random, run, spelled};
-use crate::exit::Usage;
+use super::{hex, next_device, random, run, to_alphabet};
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
-/// Shown by `--help`.
 pub(in crate::command::token) const EXAMPLES: &str = "Examples:
   tessera token program-yubikeys --slot 2
   tessera token program-yubikeys --mode aes --realm demo
   tessera token program-yubikeys --mode oath --print 12345678 > program.sh
 
-A key's slot is overwritten. If programming fails, its token stays disabled; the same key can be programmed again.";
+The selected slot is overwritten. If programming fails, the token stays disabled and you can program the \
+key again.";
 
-/// The characters that a Yubikey types the same on every keyboard layout.
+/// The characters that a YubiKey types the same on every keyboard layout.
 const MODHEX: &str = "cbdefghijklnrtuv";
 const BASE32: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 /// The longest public identity in modhex characters.
 const PREFIX_MAX: usize = 32;
 
-/// What a slot does.
+/// The kind of credential to program into a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Mode {
-    /// Event-based OTPs (HOTP); with --challenge-response time-based ones
+    /// Event-based OTPs (HOTP), or time-based with --challenge-response
     Oath,
-    /// Yubico's own OTPs
+    /// Yubico OTP
     Aes,
-    /// A fixed password
+    /// Static password
     Static,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct ProgramYubikeys {
-    /// What the slot does
+    /// Credential type to program
     #[arg(long, default_value = "oath")]
     mode: Mode,
-    /// The slot: 1 is a short touch, 2 a long one
+    /// Slot to program: 1 (short touch) or 2 (long touch)
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
     slot: u8,
-    /// oath: digits of the OTP, 6 or 8
+    /// oath: OTP length, 6 or 8
     #[arg(long, value_name = "NUMBER", default_value_t = 6, value_parser = clap::value_parser!(u8).range(6..=8))]
     digits: u8,
-    /// oath: computes time-based OTPs with the help of an app, which asks the key
+    /// oath: generate time-based OTPs through a companion app that challenges the key
     #[arg(long)]
     challenge_response: bool,
-    /// aes: the public identity in front of every OTP, modhex characters; the key's serial number unless given
+    /// aes: public ID that prefixes every OTP, in modhex [default: the key's serial number]
     #[arg(long, value_name = "MODHEX")]
     prefix: Option<String>,
-    /// The realm the tokens come into
+    /// Realm to enroll the tokens in
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
-    /// Yubico's program
+    /// Path of Yubico's ykman tool
     #[arg(long, value_name = "PROGRAM", default_value = "ykman")]
     program: PathBuf,
-    /// Prints the commands that program these keys, with their secrets, and runs nothing
+    /// Print the commands that program these keys, including secrets, instead of running them
     #[arg(long, num_args = 1.., value_name = "KEY SERIAL")]
     print: Vec<u32>,
 }
 
-/// What is written to a key, and what the server has to know.
+/// The enrollment request for a key, and the `ykman` invocation that programs it.
 struct Plan {
     token: InitRequest,
     /// The arguments of `ykman otp`, including the secret, for a printed command.
@@ -87,50 +87,51 @@ impl ProgramYubikeys {
         if !self.print.is_empty() {
             return Ok(());
         }
-        while next_device("Yubikey")? {
+        while next_device("YubiKey")? {
             match self.program_one(client).await {
                 Ok(serial) => output::result(format, &serial, &json!({ "serial": serial }))?,
-                // The next key may work.
+                // Continue with the next key.
                 Err(problem) => output::error(&format!("{problem:#}")),
             }
         }
         Ok(())
     }
 
-    fn check(&self) -> Result<(), Usage> {
-        let refuse = |text: &str| Err(Usage(text.to_owned()));
+    fn check(&self) -> Result<(), UsageError> {
+        let usage_error = |text: &str| Err(UsageError(text.to_owned()));
         if self.digits == 7 {
-            return refuse("--digits is 6 or 8");
+            return usage_error("--digits must be 6 or 8");
         }
         if self.challenge_response && self.mode != Mode::Oath {
-            return refuse("--challenge-response goes with --mode oath");
+            return usage_error("--challenge-response requires --mode oath");
         }
         match &self.prefix {
-            Some(_) if self.mode != Mode::Aes => refuse("--prefix goes with --mode aes"),
-            Some(prefix) if !is_prefix(prefix) => {
-                refuse("--prefix is an even number of at most 32 of the characters cbdefghijklnrtuv")
-            }
+            Some(_) if self.mode != Mode::Aes => usage_error("--prefix requires --mode aes"),
+            Some(prefix) if !is_prefix(prefix) => usage_error(
+                "--prefix must be an even number of modhex characters (cbdefghijklnrtuv), at most 32",
+            ),
             Some(_) | None => Ok(()),
         }
     }
 
-    /// Enrols the token first, disabled, so that no key is overwritten in vain; enables it once the key has its secret.
+    /// Enrolls the token as disabled first, so that no slot is overwritten if enrollment fails. Enables the
+    /// token once the key is programmed.
     async fn program_one(&self, client: &Client) -> anyhow::Result<String> {
         let found = run(&self.program, &["list".to_owned(), "--serials".to_owned()], "")?;
         let serials: Vec<u32> = found.split_whitespace().filter_map(|serial| serial.parse().ok()).collect();
         let key = match *serials.as_slice() {
             [key] => key,
-            [] => anyhow::bail!("no Yubikey with a serial number is connected"),
-            [..] => anyhow::bail!("{} Yubikeys are connected; leave one", serials.len()),
+            [] => anyhow::bail!("no YubiKey with a serial number is connected"),
+            [..] => anyhow::bail!("{} YubiKeys are connected; unplug all but one", serials.len()),
         };
         let Plan { mut token, arguments, input, .. } = self.plan(key)?;
         token.extra.push(("enable".to_owned(), "false".to_owned()));
         let serial = client.init_token(&token).await?.serial;
         let device = words(&["--device", &key.to_string(), "otp"]);
         let read = input.as_ref().map_or("", Secret::expose);
-        let told = run(&self.program, &[device, arguments].concat(), read)?;
+        let printed = run(&self.program, &[device, arguments].concat(), read)?;
         if input.is_none() {
-            token.otpkey = Some(key_in(&told)?);
+            token.otpkey = Some(parse_key(&printed)?);
             client.init_token(&token).await?;
         }
         client.enable_tokens(&TokenSelector::serial(&serial)).await?;
@@ -141,7 +142,7 @@ impl ProgramYubikeys {
         let mut plan = match self.mode {
             Mode::Oath => self.oath(key)?,
             Mode::Aes => self.aes(key)?,
-            Mode::Static => self.fixed(key)?,
+            Mode::Static => self.static_password(key)?,
         };
         let realm = self.realm.as_ref();
         plan.token.user = realm.map(|realm| UserRef { realm: Some(realm.clone()), ..UserRef::new("") });
@@ -160,38 +161,39 @@ impl ProgramYubikeys {
         let (printed, arguments) = if self.challenge_response {
             token.token_type = "TOTP".to_owned();
             token.extra.push(("timeStep".to_owned(), "30".to_owned()));
-            // Without `--force`, it asks for the key.
+            // Without `--force`, `ykman` reads the secret from standard input.
             let printed = words(&["chalresp", "--totp", "--force", &slot, &secret]);
             (printed, words(&["chalresp", "--totp", &slot]))
         } else {
             let arguments = words(&["hotp", "--digits", &digits, "--force", &slot]);
             ([&arguments[..], &words(&[&secret])[..]].concat(), arguments)
         };
-        Ok(Plan { token, printed, arguments, input: Some(typed(&secret)) })
+        Ok(Plan { token, printed, arguments, input: Some(ykman_input(&secret)) })
     }
 
-    /// Only if `ykman` generates the key itself can the key stay off the command line.
+    /// Plans a Yubico OTP slot. `ykman` generates the AES key, which is the only way to keep it off the
+    /// command line.
     fn aes(&self, key: u32) -> anyhow::Result<Plan> {
         let slot = self.slot.to_string();
         let (seed, private) = (hex(&*random::<16>()?), hex(&*random::<6>()?));
         let prefix = self.prefix.clone().unwrap_or_else(|| prefix_of(key));
         let known = words(&["yubiotp", "--public-id", &prefix]);
-        let drawn = words(&["--generate-private-id", "--generate-key", "--force", &slot]);
+        let generated = words(&["--generate-private-id", "--generate-key", "--force", &slot]);
         let given = words(&["--private-id", &private, "--key", &seed, "--force", &slot]);
         let token = InitRequest {
             otpkey: Some(Secret::new(seed)),
             extra: vec![("public_uid".to_owned(), prefix)],
             ..request("yubikey", "UBAM", key, self.slot)
         };
-        let (printed, arguments) = ([known.clone(), given].concat(), [known, drawn].concat());
+        let (printed, arguments) = ([known.clone(), given].concat(), [known, generated].concat());
         Ok(Plan { token, printed, arguments, input: None })
     }
 
-    fn fixed(&self, key: u32) -> anyhow::Result<Plan> {
-        let password = spelled(&*random::<32>()?, MODHEX);
+    fn static_password(&self, key: u32) -> anyhow::Result<Plan> {
+        let password = to_alphabet(&*random::<32>()?, MODHEX);
         let arguments = words(&["static", "--force", &self.slot.to_string()]);
         let printed = [&arguments[..], &words(&[&password])[..]].concat();
-        let input = Some(typed(&password));
+        let input = Some(ykman_input(&password));
         let otpkey = Some(Secret::new(password));
         let token = InitRequest { otpkey, ..request("pw", "UBSM", key, self.slot) };
         Ok(Plan { token, printed, arguments, input })
@@ -202,16 +204,16 @@ fn words(words: &[&str]) -> Vec<String> {
     words.iter().map(|word| (*word).to_owned()).collect()
 }
 
-/// A secret as if typed, followed by a yes to overwriting the slot.
-fn typed(secret: &str) -> Secret {
+/// Returns the input for `ykman`: the secret, then a confirmation to overwrite the slot.
+fn ykman_input(secret: &str) -> Secret {
     Secret::new(format!("{secret}\ny\n"))
 }
 
-/// The AES key that `ykman` reports: the only word of 32 hexadecimal digits.
-fn key_in(told: &str) -> anyhow::Result<Secret> {
+/// Extracts the AES key from the output of `ykman`: the only word of 32 hexadecimal digits.
+fn parse_key(printed: &str) -> anyhow::Result<Secret> {
     let is_key = |word: &&str| word.len() == 32 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let key = told.split_whitespace().find(is_key);
-    key.map(Secret::from).ok_or_else(|| anyhow::anyhow!("ykman did not tell which key it has drawn"))
+    let key = printed.split_whitespace().find(is_key);
+    key.map(Secret::from).ok_or_else(|| anyhow::anyhow!("ykman did not print the key it generated"))
 }
 
 fn request(token_type: &str, prefix: &str, key: u32, slot: u8) -> InitRequest {
@@ -226,21 +228,21 @@ fn request(token_type: &str, prefix: &str, key: u32, slot: u8) -> InitRequest {
 /// The ASCII digits of a key's serial number in modhex: `/validate/check_yubikey` uses them to find the token.
 fn prefix_of(key: u32) -> String {
     let nibbles: Vec<u8> = key.to_string().bytes().flat_map(|byte| [byte >> 4, byte & 15]).collect();
-    spelled(&nibbles, MODHEX)
+    to_alphabet(&nibbles, MODHEX)
 }
 
 fn is_prefix(text: &str) -> bool {
     text.len().is_multiple_of(2) && text.len() <= PREFIX_MAX && text.chars().all(|c| MODHEX.contains(c))
 }
 
-/// RFC 4648 section 6, for byte counts that need no padding.
+/// Encodes base32 (RFC 4648 section 6), for lengths that need no padding.
 fn base32(bytes: &[u8]) -> String {
-    let bits = |place: usize| {
-        let pair = [place / 8, place / 8 + 1].map(|at| bytes.get(at).copied().unwrap_or_default());
-        u8::try_from(u16::from_be_bytes(pair) << (place % 8) >> 11).unwrap_or_default()
+    let bits = |offset: usize| {
+        let pair = [offset / 8, offset / 8 + 1].map(|at| bytes.get(at).copied().unwrap_or_default());
+        u8::try_from(u16::from_be_bytes(pair) << (offset % 8) >> 11).unwrap_or_default()
     };
-    let places: Vec<u8> = (0..bytes.len() * 8).step_by(5).map(bits).collect();
-    spelled(&places, BASE32)
+    let indices: Vec<u8> = (0..bytes.len() * 8).step_by(5).map(bits).collect();
+    to_alphabet(&indices, BASE32)
 }
 
 #[cfg(test)]
@@ -259,12 +261,12 @@ mod tests {
         assert!(is_prefix("ecebeeejedecebeg") && !is_prefix("ecebeeejedecebe") && !is_prefix("abcd"));
     }
 
-    /// What ykman 4 and 5 print.
+    /// The output format of ykman 4 and 5.
     #[test]
     fn the_key_is_read_back() {
-        let told = "Using a randomly generated private ID: 7b6c0b7b6c4a\n\
+        let printed = "Using a randomly generated private ID: 7b6c0b7b6c4a\n\
             Using a randomly generated secret key: 095a983a431805c663f6d9aaab144b5c\n";
-        assert_eq!(key_in(told).unwrap().expose(), "095a983a431805c663f6d9aaab144b5c");
-        assert!(key_in("Using a randomly generated private ID: 7b6c0b7b6c4a").is_err());
+        assert_eq!(parse_key(printed).unwrap().expose(), "095a983a431805c663f6d9aaab144b5c");
+        assert!(parse_key("Using a randomly generated private ID: 7b6c0b7b6c4a").is_err());
     }
 }

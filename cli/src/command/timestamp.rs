@@ -1,37 +1,37 @@
-//! Times as people write them, and as this program and its servers show them, all in UTC.
+//! Parsing and formatting of timestamps, all in UTC.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use tessera_core::calendar::DateTime;
 use tessera_core::time::UnixMillis;
 
-use crate::exit::Usage;
+use crate::exit::UsageError;
 use crate::output;
 
-/// The valid forms, for error messages.
+/// The accepted formats, for error messages.
 const FORMS: &str = "a time such as 2026-12-31, '2026-12-31 23:59', today or yesterday";
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
 /// A time with the precision it was written in.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Moment {
+pub(super) struct Timestamp {
     /// The start of the day, minute or second.
     start: UnixMillis,
     /// `2026-11-21`, `2026-11-21T20:33`, `2026-11-21T20:33:12` or `2026-11-21T20:33:12.620`.
     iso: String,
 }
 
-impl Moment {
-    /// Reads every form in which times are shown, less precise ones, and the words `today` and `yesterday`.
+impl Timestamp {
+    /// Parses any format that the CLI or the server prints, less precise variants, `today` and `yesterday`.
     ///
-    /// The forms are `2026-11-21 20:33:12`, `2026-11-21T20:33:12.620+00:00`, `Sat, 21 Nov 2026 20:33:12 GMT` and
-    /// `21/11/26 20:33`.
+    /// The formats are `2026-11-21 20:33:12`, `2026-11-21T20:33:12.620+00:00`, `Sat, 21 Nov 2026 20:33:12
+    /// GMT` and `21/11/26 20:33`.
     ///
     /// # Errors
-    /// If the text has none of these forms.
-    pub(super) fn parse(text: &str) -> Result<Self, Usage> {
-        Self::read(text, now()).ok_or_else(|| Usage(format!("'{text}' is not {FORMS}")))
+    /// If `text` matches none of these formats.
+    pub(super) fn parse(text: &str) -> Result<Self, UsageError> {
+        Self::read(text, now()).ok_or_else(|| UsageError(format!("'{text}' is not {FORMS}")))
     }
 
     fn read(text: &str, now: UnixMillis) -> Option<Self> {
@@ -78,23 +78,23 @@ impl Moment {
         Some(Self { start: at.instant()?, iso })
     }
 
-    /// `2026-11-21`.
+    /// Returns the date part, such as `2026-11-21`.
     pub(super) fn day(&self) -> &str {
         self.iso.get(..10).unwrap_or(&self.iso)
     }
 
-    /// The start, in seconds since 1970.
+    /// Returns the start as a Unix timestamp.
     pub(super) const fn seconds(&self) -> u64 {
         self.start.seconds()
     }
 
-    /// The last minute of a day; otherwise the start.
+    /// Returns the Unix timestamp of 23:59 if only a date was given, and of the start otherwise.
     pub(super) fn last_minute(&self) -> u64 {
         const TO_LAST_MINUTE: u64 = 86_400 - 60;
         if self.iso == self.day() { self.seconds().saturating_add(TO_LAST_MINUTE) } else { self.seconds() }
     }
 
-    /// The pattern for audit trail times within this day, minute or second.
+    /// Returns a pattern that matches audit log timestamps within this day, minute or second.
     pub(super) fn pattern(&self) -> String {
         format!("{}*", self.iso)
     }
@@ -107,12 +107,12 @@ enum Precision {
     Second,
 }
 
-/// Only digits: `parse` alone would take `+5`.
+/// Parses digits only; `str::parse` alone would accept `+5`.
 fn number(text: &str) -> Option<u64> {
     text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?
 }
 
-/// The day at the start of a text, and the rest.
+/// Parses the leading date and returns it with the remaining text.
 fn date(text: &str) -> Option<(DateTime, Option<&str>)> {
     let midnight = |year, month, day| DateTime { year, month, day, hour: 0, minute: 0, second: 0 };
     if let Some((_, text)) = text.split_once(", ") {
@@ -130,39 +130,39 @@ fn date(text: &str) -> Option<(DateTime, Option<&str>)> {
         date.split(separator).map(number).collect::<Option<Vec<_>>>()?.try_into().ok()
     };
     if let Some([day, month, year]) = parts('/') {
-        // Two-digit years come from the servers, which are not older than this century.
+        // Two-digit years come from the server and are always in this century.
         return Some((midnight(if year < 100 { 2000 + year } else { year }, month, day), time));
     }
     let [year, month, day] = parts('-')?;
     Some((midnight(year, month, day), time))
 }
 
-/// This machine's time.
-pub(super) fn now() -> UnixMillis {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    UnixMillis::from_seconds(since.as_secs())
-}
-
-/// A server's time as shown in tables, `2026-11-21 20:33`; other texts unchanged.
-pub(super) fn shown(text: &str) -> String {
+/// Reformats a server timestamp as `2026-11-21 20:33`. Other text is returned unchanged.
+pub(super) fn format_minutes(text: &str) -> String {
     cut(text, "2026-11-21 20:33".len())
 }
 
-/// Like [`shown`], where seconds matter.
-pub(super) fn shown_to_the_second(text: &str) -> String {
+/// Like [`format_minutes`], but includes seconds.
+pub(super) fn format_seconds(text: &str) -> String {
     cut(text, "2026-11-21 20:33:12".len())
 }
 
 fn cut(text: &str, length: usize) -> String {
-    match Moment::read(text, UnixMillis(0)) {
-        Some(moment) => moment.iso.get(..length).unwrap_or(&moment.iso).replace('T', " "),
+    match Timestamp::read(text, UnixMillis(0)) {
+        Some(timestamp) => timestamp.iso.get(..length).unwrap_or(&timestamp.iso).replace('T', " "),
         None => text.to_owned(),
     }
 }
 
-/// A server's time for the reader of the output: people get the uniform form, scripts the server's own.
-pub(super) fn told(text: &str, shown: fn(&str) -> String) -> String {
-    if output::room().is_some() { shown(text) } else { text.to_owned() }
+/// Applies `format` to a server timestamp if output goes to a terminal. Scripts get the server's format.
+pub(super) fn format_for_output(text: &str, format: fn(&str) -> String) -> String {
+    if output::terminal_width().is_some() { format(text) } else { text.to_owned() }
+}
+
+/// Returns the current system time.
+pub(super) fn now() -> UnixMillis {
+    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    UnixMillis(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
 }
 
 #[cfg(test)]
@@ -173,7 +173,7 @@ mod tests {
     const NOW: UnixMillis = UnixMillis(1_795_293_192_620);
 
     #[test]
-    fn every_time_that_is_shown_is_understood() {
+    fn every_printed_format_parses() {
         for (text, pattern) in [
             ("2026-11-21 20:33:12", "2026-11-21T20:33:12*"),
             ("2026-11-21 20:33", "2026-11-21T20:33*"),
@@ -185,12 +185,12 @@ mod tests {
             ("today", "2026-11-21*"),
             ("yesterday", "2026-11-20*"),
         ] {
-            assert_eq!(Moment::read(text, NOW).unwrap().pattern(), pattern, "{text}");
+            assert_eq!(Timestamp::read(text, NOW).unwrap().pattern(), pattern, "{text}");
         }
     }
 
     #[test]
-    fn what_is_no_time_is_refused() {
+    fn invalid_timestamps_are_rejected() {
         for text in [
             "",
             "tomorrow",
@@ -206,7 +206,7 @@ mod tests {
             "11/21/26",
             "é",
         ] {
-            assert_eq!(Moment::read(text, NOW), None, "{text}");
+            assert_eq!(Timestamp::read(text, NOW), None, "{text}");
         }
     }
 
@@ -214,19 +214,23 @@ mod tests {
     fn a_day_ends_with_its_last_minute() {
         // date -u -d '2026-12-01 23:59' +%s
         for text in ["2026-12-01", "2026-12-01 23:59"] {
-            assert_eq!(Moment::read(text, NOW).unwrap().last_minute(), 1_796_169_540, "{text}");
+            assert_eq!(Timestamp::read(text, NOW).unwrap().last_minute(), 1_796_169_540, "{text}");
         }
     }
 
     #[test]
-    fn tables_have_one_form() {
+    fn tables_use_one_timestamp_format() {
         for text in ["Sat, 21 Nov 2026 20:33:12 GMT", "21/11/26 20:33", "2026-11-21T20:33:12.620+00:00"] {
-            assert_eq!(shown(text), "2026-11-21 20:33");
+            assert_eq!(format_minutes(text), "2026-11-21 20:33");
         }
-        assert_eq!(shown_to_the_second("2026-11-21T20:33:12.620+00:00"), "2026-11-21 20:33:12");
-        assert_eq!(shown_to_the_second("21/11/26 20:33"), "2026-11-21 20:33");
+        assert_eq!(format_seconds("2026-11-21T20:33:12.620+00:00"), "2026-11-21 20:33:12");
+        assert_eq!(format_seconds("21/11/26 20:33"), "2026-11-21 20:33");
         assert_eq!(
-            (shown("").as_str(), shown("2026-11-21").as_str(), shown("x").as_str()),
+            (
+                format_minutes("").as_str(),
+                format_minutes("2026-11-21").as_str(),
+                format_minutes("x").as_str()
+            ),
             ("", "2026-11-21", "x")
         );
     }

@@ -1,67 +1,68 @@
-//! Files with tokens, users and policies, as people bring them: a look before the import, and the import.
+//! Previewing and importing token, user and policy files.
 
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::person::Person;
-use crate::site::Site;
+use crate::dev_cluster::DevCluster;
+use crate::operator::Operator;
 
 /// The seed from RFC 4226 appendix D, in hexadecimal and in base32.
 const HEX: &str = "3132333435363738393031323334353637383930";
 const BASE32: &str = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
 
 struct Files<'a> {
-    person: Person<'a>,
-    place: &'a Path,
+    operator: Operator<'a>,
+    temp: &'a Path,
 }
 
 impl Files<'_> {
     fn write(&self, name: &str, content: impl AsRef<[u8]>) -> PathBuf {
-        let path = self.place.join(name);
+        let path = self.temp.join(name);
         std::fs::write(&path, content).unwrap();
         path
     }
 
-    /// The last line of a script's output, and the error.
+    /// Runs an import without a terminal, and returns the last output line and standard error.
     fn import(&self, path: &Path, kind: &str, more: &[&str]) -> (String, String) {
         let (_, shown, problem) =
-            self.person.gets(&[&[kind, "import", path.to_str().unwrap()], more].concat());
+            self.operator.run_script(&[&[kind, "import", path.to_str().unwrap()], more].concat());
         (shown.lines().last().unwrap_or_default().to_owned(), problem)
     }
 }
 
 #[test]
-fn people_see_what_a_file_does_before_it_does_it() {
-    let place = tempfile::tempdir().unwrap();
-    let site = Site::start(place.path(), "cluster", 1);
-    let home = place.path().join("person");
-    let files = Files { person: Person { home: &home, url: &site.urls[0] }, place: place.path() };
-    files.person.logs_in();
-    users_are_not_removed_unseen(&files);
+fn imports_can_be_previewed() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "cluster", 1);
+    let home = temp.path().join("person");
+    let files = Files { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
+    files.operator.log_in();
+    user_import_previews_removals(&files);
     hardware_tokens_come_with_their_users(&files);
-    policies_say_what_changes(&files);
+    policy_import_previews_changes(&files);
 }
 
 #[test]
 #[ignore = "servers: needs python3"]
-fn a_person_is_asked_before_an_import_removes_users() {
-    let place = tempfile::tempdir().unwrap();
-    let site = Site::start(place.path(), "cluster", 1);
-    let home = place.path().join("person");
-    let files = Files { person: Person { home: &home, url: &site.urls[0] }, place: place.path() };
-    files.person.logs_in();
+fn an_import_that_removes_users_asks_for_confirmation() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "cluster", 1);
+    let home = temp.path().join("person");
+    let files = Files { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
+    files.operator.log_in();
     let staff = ["--resolver", "staff"];
     let all = files.write("all.csv", "username,userid\nanna,0001\nbob,0002\n");
     assert!(files.import(&all, "user", &staff).0.starts_with("2 users created"));
     let fewer = files.write("fewer.csv", "username,userid\nanna,0001\n");
-    let (code, shown) =
-        files.person.types(&[&["user", "import", fewer.to_str().unwrap()], &staff[..]].concat(), "n");
-    assert!(code == Some(1) && shown.contains("This removes bob. Go on? [y/N]"), "{shown}");
+    let (code, shown) = files
+        .operator
+        .run_on_terminal(&[&["user", "import", fewer.to_str().unwrap()], &staff[..]].concat(), "n");
+    assert!(code == Some(1) && shown.contains("This removes bob. Continue? [y/N]"), "{shown}");
     assert!(files.import(&all, "user", &staff).0.ends_with("2 unchanged"), "nothing was changed");
 }
 
-fn users_are_not_removed_unseen(files: &Files<'_>) {
+fn user_import_previews_removals(files: &Files<'_>) {
     let staff = ["--resolver", "staff"];
     let all = files.write("all.csv", "Benutzer;Personalnummer;Nachname\nanna;0001;Müller\nbob;0002;Brown\n");
     let (shown, _) = files.import(&all, "user", &[&staff[..], &["--dry-run"]].concat());
@@ -73,7 +74,7 @@ fn users_are_not_removed_unseen(files: &Files<'_>) {
     assert!(problem.contains("line 2 is not text in UTF-8") && problem.contains("windows-1252"), "{problem}");
     let named = [&staff[..], &["--encoding", "windows-1252"]].concat();
     let typed = [&["user", "import", ansi.to_str().unwrap()], &named[..]].concat();
-    let text = files.person.reads(&[&typed[..], &["--dry-run", "--json"]].concat());
+    let text = files.operator.run_ok(&[&typed[..], &["--dry-run", "--json"]].concat());
     let preview: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(
         (&preview["first"][0]["surname"], &preview["deleted"]["0002"]),
@@ -85,9 +86,9 @@ fn users_are_not_removed_unseen(files: &Files<'_>) {
     assert!(files.import(&all, "user", &staff).0.ends_with("2 unchanged"), "nothing was changed");
 }
 
-/// A file for Microsoft Entra, whose users log in here without their domain.
+/// Imports a Microsoft Entra file whose users log in here without their domain.
 fn hardware_tokens_come_with_their_users(files: &Files<'_>) {
-    files.person.reads(&["realm", "set", "office", "--resolver", "staff"]);
+    files.operator.run_ok(&["realm", "set", "office", "--resolver", "staff"]);
     let text = format!(
         "upn,serial number,secret key,time interval,manufacturer,model\n\
          anna@example.com,1000001,{BASE32},30,Example,T1\nbob@example.com,1000002,{BASE32},60,Example,T1\n"
@@ -98,19 +99,19 @@ fn hardware_tokens_come_with_their_users(files: &Files<'_>) {
     assert!(shown.starts_with("0 created, 0 replaced, 0 unchanged, 2 failed"), "{shown}");
     let options = [&options[..], &["--owners", "without-domain"]].concat();
     let dry_run = [&["token", "import", entra.to_str().unwrap()], &options[..], &["--dry-run"]].concat();
-    let shown = files.person.reads(&dry_run);
+    let shown = files.operator.run_ok(&dry_run);
     assert!(shown.contains("6 digits, sha1, 60 s  bob"), "{shown}");
     assert!(!shown.contains(BASE32) && !shown.contains(HEX), "{shown}");
     assert!(
         shown.ends_with("would be: 2 created, 0 replaced, 0 unchanged, 0 failed, 0 skipped\n"),
         "{shown}"
     );
-    assert_eq!(files.person.serials(&[]), Vec::<String>::new());
+    assert_eq!(files.operator.serials(&[]), Vec::<String>::new());
     assert!(files.import(&entra, "token", &options).0.starts_with("2 created"));
-    assert_eq!(files.person.serials(&["--owner", "bob"]), ["1000002"]);
+    assert_eq!(files.operator.serials(&["--owner", "bob"]), ["1000002"]);
 }
 
-fn policies_say_what_changes(files: &Files<'_>) {
+fn policy_import_previews_changes(files: &Files<'_>) {
     let policy = |name: &str, action: &str| {
         format!("[{name}]\nscope = authentication\nrealm = office\naction = {action}\nactive = True\n\n")
     };
@@ -120,7 +121,7 @@ fn policies_say_what_changes(files: &Files<'_>) {
     let next =
         [policy("pin", "otppin=1"), policy("text", "smstext=Hello"), policy("new", "autosms")].concat();
     let next = files.write("next.cfg", next);
-    let shown = files.person.reads(&["policy", "import", next.to_str().unwrap(), "--dry-run"]);
+    let shown = files.operator.run_ok(&["policy", "import", next.to_str().unwrap(), "--dry-run"]);
     assert_eq!(shown, "1 created: new\n1 changed: text\n1 unchanged: pin\n");
-    assert!(!files.person.reads(&["policy", "list"]).contains("autosms"));
+    assert!(!files.operator.run_ok(&["policy", "list"]).contains("autosms"));
 }

@@ -1,22 +1,19 @@
-//! `tessera cluster compare`: whether all nodes hold the same state.
+//! `tessera cluster compare`: check that all nodes hold the same state.
 
 use clap::Args;
 use tessera_client::{NodeStatus, StateComparison};
 
-use super::connection::Connection;
+use crate::command::connection::Connection;
 use crate::exit::{Failed, Incomplete};
-use crate::output::{self, Format};
+use crate::output::{self, DIGEST_CHARS, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct Compare {}
 
-/// Characters of a digest that are shown.
-pub(super) const SHOWN: usize = 16;
-
 impl Compare {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
         let connected = connection.connect().await?;
-        // The server must answer before this program's own time limit.
+        // The server must respond before the client's own timeout expires.
         let limit = connection.timeout.saturating_sub(2).max(1);
         let comparison = connected.client.compare_states(limit).await?;
         match connection.format() {
@@ -24,7 +21,7 @@ impl Compare {
             Format::Text => output::table(&["ID", "LOG INDEX", "DIGEST", "STATE"], rows(&comparison)),
         }
         connected.finish()?;
-        judge(&comparison)
+        ensure_equal(&comparison)
     }
 }
 
@@ -38,25 +35,27 @@ fn rows(comparison: &StateComparison) -> impl Iterator<Item = Vec<String>> {
         vec![
             node.id.to_string(),
             node.index.map_or("-".to_owned(), |index| index.to_string()),
-            node.digest.as_deref().map_or("-".to_owned(), |digest| digest.chars().take(SHOWN).collect()),
+            node.digest
+                .as_deref()
+                .map_or("-".to_owned(), |digest| digest.chars().take(DIGEST_CHARS).collect()),
             state.to_owned(),
         ]
     })
 }
 
-fn judge(comparison: &StateComparison) -> anyhow::Result<()> {
+fn ensure_equal(comparison: &StateComparison) -> anyhow::Result<()> {
     if !comparison.equal {
         let others = comparison.nodes.iter().filter(|node| node.index.is_some() && !node.equal);
         return Err(Failed(format!(
-            "the states of the nodes differ: not that of node {} have {}",
+            "state mismatch: node {} differs from {}",
             comparison.node,
             names(others.map(|node| node.id))
         ))
         .into());
     }
     if !comparison.complete {
-        let silent = comparison.nodes.iter().filter(|node| node.index.is_none()).map(|node| node.id);
-        return Err(Incomplete(format!("no answer from {}", names(silent))).into());
+        let unreachable = comparison.nodes.iter().filter(|node| node.index.is_none()).map(|node| node.id);
+        return Err(Incomplete(format!("no response from {}", names(unreachable))).into());
     }
     Ok(())
 }
@@ -66,7 +65,7 @@ fn names(ids: impl Iterator<Item = u64>) -> String {
     ids.join(", ")
 }
 
-/// A node's state, for the table of all nodes.
+/// Returns the STATE cell of `tessera cluster status`.
 pub(super) fn state(node: &NodeStatus) -> &'static str {
     match (node.diverged_from.is_empty(), node.checkpoint) {
         (false, _) => "DIFFERS",
@@ -75,7 +74,7 @@ pub(super) fn state(node: &NodeStatus) -> &'static str {
     }
 }
 
-/// A sentence for each node whose state differs from another's.
+/// Returns an alarm message for each node whose state has diverged.
 pub(super) fn alarms(nodes: &[NodeStatus]) -> Vec<String> {
     let diverged = nodes.iter().filter(|node| !node.diverged_from.is_empty());
     diverged
@@ -112,12 +111,12 @@ mod tests {
     }
 
     #[test]
-    fn the_exit_code_tells_a_difference_from_silence() {
-        assert!(judge(&comparison(&[(1, Some(true)), (2, Some(true))])).is_ok());
-        let error = judge(&comparison(&[(1, Some(true)), (2, None), (3, Some(false))])).unwrap_err();
+    fn the_exit_code_distinguishes_divergence_from_unreachable_nodes() {
+        assert!(ensure_equal(&comparison(&[(1, Some(true)), (2, Some(true))])).is_ok());
+        let error = ensure_equal(&comparison(&[(1, Some(true)), (2, None), (3, Some(false))])).unwrap_err();
         assert_eq!(exit::code(&error), exit::FAILED);
         assert!(error.to_string().ends_with("node 3"), "{error}");
-        let error = judge(&comparison(&[(1, Some(true)), (2, None)])).unwrap_err();
+        let error = ensure_equal(&comparison(&[(1, Some(true)), (2, None)])).unwrap_err();
         assert_eq!(exit::code(&error), exit::UNREACHABLE);
         assert_eq!(rows(&comparison(&[(2, Some(false))])).next().unwrap()[3], "DIFFERS");
     }

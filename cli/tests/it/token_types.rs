@@ -1,5 +1,5 @@
-//! Every token type that computes its OTPs, on a cluster of three real nodes: enrolled on one, used on the others, refused,
-//! replayed, locked, reset, and used again after the leader was killed.
+//! Every token type that computes its OTPs, on a cluster of three real nodes: enrolled on one, used on the
+//! others, rejected, replayed, locked, reset, and used again after the leader was killed.
 
 use std::path::Path;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -15,7 +15,7 @@ use tessera_core::time::UnixMillis;
 
 use crate::dev::{Dev, PASSWORD, json, signal};
 use crate::ports::free_ports;
-use crate::support::PATIENCE;
+use crate::support::WAIT_LIMIT;
 use crate::yubico;
 
 /// The key from RFC 4226 appendix D, RFC 6238 appendix B and RFC 6287 appendix C.
@@ -36,7 +36,7 @@ const OCRA: [(&str, &str); 10] = [
     ("88888888", "750600"),
     ("99999999", "294470"),
 ];
-/// A Yubikey's OTPs in the order it types them.
+/// A YubiKey's OTPs in the order it types them.
 const YUBIKEY: [&str; 8] = [
     "fcniufvgvjturjgvinhebbbertjnihit",
     "tbkfkdhnfjbjnkcbtbcckklhvgkljifu",
@@ -51,14 +51,14 @@ const PIN: &str = "pin";
 /// `DefaultMaxFailCount`.
 const FAILURES_MAX: usize = 10;
 
-/// A device's value, and the question that must be asked first, if any.
+/// An OTP from a device, and the challenge that must be requested first, if any.
 #[derive(Clone, Debug)]
-struct Shown {
+struct Response {
     question: Option<&'static str>,
     value: String,
 }
 
-impl From<&str> for Shown {
+impl From<&str> for Response {
     fn from(value: &str) -> Self {
         Self { question: None, value: value.to_owned() }
     }
@@ -69,31 +69,31 @@ struct Device {
     serial: &'static str,
     init: InitRequest,
     /// The next value, valid for one login.
-    next: Box<dyn FnMut() -> Shown>,
+    next: Box<dyn FnMut() -> Response>,
     wrong: &'static str,
     /// The type has no replay protection: passwords.
     repeats: bool,
     /// The value used for the last login, and the transaction it answered.
-    used: Option<(Shown, Option<String>)>,
+    used: Option<(Response, Option<String>)>,
 }
 
 fn seconds() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs()
 }
 
-/// The values of a list, one by one.
-fn listed(values: impl IntoIterator<Item = Shown>) -> Box<dyn FnMut() -> Shown> {
+/// Returns a generator that yields `values` in order.
+fn from_list(values: impl IntoIterator<Item = Response>) -> Box<dyn FnMut() -> Response> {
     let mut values = values.into_iter().collect::<Vec<_>>().into_iter();
     Box::new(move || values.next().unwrap())
 }
 
-/// The codes for a clock's time steps: the current one, but none twice.
-fn ticking(step: u64, code: impl Fn(u64) -> String + 'static) -> Box<dyn FnMut() -> Shown> {
+/// Returns a generator that yields the code for the current time step, never repeating a step.
+fn time_based(step: u64, code: impl Fn(u64) -> String + 'static) -> Box<dyn FnMut() -> Response> {
     let mut next = 0;
     Box::new(move || {
         let now = (seconds() / step).max(next);
         next = now + 1;
-        Shown::from(code(now).as_str())
+        Response::from(code(now).as_str())
     })
 }
 
@@ -111,7 +111,7 @@ fn init(token_type: &str, serial: &str, seed: Option<&str>, extra: &[(&str, &str
 fn device(
     serial: &'static str,
     init: InitRequest,
-    next: Box<dyn FnMut() -> Shown>,
+    next: Box<dyn FnMut() -> Response>,
     wrong: &'static str,
 ) -> Device {
     Device { serial, init, next, wrong, repeats: false, used: None }
@@ -122,33 +122,38 @@ fn devices() -> Vec<Device> {
     let motp = Motp::new(b"0123456789abcdef", b"6666", 6).unwrap();
     let day = || {
         let today = DateTime::of(UnixMillis::from_seconds(seconds()));
-        Shown::from(dpw::code(b"12341234123412341234123412341234", today, 6).unwrap().as_str())
+        Response::from(dpw::code(b"12341234123412341234123412341234", today, 6).unwrap().as_str())
     };
-    let hotp = || listed(HOTP.map(Shown::from));
-    let yubikey = YUBIKEY.map(|otp| Shown::from(format!("ecebeeejedecebeg{otp}").as_str()));
-    let ocra = OCRA.map(|(question, value)| Shown { question: Some(question), ..Shown::from(value) });
+    let hotp = || from_list(HOTP.map(Response::from));
+    let yubikey = YUBIKEY.map(|otp| Response::from(format!("ecebeeejedecebeg{otp}").as_str()));
+    let ocra = OCRA.map(|(question, value)| Response { question: Some(question), ..Response::from(value) });
     let repeating = |device: Device| Device { repeats: true, ..device };
     vec![
         device("E-HMAC", init("hmac", "E-HMAC", Some(SEED), &[]), hotp(), "000000"),
         device(
             "E-TOTP",
             init("totp", "E-TOTP", Some(SEED), &[]),
-            ticking(30, move |step| totp.code(step).as_str().to_owned()),
+            time_based(30, move |step| totp.code(step).as_str().to_owned()),
             "000000",
         ),
         device(
             "E-MOTP",
             init("motp", "E-MOTP", Some("0123456789abcdef"), &[("otppin", "6666")]),
-            ticking(10, move |slot| motp.code(slot)),
+            time_based(10, move |slot| motp.code(slot)),
             "zzzzzz",
         ),
         repeating(device(
             "E-PW",
             init("pw", "E-PW", Some("geheim"), &[]),
-            Box::new(|| Shown::from("geheim")),
+            Box::new(|| Response::from("geheim")),
             "falsch",
         )),
-        repeating(device("E-SPASS", init("spass", "E-SPASS", None, &[]), Box::new(|| Shown::from("")), "x")),
+        repeating(device(
+            "E-SPASS",
+            init("spass", "E-SPASS", None, &[]),
+            Box::new(|| Response::from("")),
+            "x",
+        )),
         repeating(device(
             "E-DPW",
             init("dpw", "E-DPW", Some("12341234123412341234123412341234"), &[]),
@@ -158,19 +163,19 @@ fn devices() -> Vec<Device> {
         device(
             "E-YUBI",
             init("yubikey", "E-YUBI", Some("9163508031b20d2fbb1868954e041729"), &[("otplen", "48")]),
-            listed(yubikey),
+            from_list(yubikey),
             "ecebeeejedecebegfcniufvgvjturjgvinhebbvvvvvvvvvv",
         ),
         device(
             "E-YUBICO",
             init("yubico", "E-YUBICO", None, &[("yubico.tokenid", yubico::IDENTITY)]),
-            listed((0..16).map(|number| Shown::from(yubico::otp(number).as_str()))),
+            from_list((0..16).map(|number| Response::from(yubico::otp(number).as_str()))),
             "vvincrediblecccccccccccccccccccccccccccccccc",
         ),
         device(
             "E-OCRA",
             init("ocra2", "E-OCRA", Some(SEED), &[("ocrasuite", "OCRA-1:HOTP-SHA1-6:QN08")]),
-            listed(ocra),
+            from_list(ocra),
             "000000",
         ),
         device(
@@ -188,41 +193,41 @@ impl Device {
         client.check_s(&request).await.unwrap_or_else(|error| panic!("{}: {error}", self.serial))
     }
 
-    /// Logs in with this value, after requesting the question if the device answers one.
-    async fn login(&mut self, client: &Client, shown: Shown) -> bool {
-        let Some(question) = shown.question else {
-            let accepted = self.check(client, &shown.value).await.is_accepted();
-            self.used = Some((shown, None));
+    /// Logs in with this OTP, requesting the challenge first if there is one.
+    async fn login(&mut self, client: &Client, response: Response) -> bool {
+        let Some(question) = response.question else {
+            let accepted = self.check(client, &response.value).await.is_accepted();
+            self.used = Some((response, None));
             return accepted;
         };
         let ask = CheckRequest { data: Some(question.to_owned()), ..CheckRequest::serial(self.serial, PIN) };
         let Verdict::Challenge(challenge) = client.check_s(&ask).await.unwrap() else { return false };
-        let accepted = answer(client, &challenge.transaction_id, &shown.value).await;
-        self.used = Some((shown, Some(challenge.transaction_id)));
+        let accepted = answer(client, &challenge.transaction_id, &response.value).await;
+        self.used = Some((response, Some(challenge.transaction_id)));
         accepted
     }
 
     async fn login_next(&mut self, client: &Client) -> bool {
-        let shown = (self.next)();
-        self.login(client, shown).await
+        let response = (self.next)();
+        self.login(client, response).await
     }
 
     /// Repeats the last accepted login.
     async fn replay(&mut self, client: &Client) -> bool {
         if self.repeats {
-            // The same password, unless it is that of the day and midnight has passed.
+            // The password is the same, unless it is a day password and midnight has passed.
             return self.login_next(client).await;
         }
         match self.used.as_ref().unwrap() {
-            (shown, None) => self.check(client, &shown.value).await.is_accepted(),
-            (shown, Some(transaction)) => answer(client, transaction, &shown.value).await,
+            (response, None) => self.check(client, &response.value).await.is_accepted(),
+            (response, Some(transaction)) => answer(client, transaction, &response.value).await,
         }
     }
 
     async fn fail(&mut self, client: &Client) {
-        let question = self.used.as_ref().and_then(|(shown, _)| shown.question);
+        let question = self.used.as_ref().and_then(|(response, _)| response.question);
         let used = self.used.take();
-        let wrong = Shown { question, ..Shown::from(self.wrong) };
+        let wrong = Response { question, ..Response::from(self.wrong) };
         assert!(!self.login(client, wrong).await, "{}: a wrong value", self.serial);
         self.used = used;
     }
@@ -234,13 +239,13 @@ async fn answer(client: &Client, transaction: &str, value: &str) -> bool {
 }
 
 async fn client_of(url: &str) -> Client {
-    let client = Client::builder().url(url).timeout(PATIENCE).build().unwrap();
+    let client = Client::builder().url(url).timeout(WAIT_LIMIT).build().unwrap();
     client.login("admin", PASSWORD).await.unwrap();
     client
 }
 
-/// Enrolled on one node, used on the others.
-async fn live(device: &mut Device, nodes: &[Client; 3]) {
+/// Enrolls the token on one node, then uses, replays, locks and resets it on the others.
+async fn exercise(device: &mut Device, nodes: &[Client; 3]) {
     let [first, second, third] = nodes;
     let serial = device.serial;
     first.init_token(&device.init).await.unwrap_or_else(|error| panic!("{serial}: {error}"));
@@ -261,9 +266,9 @@ async fn live(device: &mut Device, nodes: &[Client; 3]) {
     assert!(device.login_next(third).await, "{serial}: after the reset");
 }
 
-/// The leading node, once it is a different one from `former`.
+/// Waits for a leader other than `former` and returns its ID.
 fn leader(url: &str, home: &Path, former: Option<u64>) -> u64 {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + WAIT_LIMIT;
     let status = ["cluster", "status", "--url", url, "--user", "admin", "--password", PASSWORD, "--json"];
     loop {
         let status = json(&status, home);
@@ -279,11 +284,11 @@ fn leader(url: &str, home: &Path, former: Option<u64>) -> u64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_type_works_across_the_nodes_and_a_change_of_the_leader() {
-    let place = tempfile::tempdir().unwrap();
-    let (folder, home) = (place.path().join("cluster"), place.path().join("home"));
+    let temp = tempfile::tempdir().unwrap();
+    let (directory, home) = (temp.path().join("cluster"), temp.path().join("home"));
     let (http, cluster) = (free_ports(3), free_ports(3));
     let mut dev = Dev::start(
-        &folder,
+        &directory,
         &[
             "--nodes",
             "3",
@@ -312,11 +317,12 @@ async fn every_type_works_across_the_nodes_and_a_change_of_the_leader() {
     }
     let mut devices = devices();
     for device in &mut devices {
-        live(device, &nodes).await;
+        exercise(device, &nodes).await;
     }
 
     let former = leader(&urls[0], &home, None);
-    let file: Value = serde_json::from_slice(&std::fs::read(folder.join("cluster.json")).unwrap()).unwrap();
+    let file: Value =
+        serde_json::from_slice(&std::fs::read(directory.join("cluster.json")).unwrap()).unwrap();
     let known = file["nodes"].as_array().unwrap();
     let node = known.iter().find(|node| node["id"].as_u64() == Some(former)).unwrap();
     signal(Signal::KILL, u32::try_from(node["pid"].as_u64().unwrap()).unwrap());

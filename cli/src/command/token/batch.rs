@@ -1,5 +1,5 @@
-//! Requests for many tokens, one per token and a few at a time. A change of leader then only costs time, and completed changes
-//! remain if the command is stopped.
+//! Runs one request per token, a few at a time. A leader change only causes a delay, and completed changes
+//! persist if the command is interrupted.
 
 use std::time::Duration;
 
@@ -7,48 +7,38 @@ use serde_json::{Value, json};
 use tessera_client::ClientError;
 use tokio::task::JoinSet;
 
-use super::mass::{tell, tokens};
+use crate::exit::is_transient;
 use crate::output::{self, Format};
 
-/// Concurrent requests.
+/// Maximum number of concurrent requests.
 const TASKS: usize = 8;
-/// How often a request is tried if the cluster does not answer.
+/// Maximum number of attempts per request while the cluster is unreachable.
 const ATTEMPTS: u32 = 6;
-/// How many tokens a question or a list of failures names.
-pub(super) const NAMED_MAX: usize = 10;
+/// Maximum number of serials listed in a prompt or failure report.
+pub(super) const LISTED_MAX: usize = 10;
 
-/// Whether a failure may soon be over.
-const fn is_passing(problem: &ClientError) -> bool {
-    matches!(
-        problem,
-        ClientError::Connect { .. }
-            | ClientError::Timeout { .. }
-            | ClientError::Broken { .. }
-            | ClientError::Status { code: 502..=504 }
-    )
-}
-
-/// Makes a repeatable request, retrying while the cluster does not answer. The request gets the number of the attempt.
-pub(super) async fn persist<F>(mut request: impl FnMut(u32) -> F) -> Result<(), ClientError>
+/// Sends an idempotent request, retrying while the cluster is unreachable. `request` receives the attempt
+/// number.
+pub(super) async fn with_retries<F>(mut request: impl FnMut(u32) -> F) -> Result<(), ClientError>
 where
     F: Future<Output = Result<(), ClientError>>,
 {
     let mut attempt = 1;
     loop {
         match request(attempt).await {
-            Err(problem) if attempt < ATTEMPTS && is_passing(&problem) => {
+            Err(problem) if attempt < ATTEMPTS && is_transient(&problem) => {
                 attempt += 1;
                 tokio::time::sleep(Duration::from_secs(1)).await;
             }
-            end => return end,
+            result => return result,
         }
     }
 }
 
-/// Tokens that were not changed, with the reason.
+/// The serial and error message of each token that was not changed.
 pub(super) type Failures = Vec<(String, String)>;
 
-/// Does something for each token. A terminal shows the progress.
+/// Runs `work` for each item and collects the failures. Shows a progress bar on a terminal.
 pub(super) async fn each<T, F>(
     items: Vec<T>,
     serial: impl Fn(&T) -> String,
@@ -58,7 +48,7 @@ where
     F: Future<Output = Result<(), ClientError>> + Send + 'static,
 {
     let total = u64::try_from(items.len()).unwrap_or(u64::MAX);
-    let watched = output::is_watched();
+    let show_progress = output::stderr_is_terminal();
     let mut waiting = items.into_iter();
     let mut running = JoinSet::new();
     let mut failed = Failures::new();
@@ -77,33 +67,43 @@ where
             Ok((serial, Err(problem))) => failed.push((serial, problem.to_string())),
             Err(problem) => failed.push((String::new(), problem.to_string())),
         }
-        if watched {
+        if show_progress {
             output::progress(&output::bar(done, total));
         }
     }
-    if watched {
+    if show_progress {
         output::note("");
     }
     failed.sort();
     failed
 }
 
-/// Reports how many tokens were changed, and which were not.
+/// Prints how many tokens were changed, and which ones failed.
 ///
 /// # Errors
-/// If not all were changed.
+/// If any token failed.
 pub(super) fn report(format: Format, done: &str, total: usize, failed: &Failures) -> anyhow::Result<()> {
     let changed = total.saturating_sub(failed.len());
     if format == Format::Json {
         let rows: Vec<Value> =
-            failed.iter().map(|(serial, why)| json!({ "serial": serial, "reason": why })).collect();
+            failed.iter().map(|(serial, reason)| json!({ "serial": serial, "reason": reason })).collect();
         output::json(&json!({ done: changed, "failed": rows }))?;
     } else {
-        tell(format, done, u64::try_from(changed)?)?;
-        for (serial, why) in failed.iter().take(NAMED_MAX) {
-            output::note(&format!("{serial}: {why}"));
+        print_changed(format, done, u64::try_from(changed)?)?;
+        for (serial, reason) in failed.iter().take(LISTED_MAX) {
+            output::note(&format!("{serial}: {reason}"));
         }
     }
     anyhow::ensure!(failed.is_empty(), "{} could not be {done}", tokens(failed.len()));
     Ok(())
+}
+
+pub(super) fn tokens(number: usize) -> String {
+    if number == 1 { "1 token".to_owned() } else { format!("{number} tokens") }
+}
+
+/// Prints how many tokens were changed.
+pub(super) fn print_changed(format: Format, done: &str, changed: u64) -> anyhow::Result<()> {
+    let text = format!("{} {done}", tokens(usize::try_from(changed)?));
+    output::result(format, &text, &json!({ done: changed }))
 }

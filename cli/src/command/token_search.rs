@@ -1,25 +1,26 @@
-//! Finding tokens by text, as a person sees them in a table.
+//! Paging through tokens, and client-side search and sorting by the values shown in tables.
 
 use std::collections::BTreeMap;
 
 use tessera_client::{Client, ClientError, ShowRequest, TokenRow};
 
-use crate::command::moment::Moment;
+use crate::command::timestamp::Timestamp;
 
 /// Tokens per request.
-const PAGE: u64 = 5000;
+const PAGE_SIZE: u64 = 5000;
 
-/// Goes through all tokens for a request, page by page.
-pub(in crate::command) async fn each(
+/// Calls `visit` for every token that matches `request`, page by page.
+pub(super) async fn each(
     client: &Client,
     request: &ShowRequest,
-    mut see: impl FnMut(TokenRow),
+    mut visit: impl FnMut(TokenRow),
 ) -> Result<(), ClientError> {
     for page in 1.. {
         let sort_by = request.sort_by.clone().or_else(|| Some("TokenSerialnumber".to_owned()));
-        let request = ShowRequest { sort_by, page: Some(page), page_size: Some(PAGE), ..request.clone() };
+        let request =
+            ShowRequest { sort_by, page: Some(page), page_size: Some(PAGE_SIZE), ..request.clone() };
         let found = client.show_tokens(&request).await?;
-        found.rows.into_iter().for_each(&mut see);
+        found.rows.into_iter().for_each(&mut visit);
         if found.pages <= i64::try_from(page).unwrap_or(i64::MAX) {
             break;
         }
@@ -28,22 +29,22 @@ pub(in crate::command) async fn each(
 }
 
 /// Whether a filter is one of the server's keywords, such as `/:inactive:/`.
-pub(super) fn is_word(text: &str) -> bool {
+pub(super) fn is_keyword(text: &str) -> bool {
     text.starts_with("/:")
 }
 
-/// The tokens that contain a text, ordered by serial.
+/// The result of a text search, ordered by serial.
 pub(super) struct FoundTokens {
     pub(super) tokens: Vec<TokenRow>,
-    /// Why tokens are missing that match only by their owner's login.
-    pub(super) without_owners: Option<ClientError>,
+    /// The error, if owner logins could not be searched and matches may be missing.
+    pub(super) owner_search_error: Option<ClientError>,
 }
 
-/// The tokens for a request that contain a text in their serial, type or description, or in their owner's login.
+/// Finds the tokens in `within` that contain `text` in their serial, type, description or owner's login.
 ///
-/// The server's own filter does not know logins, but matches user ids and the long names of resolvers, where nobody expects it.
-/// So it only narrows down what is searched here. For the logins, the server asks the user stores about all owners, which they
-/// may be unable to answer.
+/// The server's filter ignores logins but matches user IDs and resolver specifications, which users do not
+/// expect, so it serves only as a prefilter. Searching logins makes the server query the resolvers for all
+/// owners, which may fail.
 pub(super) async fn containing(
     client: &Client,
     within: &ShowRequest,
@@ -52,39 +53,39 @@ pub(super) async fn containing(
     let part = text.to_lowercase();
     let mut found = BTreeMap::new();
     let mut take = |token: TokenRow| {
-        if has(&token, &part) {
+        if contains_text(&token, &part) {
             found.insert(token.serial.clone(), token);
         }
     };
-    let mut without_owners = None;
+    let mut owner_search_error = None;
     if within.user.as_deref().is_some_and(|user| !user.trim().is_empty()) {
         each(client, within, &mut take).await?;
     } else {
         let by_text = ShowRequest { user: None, filter: Some(text.to_owned()), ..within.clone() };
         each(client, &by_text, &mut take).await?;
         let by_owner = ShowRequest { user: Some(format!("*{text}*")), ..within.clone() };
-        without_owners = each(client, &by_owner, &mut take).await.err();
+        owner_search_error = each(client, &by_owner, &mut take).await.err();
     }
-    Ok(FoundTokens { tokens: found.into_values().collect(), without_owners })
+    Ok(FoundTokens { tokens: found.into_values().collect(), owner_search_error })
 }
 
-fn has(token: &TokenRow, part: &str) -> bool {
-    let seen = [&token.serial, &token.token_type, &token.description, &token.login];
-    seen.iter().any(|text| text.to_lowercase().contains(part))
+fn contains_text(token: &TokenRow, part: &str) -> bool {
+    let fields = [&token.serial, &token.token_type, &token.description, &token.login];
+    fields.iter().any(|text| text.to_lowercase().contains(part))
 }
 
-/// Sorts tokens by one of the server's columns, as the server does: by description unless one is given.
+/// Sorts tokens as the server does: by `column`, or by description by default.
 pub(super) fn sort(tokens: &mut [TokenRow], column: Option<&str>, descending: bool) {
-    tokens.sort_by_cached_key(|token| place(token, column.unwrap_or("TokenDesc")));
+    tokens.sort_by_cached_key(|token| sort_key(token, column.unwrap_or("TokenDesc")));
     if descending {
         tokens.reverse();
     }
 }
 
-/// The number or text that a column sorts by.
-fn place(token: &TokenRow, column: &str) -> (i64, String) {
+/// Returns a token's sort key for a column.
+fn sort_key(token: &TokenRow, column: &str) -> (i64, String) {
     let time = |text: &str| {
-        let seconds = Moment::parse(text).map_or(0, |moment| moment.seconds());
+        let seconds = Timestamp::parse(text).map_or(0, |timestamp| timestamp.seconds());
         (i64::try_from(seconds).unwrap_or(i64::MAX), String::new())
     };
     let number = |number: i64| (number, String::new());
@@ -123,17 +124,17 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_looked_for_where_a_person_sees_it() {
+    fn search_matches_only_displayed_fields() {
         let token = token("OATH1", "Alice", "", 0);
         for (part, found) in
             [("alice", true), ("oath", true), ("staff", false), ("resolver", false), ("47", false)]
         {
-            assert_eq!(has(&token, part), found, "{part}");
+            assert_eq!(contains_text(&token, part), found, "{part}");
         }
     }
 
     #[test]
-    fn numbers_and_dates_are_no_texts_when_tokens_are_sorted() {
+    fn numbers_and_dates_sort_by_value() {
         let mut tokens = [
             token("A", "", "Sun, 06 Dec 2026 10:00:00 GMT", 10),
             token("B", "", "Thu, 10 Dec 2026 10:00:00 GMT", 9),

@@ -1,4 +1,4 @@
-//! `tessera token find`, `when`, `owner`, `challenges`: questions about tokens.
+//! `tessera token find`, `when`, `owner` and `challenges`: token lookups.
 
 use clap::Args;
 use serde_json::{Value, json};
@@ -6,18 +6,18 @@ use tessera_client::Client;
 
 use super::list::by_serial;
 use super::{Serial, TYPES};
-use crate::command::absent;
-use crate::command::moment::{shown_to_the_second, told};
+use crate::command::not_found;
+use crate::command::timestamp::{format_for_output, format_seconds};
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct Find {
-    /// An OTP the token shows now or soon; it stays good for a login
+    /// A current or upcoming OTP of the token; it is not consumed
     otp: String,
-    /// Only tokens of this type
+    /// Filter by token type
     #[arg(long = "type", value_name = "TYPE", value_parser = TYPES, hide_possible_values = true)]
     token_type: Option<String>,
-    /// Only tokens in this realm
+    /// Filter by realm
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
 }
@@ -25,10 +25,10 @@ pub(crate) struct Find {
 impl Find {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let found = client.token_by_otp(&self.otp, self.token_type.as_deref(), self.realm.as_deref()).await?;
-        let Some(found) = found else { anyhow::bail!("no token shows this OTP") };
+        let Some(found) = found else { anyhow::bail!("no token matches this OTP") };
         let owner = if found.login.is_empty() { "nobody" } else { &found.login };
         let value = json!({ "serial": found.serial, "owner": found.login, "resolver": found.resolver });
-        output::result(format, &format!("{} of {owner}", found.serial), &value)
+        output::result(format, &format!("{} assigned to {owner}", found.serial), &value)
     }
 }
 
@@ -36,26 +36,28 @@ impl Find {
 pub(crate) struct When {
     /// Serial number of a time-based token
     serial: String,
-    /// The OTP it showed
+    /// OTP to look up
     otp: String,
-    /// How far back to look, for example 2h or 7d; a day unless given
+    /// How far back to search, such as 2h or 7d [default: 1d]
     #[arg(long, value_name = "DURATION")]
     window: Option<String>,
 }
 
 impl When {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let moment = client.otp_moment(&self.serial, &self.otp, self.window.as_deref()).await?;
-        let Some(moment) = moment else { anyhow::bail!("{} did not show this OTP", self.serial) };
-        let value = json!({ "serial": self.serial, "time": moment.time, "seconds": moment.span });
-        let time = told(&moment.time, shown_to_the_second);
-        output::result(format, &format!("{time} UTC, for {} seconds", moment.span), &value)
+        let timestamp = client.otp_moment(&self.serial, &self.otp, self.window.as_deref()).await?;
+        let Some(timestamp) = timestamp else {
+            anyhow::bail!("{} did not generate this OTP within the search window", self.serial)
+        };
+        let value = json!({ "serial": self.serial, "time": timestamp.time, "seconds": timestamp.span });
+        let time = format_for_output(&timestamp.time, format_seconds);
+        output::result(format, &format!("{time} UTC, for {} seconds", timestamp.span), &value)
     }
 }
 
 pub(super) async fn owner(client: &Client, format: Format, serial: &str) -> anyhow::Result<()> {
     let attributes = client.token_owner(serial).await?;
-    anyhow::ensure!(!attributes.is_empty(), "{serial} belongs to nobody");
+    anyhow::ensure!(!attributes.is_empty(), "{serial} is not assigned to a user");
     match format {
         Format::Json => output::json(&attributes),
         Format::Text => {
@@ -70,7 +72,7 @@ pub(super) async fn owner(client: &Client, format: Format, serial: &str) -> anyh
 pub(crate) struct Challenges {
     #[command(flatten)]
     serial: Serial,
-    /// Also those that cannot be answered any more
+    /// Include challenges that can no longer be answered
     #[arg(long)]
     all: bool,
 }
@@ -80,7 +82,7 @@ impl Challenges {
         let serial = &self.serial.serial;
         let found = client.token_challenges(serial, self.all).await?;
         if found.is_empty() && client.show_tokens(&by_serial(serial)).await?.rows.is_empty() {
-            absent::tell(format, &format!("there is no token {serial}"))?;
+            not_found::report(format, &format!("there is no token {serial}"))?;
         }
         let status =
             |session: &Value| session.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();
@@ -106,7 +108,7 @@ impl Challenges {
                 let rows = found.iter().map(|one| {
                     vec![
                         one.transaction_id.clone(),
-                        told(&one.timestamp, shown_to_the_second),
+                        format_for_output(&one.timestamp, format_seconds),
                         status(&one.session),
                         yes(one.received),
                         yes(one.valid),

@@ -1,12 +1,12 @@
-//! Named values, of which another server version may have more.
+//! A clap value parser for enumerations that a newer server may extend.
 
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 
-/// Accepts any word; help and shell completion list this version's values.
+/// Accepts any value, while help and shell completion list the values known to this version.
 #[derive(Clone, Debug)]
-pub(super) struct Known(pub(super) fn() -> Vec<&'static str>);
+pub(super) struct SuggestedValues(pub(super) fn() -> Vec<&'static str>);
 
-impl TypedValueParser for Known {
+impl TypedValueParser for SuggestedValues {
     type Value = String;
 
     fn parse_ref(

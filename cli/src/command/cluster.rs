@@ -1,11 +1,12 @@
-//! `tessera cluster`: the members of the cluster.
+//! `tessera cluster`: manage cluster membership.
 //!
-//! `init` and `join` run on a new node's machine and use its data folder; everything else is a client of `/cluster`. A command
-//! that changes the members waits until the change is complete and reports progress on standard error; stopping the command
-//! does not stop the change.
+//! `init` and `join` run on the new node's machine and use its data directory; the other commands are clients
+//! of `/cluster`. A command that changes the membership waits for the change to complete and reports progress
+//! on standard error. Interrupting the command does not cancel the change.
 
-mod change;
-mod mark;
+mod compare;
+mod marker;
+mod membership;
 mod progress;
 mod provision;
 mod shrink;
@@ -16,69 +17,71 @@ mod token;
 
 use clap::Subcommand;
 
-use super::compare;
 use super::connection::Connection;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
-    /// Makes a new cluster of the node whose configuration is given.
+    /// Bootstrap a new cluster on this node.
     #[command(after_help = "Example:\n  tessera cluster init --config /etc/tessera/node.toml\n\n\
-        To be run on the node's machine, with its data folder empty. The server is started before or after. With \
-        `bootstrap = true` in the configuration a node does the same by itself.")]
+        Run this on the node's machine while its data directory is empty. You can start the server before \
+        or afterwards. With `bootstrap = true` in its configuration, a node bootstraps automatically.")]
     Init(start::Init),
-    /// Gives an id and a one-time token for a node that shall join.
+    /// Reserve a node ID and create a one-time join token.
     #[command(
         after_help = "Examples:\n  tessera cluster token\n  tessera cluster token --lifetime 86400 --json\n\n\
-        The id is never given again. The node's certificate has to carry it: `tessera cert node --node-id ID`."
+        Node IDs are never reused. The node's certificate must contain the ID: `tessera cert node \
+        --node-id ID`."
     )]
     Token(token::Token),
-    /// Lets the node whose configuration is given join the cluster.
+    /// Join this node to an existing cluster.
     #[command(
         after_help = "Example:\n  tessera cluster join --config /etc/tessera/node.toml --token TOKEN \\\n    \
         --url https://otp1.example.com:7480 --user admin --password -\n\n\
-        To be run on the node's machine, with its data folder empty. The server is started before or after. The cluster \
-        is found by --peer, by the configuration, or by asking a server (--url, or the kept session)."
+        Run this on the node's machine while its data directory is empty. You can start the server before \
+        or afterwards. The cluster's addresses come from --peer, from the configuration, or from a server \
+        (--url or the saved session)."
     )]
     Join(start::Join),
-    /// Gives the machine its place in the cluster, without an operator: id, certificate and join token.
+    /// Provision this machine unattended with a node ID, certificate and join token.
     #[command(after_help = "Example:\n  tessera cluster provision --config /etc/tessera/node.toml \\\n    \
         --ca-key ca-key.pem --url https://otp.example.com --user admin --password -\n\n\
-        To be run before each start of the server, by an init container or a unit. A machine whose data belongs to a \
-        node of the cluster keeps its place. Any other one joins as a new node, in the place of the one that had its \
-        address. The first machine in `cluster.join` makes the cluster, once all others there have said that they have \
-        no data either.")]
+        Run this before every server start, from an init container or a systemd unit. A machine that holds \
+        a member's data keeps its node ID. Any other machine joins as a new node and replaces the node that \
+        had its address. The first machine in `cluster.join` bootstraps the cluster once all the others \
+        have confirmed that they have no data either.")]
     Provision(provision::Provision),
-    /// Removes all nodes but those at the given addresses, one after the other.
+    /// Remove all nodes except those at the given addresses, one at a time.
     #[command(after_help = "Example:\n  tessera cluster shrink --keep otp1:7580,otp2:7580,otp3:7580\n\n\
-        Each node sends its clients elsewhere before it goes. Nothing is removed that would leave no majority.")]
+        Each node drains its clients before it leaves. No node is removed if the cluster would lose quorum.")]
     Shrink(shrink::Shrink),
-    /// Removes a node for ever.
+    /// Remove a node permanently.
     #[command(after_help = "Example:\n  tessera cluster remove 3\n\n\
-        A leader hands over first. Refused when the remaining nodes that answer would be no majority. The node stops by \
-        itself; its id is never used again, and its data folder is of no use any more.")]
-    Remove(change::Remove),
-    /// Lets a new node take the place of an old one, dead or alive.
+        A leader transfers leadership first. The command fails if the remaining reachable nodes would not \
+        form a quorum. The removed node shuts down; its ID and data directory cannot be reused.")]
+    Remove(membership::Remove),
+    /// Replace a running or failed node with a new one.
     #[command(after_help = "Example:\n  tessera cluster replace 3\n\n\
-        Prints the id and the token of the new node, and waits until it has joined and the old one is removed. This is \
-        also the way back for a node that lost its data. With --json it prints and does not wait.")]
+        Prints the new node's ID and join token, then waits until the new node has joined and the old one \
+        is removed. Also use this to recover a node that lost its data. With --json the command does not \
+        wait.")]
     Replace(token::Replace),
-    /// Hands leadership over to another node.
+    /// Transfer leadership to another node.
     #[command(
         after_help = "Examples:\n  tessera cluster transfer-leadership\n  tessera cluster transfer-leadership 2"
     )]
-    TransferLeadership(change::TransferLeadership),
-    /// Shows role, vote, term and log positions of every node, and how many may fail.
+    TransferLeadership(membership::TransferLeadership),
+    /// Show each node's role, term and log position, and the cluster's failure tolerance.
     #[command(after_help = "Examples:\n  tessera cluster status\n  tessera cluster status --json")]
     Status(status::Status),
-    /// Compares the states of all nodes; exit code 1 if two differ, 3 if one did not answer.
+    /// Compare the state of all nodes; exit with 1 if they differ, or 3 if one is unreachable.
     #[command(after_help = "Examples:\n  tessera cluster compare\n  tessera cluster compare --json")]
     Compare(compare::Compare),
-    /// Makes a snapshot on one node or all.
+    /// Take a snapshot on one node or on all nodes.
     #[command(after_help = "Examples:\n  tessera cluster snapshot\n  tessera cluster snapshot 2")]
     Snapshot(snapshot::Snapshot),
-    /// Removes the node at the given URL, which hands over and stops.
+    /// Drain the node at --url, remove it permanently and shut it down.
     #[command(after_help = "Example:\n  tessera cluster leave --url https://otp3.example.com:7480")]
-    Leave(change::Leave),
+    Leave(membership::Leave),
 }
 
 impl Cluster {

@@ -1,4 +1,4 @@
-//! An administrator at a terminal, and scripts that run at the same time.
+//! Runs commands as an administrator, either on a terminal or as a script.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,11 +6,11 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::dev::run;
-use crate::site::PASSWORD;
+use crate::dev_cluster::PASSWORD;
 use crate::support::{TIMEOUT, stderr, stdout, tessera};
 
-/// Runs a command at a terminal and answers each question, `^C` being that key; prints what the terminal shows, and finally
-/// whether it still hides input.
+/// Runs a command on a pseudo-terminal and answers each prompt (`^C` sends Ctrl-C). Prints the terminal's
+/// output, and `NO ECHO` if echo was left disabled.
 const TERMINAL: &str = r"
 import os, pty, sys, termios
 answers = sys.argv[1].split('|')
@@ -36,15 +36,15 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 ";
 
 /// An administrator with their own home directory.
-pub(crate) struct Person<'a> {
+pub(crate) struct Operator<'a> {
     pub(crate) home: &'a Path,
     /// `TESSERA_URL`, unless it is empty.
     pub(crate) url: &'a str,
 }
 
-impl Person<'_> {
-    /// The exit code and everything on the screen.
-    pub(crate) fn types(&self, arguments: &[&str], answers: &str) -> (Option<i32>, String) {
+impl Operator<'_> {
+    /// Runs a command on a terminal and returns the exit code and screen contents.
+    pub(crate) fn run_on_terminal(&self, arguments: &[&str], answers: &str) -> (Option<i32>, String) {
         let program = tessera(arguments);
         let mut python = Command::new("python3");
         python
@@ -63,20 +63,20 @@ impl Person<'_> {
 
     /// Logs in as `admin` without a terminal.
     #[track_caller]
-    pub(crate) fn logs_in(&self) {
-        self.reads(&["login", "--user", "admin", "--password", PASSWORD]);
+    pub(crate) fn log_in(&self) {
+        self.run_ok(&["login", "--user", "admin", "--password", PASSWORD]);
     }
 
-    /// A script's output.
+    /// Runs a command without a terminal, expects success and returns its output.
     #[track_caller]
-    pub(crate) fn reads(&self, arguments: &[&str]) -> String {
+    pub(crate) fn run_ok(&self, arguments: &[&str]) -> String {
         let output = run(&[arguments, &["--url", self.url]].concat(), self.home);
         assert!(output.status.success(), "{arguments:?}: {}", stderr(&output));
         stdout(&output)
     }
 
-    /// The exit code, output and messages of a failing script.
-    pub(crate) fn gets(&self, arguments: &[&str]) -> (Option<i32>, String, String) {
+    /// Runs a command without a terminal and returns the exit code, standard output and standard error.
+    pub(crate) fn run_script(&self, arguments: &[&str]) -> (Option<i32>, String, String) {
         let output = run(&[arguments, &["--url", self.url]].concat(), self.home);
         (output.status.code(), stdout(&output), stderr(&output))
     }
@@ -84,7 +84,7 @@ impl Person<'_> {
     #[track_caller]
     pub(crate) fn serials(&self, arguments: &[&str]) -> Vec<String> {
         let text =
-            self.reads(&[&["token", "list", "--sort", "TokenSerialnumber", "--json"], arguments].concat());
+            self.run_ok(&[&["token", "list", "--sort", "TokenSerialnumber", "--json"], arguments].concat());
         let rows: Vec<Value> = serde_json::from_str(&text).unwrap();
         rows.iter().map(|row| row["serial"].as_str().unwrap().to_owned()).collect()
     }

@@ -1,38 +1,42 @@
-//! How the first policy in a scope affects administrators whom it does not name.
+//! The warning that a scope's first policy takes rights away from the administrators it does not name.
 
 use tessera_client::{Client, Policy, PolicyFilter};
 use tessera_core::policy::Scope;
 
-/// Scopes in which administrators may do everything until there is a policy. For `system`, the server itself refuses to lock
-/// everybody out.
-const OPEN_UNTIL_FIRST: [Scope; 6] =
+/// Scopes in which administrators are unrestricted until a policy exists. For `system`, the server itself
+/// prevents a lockout.
+const UNRESTRICTED_BY_DEFAULT: [Scope; 6] =
     [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::ReportingAccess, Scope::Tools];
 
-/// The warning after setting this policy, if it restricts administrators who were unrestricted before.
+/// Returns a warning if setting this policy restricts administrators who were unrestricted.
 pub(super) async fn warning(client: &Client, policy: &Policy) -> Option<String> {
-    // Administrators who may write policies may read them. If that fails, the policy can still be set.
-    let known = client.list_policies(&PolicyFilter::default()).await.ok()?;
+    // Write access to policies implies read access. If listing fails anyway, skip the warning.
+    let existing = client.list_policies(&PolicyFilter::default()).await.ok()?;
     let login = client.session().map(|session| session.user);
-    text(policy, &known, login.as_deref().unwrap_or("LOGIN"))
+    text(policy, &existing, login.as_deref().unwrap_or("LOGIN"))
 }
 
-fn text(policy: &Policy, known: &[Policy], login: &str) -> Option<String> {
+fn text(policy: &Policy, existing: &[Policy], login: &str) -> Option<String> {
     let Policy { scope, action, realm, user, client, time, .. } = policy;
-    let limits = |scope: &str| OPEN_UNTIL_FIRST.iter().any(|open| open.name() == scope);
+    let limits = |scope: &str| UNRESTRICTED_BY_DEFAULT.iter().any(|open| open.name() == scope);
     let keeps_all = [action, realm, client].iter().all(|field| field.trim() == "*")
         && time.is_empty()
         && user.split(',').any(|user| ["*", login].contains(&user.trim()));
-    if !policy.active || !limits(scope) || keeps_all || known.iter().any(|known| known.scope == *scope) {
+    if !policy.active
+        || !limits(scope)
+        || keeps_all
+        || existing.iter().any(|existing| existing.scope == *scope)
+    {
         return None;
     }
-    // The first policy about administrators closes the scope `cluster` as well.
+    // The first administrative policy also restricts the `cluster` scope.
     let closes_cluster = *scope != Scope::Cluster.name()
-        && !known.iter().any(|known| limits(&known.scope) || known.scope == "system");
+        && !existing.iter().any(|existing| limits(&existing.scope) || existing.scope == "system");
     let closed = std::iter::once(scope.as_str()).chain(closes_cluster.then_some(Scope::Cluster.name()));
     let mut text = format!(
-        "This is the first policy of scope {scope}: from now on administrators may do there{} only what policies say. To \
-         keep all rights:",
-        if closes_cluster { ", and with the cluster itself," } else { "" }
+        "This is the first policy in scope {scope}. Administrators can now do only what policies allow \
+         in this scope{}. To keep full access, run:",
+        if closes_cluster { " and in scope cluster" } else { "" }
     );
     for scope in closed {
         let name = scope.replace('.', "_");
@@ -60,16 +64,16 @@ mod tests {
     }
 
     #[test]
-    fn who_keeps_all_rights_is_not_warned() {
+    fn no_warning_if_the_administrator_keeps_all_rights() {
         let helpdesk = policy("admin", "enable", "*", "eve");
-        for (new, known) in [
+        for (new, existing) in [
             (policy("admin", "*", "*", "*"), vec![]),
             (policy("admin", "*", "*", "eve, admin"), vec![]),
             (policy("authentication", "otppin=1", "*", "*"), vec![]),
             (Policy { active: false, ..helpdesk.clone() }, vec![]),
             (helpdesk.clone(), vec![policy("admin", "*", "*", "admin")]),
         ] {
-            assert_eq!(text(&new, &known, "admin"), None, "{new:?}");
+            assert_eq!(text(&new, &existing, "admin"), None, "{new:?}");
         }
         for new in [helpdesk, policy("admin", "*", "office", "*"), policy("admin", "*", "*", "eve, !admin")] {
             assert!(text(&new, &[], "admin").is_some(), "{new:?}");
@@ -77,9 +81,9 @@ mod tests {
     }
 
     #[test]
-    fn the_way_back_is_named_for_every_scope_that_is_closed() {
-        let commands = |known: &[Policy]| -> Vec<String> {
-            let text = text(&policy("reporting.access", "show", "*", "eve"), known, "admin").unwrap();
+    fn the_warning_has_a_command_for_each_restricted_scope() {
+        let commands = |existing: &[Policy]| -> Vec<String> {
+            let text = text(&policy("reporting.access", "show", "*", "eve"), existing, "admin").unwrap();
             text.lines().skip(1).map(str::to_owned).collect()
         };
         let own =

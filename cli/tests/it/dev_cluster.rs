@@ -11,7 +11,7 @@ use tessera_core::algo::hotp::Hotp;
 
 use crate::dev::{Dev, run, signal};
 use crate::ports::free_ports;
-use crate::support::{PATIENCE, stderr, stdout};
+use crate::support::{WAIT_LIMIT, stderr, stdout};
 
 pub(crate) const PASSWORD: &str = "geheim geheim";
 pub(crate) const PIN: &str = "1234";
@@ -20,18 +20,18 @@ const SEED: &str = "3132333435363738393031323334353637383930";
 /// Concurrent requests.
 const TASKS: usize = 8;
 
-/// A cluster in a folder, which can be stopped and restarted.
-pub(crate) struct Site {
-    pub(crate) folder: PathBuf,
+/// A cluster in a directory, which can be stopped and restarted.
+pub(crate) struct DevCluster {
+    pub(crate) directory: PathBuf,
     pub(crate) urls: Vec<String>,
     home: PathBuf,
     options: Vec<String>,
     dev: Option<Dev>,
 }
 
-impl Site {
-    /// Fills a folder and starts a cluster of `nodes`.
-    pub(crate) fn start(place: &Path, name: &str, nodes: u16) -> Self {
+impl DevCluster {
+    /// Starts a cluster of `nodes` nodes in a new directory.
+    pub(crate) fn start(temp: &Path, name: &str, nodes: u16) -> Self {
         let (http, cluster) = (free_ports(nodes), free_ports(nodes));
         let options = [
             ("--nodes", nodes.to_string()),
@@ -43,15 +43,15 @@ impl Site {
             options.into_iter().flat_map(|(name, value)| [name.to_owned(), value]).collect();
         options.push("--no-demo".to_owned());
         let urls = (http..http + nodes).map(|port| format!("http://127.0.0.1:{port}")).collect();
-        let mut site = Self { folder: place.join(name), urls, home: place.join("home"), options, dev: None };
-        site.resume();
-        site
+        let mut env = Self { directory: temp.join(name), urls, home: temp.join("home"), options, dev: None };
+        env.resume();
+        env
     }
 
-    /// Starts it again.
+    /// Starts the cluster with its existing data.
     pub(crate) fn resume(&mut self) {
         let options: Vec<&str> = self.options.iter().map(String::as_str).collect();
-        let mut dev = Dev::start(&self.folder, &options);
+        let mut dev = Dev::start(&self.directory, &options);
         dev.ready();
         self.dev = Some(dev);
     }
@@ -69,33 +69,33 @@ impl Site {
 
     /// Kills a node.
     pub(crate) fn kill(&self, id: u64) {
-        let file = std::fs::read(self.folder.join("cluster.json")).unwrap();
+        let file = std::fs::read(self.directory.join("cluster.json")).unwrap();
         let file: serde_json::Value = serde_json::from_slice(&file).unwrap();
         let node = file["nodes"].as_array().unwrap().iter().find(|node| node["id"] == id).unwrap();
         signal(Signal::KILL, node["pid"].as_u64().unwrap().try_into().unwrap());
     }
 
     pub(crate) fn path(&self, name: &str) -> String {
-        self.folder.join(name).to_str().unwrap().to_owned()
+        self.directory.join(name).to_str().unwrap().to_owned()
     }
 
     /// Runs a command as this cluster's administrator, expects success and returns the output.
     #[track_caller]
-    pub(crate) fn done(&self, arguments: &[&str]) -> String {
+    pub(crate) fn run_ok(&self, arguments: &[&str]) -> String {
         let output = self.output(arguments);
         assert!(output.status.success(), "{arguments:?}: {}", stderr(&output));
         stdout(&output)
     }
 
-    /// Like [`Self::done`] with `--json`.
+    /// Like [`Self::run_ok`] with `--json`.
     #[track_caller]
     pub(crate) fn json(&self, arguments: &[&str]) -> serde_json::Value {
-        serde_json::from_str(&self.done(&[arguments, &["--json"]].concat())).unwrap()
+        serde_json::from_str(&self.run_ok(&[arguments, &["--json"]].concat())).unwrap()
     }
 
     /// Runs a command, expects it to fail and returns the message.
     #[track_caller]
-    pub(crate) fn refused(&self, arguments: &[&str]) -> String {
+    pub(crate) fn run_failing(&self, arguments: &[&str]) -> String {
         let output = self.output(arguments);
         assert_eq!(output.status.code(), Some(1), "{arguments:?}: {}", stderr(&output));
         stderr(&output)
@@ -109,7 +109,7 @@ impl Site {
 
     /// A client for all nodes, with a session.
     pub(crate) async fn client(&self) -> Client {
-        let client = Client::builder().urls(self.urls.iter().cloned()).timeout(PATIENCE).build().unwrap();
+        let client = Client::builder().urls(self.urls.iter().cloned()).timeout(WAIT_LIMIT).build().unwrap();
         client.login("admin", PASSWORD).await.unwrap();
         client
     }
@@ -125,7 +125,7 @@ pub(crate) fn serial(number: usize) -> String {
     format!("HOTP{number:05}")
 }
 
-/// Enrols tokens with the seed from RFC 4226 and the PIN.
+/// Enrolls tokens with the RFC 4226 seed and [`PIN`].
 pub(crate) async fn enroll(client: &Client, count: usize) {
     each(client, count, |client, number| async move {
         let request = InitRequest {
@@ -135,16 +135,20 @@ pub(crate) async fn enroll(client: &Client, count: usize) {
             pin: Some(Secret::new(PIN)),
             ..InitRequest::default()
         };
-        let began = Instant::now();
+        let started = Instant::now();
         // Enrolling the same token again is harmless.
         while let Err(error) = client.init_token(&request).await {
-            assert!(error.outcome_is_unknown() && began.elapsed() < PATIENCE, "{}: {error}", serial(number));
+            assert!(
+                error.outcome_is_unknown() && started.elapsed() < WAIT_LIMIT,
+                "{}: {error}",
+                serial(number)
+            );
         }
     })
     .await;
 }
 
-/// Does something for each number below `count`, several at a time.
+/// Runs `work` for each number below `count`, several at a time.
 pub(crate) async fn each<F>(
     client: &Client,
     count: usize,
@@ -169,16 +173,16 @@ pub(crate) async fn each<F>(
 /// Logins that got no answer.
 pub(crate) static UNANSWERED: AtomicUsize = AtomicUsize::new(0);
 
-/// Whether the OTP for a counter is accepted. If a change of leader leaves that open, as happens on a busy machine, the token's
-/// counter tells.
+/// Returns true if the OTP for `counter` is accepted. If a leader change leaves the outcome unknown, as
+/// happens on a busy machine, the token's counter decides.
 pub(crate) async fn accepted(client: &Client, number: usize, counter: usize) -> bool {
     let pass = format!("{PIN}{}", otp(counter));
-    let began = Instant::now();
+    let started = Instant::now();
     loop {
         match client.check_s(&CheckRequest::serial(serial(number), pass.as_str())).await {
             Ok(Verdict::Accepted { .. }) => return true,
             Ok(Verdict::Rejected { .. }) => return false,
-            Err(error) if error.outcome_is_unknown() && began.elapsed() < PATIENCE => {
+            Err(error) if error.outcome_is_unknown() && started.elapsed() < WAIT_LIMIT => {
                 UNANSWERED.fetch_add(1, Ordering::Relaxed);
                 if next_counter(client, number).await == Some(counter + 1) {
                     return true;
@@ -198,9 +202,9 @@ async fn next_counter(client: &Client, number: usize) -> Option<usize> {
 /// Waits for a condition.
 #[track_caller]
 pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + WAIT_LIMIT;
     while !condition() {
-        assert!(Instant::now() < deadline, "not within {PATIENCE:?}: {what}");
+        assert!(Instant::now() < deadline, "not within {WAIT_LIMIT:?}: {what}");
         std::thread::park_timeout(Duration::from_millis(200));
     }
 }

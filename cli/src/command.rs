@@ -1,12 +1,10 @@
-//! The commands, one file each.
+//! The command-line definition and dispatch. Each command has its own module.
 
-mod absent;
 mod admin;
 mod audit;
 mod backup;
 mod cert;
 mod cluster;
-mod compare;
 mod completion;
 mod config;
 mod connection;
@@ -14,11 +12,10 @@ mod dev;
 mod doctor;
 mod help;
 mod key;
-mod known;
 mod login;
 mod manual;
-mod moment;
 mod monitor;
+mod not_found;
 mod policy;
 mod prompt;
 mod provider;
@@ -28,8 +25,11 @@ mod report;
 mod resolver;
 mod server;
 mod session_file;
+mod suggested_values;
 mod support;
+mod timestamp;
 mod token;
+mod token_search;
 mod user;
 mod why;
 
@@ -49,82 +49,81 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Runs a node of a cluster.
+    /// Run a cluster node.
     Server(server::Server),
-    /// Runs a whole cluster on this machine, with demo users, for development and trying things out.
+    /// Run a local development cluster with demo users.
     Dev(dev::Dev),
-    /// Makes the certificates with which the nodes of a cluster know each other.
+    /// Generate certificates for mutual TLS between nodes.
     #[command(subcommand)]
     Cert(cert::Cert),
-    /// Makes the cluster key file, and replaces the cluster key.
+    /// Generate and rotate the cluster's encryption key.
     #[command(subcommand)]
     Key(key::Key),
-    /// Takes, checks and restores backups.
+    /// Create, verify and restore backups.
     #[command(subcommand)]
     Backup(backup::Backup),
-    /// Logs in and keeps the session for later commands.
+    /// Log in and save the session for later commands.
     Login(login::Login),
-    /// Ends the kept session.
+    /// End the saved session.
     Logout(login::Logout),
-    /// Makes a cluster, adds, replaces and removes its nodes, and shows how they are.
+    /// Bootstrap a cluster, manage its nodes and show its status.
     #[command(subcommand)]
     Cluster(cluster::Cluster),
-    /// Lists and changes the local administrators, and the API keys of programs.
+    /// Manage local administrators and API keys.
     #[command(subcommand)]
     Admin(admin::Admin),
-    /// Searches, exports and checks the audit trail.
+    /// Search, export and verify the audit log.
     #[command(subcommand)]
     Audit(audit::Audit),
-    /// Shows numbers of tokens and users, and how much is configured.
+    /// Show token, user and configuration counts.
     #[command(subcommand)]
     Monitor(monitor::Monitor),
-    /// Shows how the numbers of tokens have changed.
+    /// Show token counts over time.
     #[command(subcommand)]
     Report(report::Report),
-    /// Checks the configuration and the cluster for weaknesses, and says how to fix each.
+    /// Check the configuration and cluster for problems, and suggest fixes.
     Doctor(doctor::Doctor),
-    /// Says what keeps a user from logging in.
+    /// Explain why a user cannot log in.
     Why(why::Why),
-    /// Enrols, lists and changes tokens.
+    /// Enroll and manage tokens.
     #[command(subcommand)]
     Token(token::Token),
-    /// Lists and changes realms.
+    /// Manage realms.
     #[command(subcommand)]
     Realm(realm::Realm),
-    /// Lists, changes and tries policies: what applies to whom.
+    /// Manage and test policies.
     #[command(subcommand)]
     Policy(policy::Policy),
-    /// Lists and changes resolvers: where users come from.
+    /// Manage resolvers, which look up users in LDAP, SQL or files.
     #[command(subcommand)]
     Resolver(resolver::Resolver),
-    /// Lists, changes and tests providers: what sends SMS, e-mails and calls.
+    /// Manage and test SMS, email, voice and push providers.
     #[command(subcommand)]
     Provider(provider::Provider),
-    /// Says which VPN gateways and firewalls may ask by RADIUS.
+    /// Manage RADIUS clients, such as VPN gateways and firewalls.
     #[command(subcommand)]
     Radius(radius::Radius),
-    /// Lists and imports users.
+    /// List and import users, and end their sessions.
     #[command(subcommand)]
     User(user::User),
-    /// Reads and changes the system configuration.
+    /// Read and change the system configuration.
     #[command(subcommand)]
     Config(config::Config),
-    /// Shows and installs LinOTP's subscription file.
+    /// Show or install a LinOTP subscription file.
     #[command(subcommand)]
     Support(support::Support),
-    /// Prints a completion script for a shell.
+    /// Print a shell completion script.
     Completion(completion::Completion),
-    /// Writes manual pages, one for each command.
+    /// Generate man pages for all commands.
     Manual(manual::Manual),
 }
 
-/// Reads the command line; exits on `--help` and on mistakes.
+/// Parses the command line. Exits the process on `--help` and on usage errors.
 pub(crate) fn read() -> Cli {
-    let matches = help::brief(Cli::command()).get_matches();
+    let matches = help::hide_global_options(Cli::command()).get_matches();
     Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }
 
-/// Runs a command.
 pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
     let Cli { command, connection } = cli;
     match command {
@@ -133,8 +132,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Cert(cert) => cert.run(connection.ca),
         Command::Key(key) => key.run(connection),
         Command::Backup(backup) => backup.run(connection),
-        Command::Completion(completion) => connection::block_on(completion.run(connection)),
-        Command::Manual(manual) => manual.run(),
+        Command::Completion(completion) => connection::block_on(completion.run(Cli::command(), connection)),
+        Command::Manual(manual) => manual.run(Cli::command()),
         Command::Login(login) => connection::block_on(login.run(connection)),
         Command::Logout(logout) => connection::block_on(logout.run(connection)),
         Command::Cluster(cluster) => connection::block_on(cluster.run(connection)),
@@ -180,9 +179,9 @@ mod tests {
         check(&Cli::command());
     }
 
-    /// Examples that the terminal wraps fail when copied. Paragraphs with their own line breaks would be broken twice.
+    /// A wrapped example fails when copied, and a paragraph with its own line breaks would be wrapped twice.
     #[test]
-    fn texts_below_the_options_fit_a_terminal_of_80_columns() {
+    fn help_footers_fit_80_columns() {
         fn check(command: &clap::Command) {
             let text = command.get_after_help().map(ToString::to_string).unwrap_or_default();
             for line in text.lines().filter(|line| line.starts_with("  ")) {
@@ -334,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_command_lines_are_refused() {
+    fn invalid_command_lines_are_rejected() {
         for line in [
             "tessera",
             "tessera serve",

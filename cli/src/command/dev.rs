@@ -1,0 +1,178 @@
+//! `tessera dev`: run a cluster of real server processes on this machine.
+//!
+//! One directory holds the keys, certificates, configuration files, data and logs. A restart with the same
+//! directory keeps the data.
+
+mod demo;
+mod directory;
+mod process;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::Args;
+use tessera_client::Client;
+use tokio::runtime::Builder;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::{Instant, sleep, timeout};
+
+use self::directory::{ADMIN, Directory, Options};
+use self::process::Children;
+use crate::output;
+
+/// How long the cluster may take to become ready.
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
+/// Pause between readiness checks.
+const READY_POLL: Duration = Duration::from_millis(40);
+/// Timeout for the final readiness check when a signal arrives during startup.
+const FINAL_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
+
+#[derive(Args, Debug)]
+#[command(
+    after_help = "Examples:\n  tessera dev\n  tessera dev --nodes 3 --data-dir /tmp/otp --admin-password my-password\n\nAdditional \
+        nodes use consecutive ports. If a node exits, the command to restart it is printed. Ctrl-C stops \
+        all nodes; their data is kept for the next `tessera dev`.\n\nThe data directory contains \
+        cluster.json, with process IDs, URLs and administrator credentials, and each node's log in \
+        node-<i>/node.log."
+)]
+pub(crate) struct Dev {
+    /// Number of nodes [default: 1, or the size of the existing cluster]
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..=9))]
+    nodes: Option<u16>,
+    /// Directory for keys, configuration, data and logs
+    #[arg(long, value_name = "DIR", default_value = "tessera-dev")]
+    data_dir: PathBuf,
+    /// HTTP port of the first node [default: 7480]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
+    http_port: Option<u16>,
+    /// Cluster port of the first node [default: 7580]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
+    cluster_port: Option<u16>,
+    /// RADIUS port (UDP) of the first node [default: 7680, or none with --http-port]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
+    radius_port: Option<u16>,
+    /// Password for the administrator `admin`, saved in the data directory [default: random]
+    #[arg(long, value_name = "PASSWORD")]
+    admin_password: Option<String>,
+    /// Do not create the demo realm, users and tokens
+    #[arg(long)]
+    no_demo: bool,
+}
+
+impl Dev {
+    pub(super) fn run(self) -> anyhow::Result<()> {
+        let options = Options {
+            nodes: self.nodes,
+            http_port: self.http_port,
+            cluster_port: self.cluster_port,
+            radius_port: self.radius_port,
+            admin_password: self.admin_password,
+        };
+        let directory = Directory::plan(&self.data_dir, options)?;
+        directory.check_ports()?;
+        let directory = directory.prepare()?;
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+        runtime.block_on(run(directory, !self.no_demo))
+    }
+}
+
+async fn run(mut directory: Directory, with_demo: bool) -> anyhow::Result<()> {
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut children = Children::start(&directory)?;
+    directory.write_cluster_file(&children.pids())?;
+    let result = tokio::select! {
+        result = bring_up(&mut directory, &mut children, with_demo) => result.map(|()| true),
+        _ = interrupt.recv() => handle_early_signal("interrupted", &directory, with_demo).await,
+        _ = terminate.recv() => handle_early_signal("terminated", &directory, with_demo).await,
+    };
+    if matches!(result, Ok(true)) {
+        loop {
+            tokio::select! {
+                Some(exited) = children.next_exit() => output::note(&exited),
+                _ = interrupt.recv() => break,
+                _ = terminate.recv() => break,
+            }
+        }
+    }
+    output::note("stopping");
+    children.stop().await;
+    result.map(drop)
+}
+
+/// Handles a signal during startup. Returns `Ok(false)` if startup had in fact finished, and an error
+/// otherwise.
+async fn handle_early_signal(how: &str, directory: &Directory, with_demo: bool) -> anyhow::Result<bool> {
+    let client = Client::builder().urls(directory.urls()).build()?;
+    let nodes = timeout(FINAL_CHECK_TIMEOUT, client.readyz()).await.unwrap_or_default();
+    let is_ready = !nodes.is_empty() && nodes.iter().all(|node| node.healthy);
+    anyhow::ensure!(is_ready && !with_demo, "{how} before the cluster was ready");
+    Ok(false)
+}
+
+/// Waits until every node is ready, creates the demo, and prints how to use the cluster.
+async fn bring_up(directory: &mut Directory, children: &mut Children, with_demo: bool) -> anyhow::Result<()> {
+    let client = Client::builder().urls(directory.urls()).build()?;
+    wait_until_ready(&client, directory, children).await?;
+    let demo = if with_demo {
+        Some(demo::set_up(&client, directory).await.context("failed to create the demo data")?)
+    } else {
+        None
+    };
+    output::line(&format!("Tessera {} is ready.", env!("CARGO_PKG_VERSION")));
+    for (id, url) in (1..).zip(directory.urls()) {
+        output::line(&format!("  node {id}: {url}"));
+    }
+    let radius: Vec<String> = directory.ids().filter_map(|id| directory.node(id).radius).collect();
+    if !radius.is_empty() {
+        output::line(&format!("  RADIUS: {}", radius.join(", ")));
+    }
+    output::line(&format!("  administrator: {ADMIN}, password: {}", directory.admin_password()));
+    output::line("Open any of these addresses in a browser to administer the cluster.");
+    let user = if demo.is_some() { " (alice, password: demo)" } else { "" };
+    output::line(&format!(
+        "Users sign in at {}/selfservice/{user}",
+        directory.node(*directory.ids().start()).url
+    ));
+    if let Some(demo) = demo {
+        output::line("Log in as alice (PIN 1234 plus an OTP), replay the OTP, and show her token:");
+        for line in demo.curl_lines(directory) {
+            output::line(&format!("  {line}"));
+        }
+        output::line("Get her next OTP, for example to log in after killing a node:");
+        output::line(&format!("  {}", demo.next));
+    }
+    output::line("Ctrl-C stops all nodes.");
+    Ok(())
+}
+
+async fn wait_until_ready(
+    client: &Client,
+    directory: &Directory,
+    children: &mut Children,
+) -> anyhow::Result<()> {
+    let deadline = Instant::now() + READY_TIMEOUT;
+    loop {
+        let nodes = client.readyz().await;
+        if nodes.iter().all(|node| node.healthy) {
+            return Ok(());
+        }
+        if let Some(exited) = children.try_next_exit() {
+            anyhow::bail!("{exited}");
+        }
+        if Instant::now() > deadline {
+            let waiting: Vec<String> = nodes
+                .iter()
+                .filter(|node| !node.healthy)
+                .map(|node| format!("{} ({})", node.url, node.message))
+                .collect();
+            anyhow::bail!(
+                "timed out waiting for {}; see the logs in {}",
+                waiting.join(", "),
+                directory.path().display()
+            );
+        }
+        sleep(READY_POLL).await;
+    }
+}

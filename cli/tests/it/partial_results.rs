@@ -1,0 +1,114 @@
+//! Partial results: the administrator may not see everything, or the resolvers cannot be searched.
+
+use std::io::{Read as _, Write as _};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::path::Path;
+
+use crate::dev::run;
+use crate::dev_cluster::{DevCluster, PASSWORD};
+use crate::operator::Operator;
+use crate::support::{stderr, stdout};
+
+#[test]
+fn partial_results_are_reported() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = with_three_realms(temp.path());
+    searches_without_owners(&env, temp.path());
+    sees_one_realm(&env, temp.path());
+}
+
+#[test]
+#[ignore = "servers: needs python3"]
+fn a_prompt_does_not_count_hidden_tokens() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = with_three_realms(temp.path());
+    sees_one_realm(&env, temp.path());
+    let eve = Operator { home: &temp.path().join("eve"), url: &env.urls[0] };
+    let (_, shown) = eve.run_on_terminal(&["realm", "delete", "shop"], "n");
+    assert!(shown.contains("Delete realm shop? [y/N] "), "{shown}");
+}
+
+fn with_three_realms(temp: &Path) -> DevCluster {
+    let env = DevCluster::start(temp, "cluster", 1);
+    let file = temp.join("users.csv");
+    std::fs::write(&file, "alice,1,Smith,Alice,,,,x\nbob,2,Jones,Bob,,,,x\n").unwrap();
+    for (resolver, realm) in [("staff", "office"), ("customers", "shop")] {
+        let import = ["user", "import", file.to_str().unwrap(), "--resolver", resolver];
+        env.run_ok(&[&import[..], &["--plaintext-passwords"]].concat());
+        env.run_ok(&["realm", "set", realm, "--resolver", resolver]);
+    }
+    // The office's users, under another name.
+    env.run_ok(&["realm", "set", "vpn", "--resolver", "staff"]);
+    for (serial, owner, realm) in [("O1", "alice", "office"), ("V1", "bob", "vpn"), ("S1", "alice", "shop")] {
+        let init = ["token", "init", "--serial", serial, "--owner", owner, "--realm", realm];
+        env.run_ok(&[&init[..], &["--description", "spare"]].concat());
+    }
+    env
+}
+
+/// Starts a proxy to a node that fails any token search by partial owner login.
+fn without_owners(node: &str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let node = node.trim_start_matches("http://").to_owned();
+    std::thread::spawn(move || {
+        for client in listener.incoming() {
+            let (client, server) = (client.unwrap(), TcpStream::connect(&node).unwrap());
+            let (mut from, mut to) = (server.try_clone().unwrap(), client.try_clone().unwrap());
+            std::thread::spawn(move || std::io::copy(&mut from, &mut to));
+            std::thread::spawn(move || pass_on(client, server));
+        }
+    });
+    url
+}
+
+fn pass_on(mut client: TcpStream, mut server: TcpStream) {
+    const NO_ANSWER: &[u8] =
+        b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+    let mut request = vec![0; 65_536];
+    while let Ok(length @ 1..) = client.read(&mut request) {
+        let text = String::from_utf8_lossy(&request[..length]);
+        if text.starts_with("GET /admin/show?") && text.contains("user=*") {
+            client.write_all(NO_ANSWER).unwrap();
+            break;
+        }
+        server.write_all(&request[..length]).unwrap();
+    }
+    let _ = server.shutdown(Shutdown::Both);
+}
+
+fn searches_without_owners(env: &DevCluster, home: &Path) {
+    let url = without_owners(&env.urls[0]);
+    let asked = |arguments: &[&str]| {
+        let connection = ["--url", &url, "--user", "admin", "--password", PASSWORD];
+        let output = run(&[arguments, &connection].concat(), home);
+        (output.status.code(), stdout(&output), stderr(&output))
+    };
+    let (code, listed, messages) = asked(&["token", "list", "--filter", "spare"]);
+    assert_eq!((code, listed.lines().count()), (Some(0), 4), "{listed}{messages}");
+    assert!(messages.starts_with("Owner logins were not searched: "), "{messages}");
+    let (code, _, messages) = asked(&["token", "disable", "--filter", "spare", "--yes"]);
+    assert_eq!(code, Some(3), "{messages}");
+    let expected = "tessera: nothing was changed: failed to search owner logins for 'spare': ";
+    assert!(messages.starts_with(expected), "{messages}");
+    assert!(!env.run_ok(&["token", "list"]).contains(" no "), "a token was disabled");
+}
+
+fn sees_one_realm(env: &DevCluster, temp: &Path) {
+    env.run_ok(&["admin", "add", "eve", "--new-password", PASSWORD]);
+    let (home, url) = (temp.join("eve"), env.urls[0].as_str());
+    let eve = Operator { home: &home, url };
+    assert_eq!(eve.run_script(&["login", "--user", "eve", "--password", PASSWORD]).0, Some(0));
+    let list = ["user", "list", "--realm", "office", "--without-token"];
+    let (_, listed, messages) = eve.run_script(&list);
+    assert!(listed.lines().count() == 1 && messages.is_empty(), "{listed}{messages}");
+    for (name, administrator, realm, action) in
+        [("root", "admin", "*", "*"), ("office", "eve", "office", "enable, userlist")]
+    {
+        let policy = ["policy", "set", name, "--scope", "admin", "--admin", administrator];
+        env.run_ok(&[&policy[..], &["--realm", realm, "--action", action]].concat());
+    }
+    let (_, listed, messages) = eve.run_script(&list);
+    assert!(listed.contains("bob") && !listed.contains("alice"), "{listed}{messages}");
+    assert_eq!(messages, "This list includes users whose tokens you are not allowed to see.\n");
+}

@@ -1,0 +1,3 @@
+//! Tests with large data sets, run by `./test soak`.
+
+mod lists;

@@ -1,3 +1,0 @@
-//! Tests with much data, which `./test soak` runs.
-
-mod lists;
