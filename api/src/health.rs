@@ -5,12 +5,11 @@ use http::StatusCode;
 use http::header::HeaderValue;
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::call::Call;
-use crate::describe::Kind::Text;
-use crate::describe::{Content, Doc, bare, may};
-use crate::error::Failure;
-use crate::reply::{Ending, Reply, VERSION_NUMBER};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::ParamType::Text;
+use tessera_api_http::describe::{Content, Doc, bare, optional};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome, VERSION_NUMBER};
 
 #[derive(Serialize, JsonSchema)]
 struct Status {
@@ -39,7 +38,7 @@ pub(crate) async fn alive(_: Call) -> Result<Reply, Failure> {
 
 pub(crate) const READY: Doc =
     Doc::new("Tells whether the node can serve requests.", &[Content::Other("text/plain")])
-        .takes(&[&[may("verbose", Text, "adds a line for what needs attention soon")]])
+        .takes(&[&[optional("verbose", Text, "adds a line for what needs attention soon")]])
         .statuses(&[(503, "It cannot; the text says why.")]);
 
 /// `GET /readyz`: this node can serve requests. If not, the body of the 503 says why. With `verbose`, a node whose disk or
@@ -51,9 +50,9 @@ pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
             plain(warnings.iter().fold("ready\n".to_owned(), |text, warning| format!("{text}{warning}\n")))
         }
         Ok(()) => plain("ready\n"),
-        Err(problem) => {
-            plain(format!("{problem}\n")).status(StatusCode::SERVICE_UNAVAILABLE).ending(Ending::Unavailable)
-        }
+        Err(problem) => plain(format!("{problem}\n"))
+            .status(StatusCode::SERVICE_UNAVAILABLE)
+            .ending(ReplyOutcome::Unavailable),
     })
 }
 

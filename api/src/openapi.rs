@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
-
-use crate::call::Call;
-use crate::describe::{Content, Doc, Kind, Param, Place, bare};
-use crate::endpoint::{Access, Methods, Takes};
-use crate::error::Failure;
-use crate::limits;
-use crate::reply::{self, Reply};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, Param, ParamLocation, ParamType, bare};
+use tessera_api_http::endpoint::{Access, Methods, RequestClass};
+use tessera_api_http::error::Failure;
+use tessera_api_http::rate_limit;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::router::RouteSpec;
 
 pub(crate) const OPENAPI: Doc = Doc::new("This description.", &[bare::<Map<String, Value>>()]);
 
@@ -22,24 +22,18 @@ const INTRODUCTION: &str = "The web interface of a Tessera node. Every node of a
     `X-CSRF-TOKEN`; `session`, which only `/userservice` reads.\n\n\
     503 means that the cluster cannot decide at the moment, never \"no\".";
 
-/// A line of the route table.
-pub(crate) struct Line {
-    pub(crate) path: &'static str,
-    pub(crate) methods: Methods,
-    pub(crate) access: Access,
-    pub(crate) takes: Takes,
-    pub(crate) doc: &'static Doc,
-}
+/// The document, which is set once the route table is complete.
+pub(crate) type Document = std::sync::OnceLock<Value>;
 
 /// The document about these endpoints.
-pub(crate) fn document(lines: &[Line]) -> Value {
+pub(crate) fn document(lines: &[RouteSpec]) -> Value {
     let mut generator = SchemaSettings::draft2020_12()
         .for_serialize()
         .with(|own| own.inline_subschemas = true)
         .into_generator();
     let mut paths = Map::new();
     for line in lines {
-        paths.insert(line.path.to_owned(), Value::Object(line.operations(&mut generator)));
+        paths.insert(line.path.to_owned(), Value::Object(operations(line, &mut generator)));
     }
     json!({
         "openapi": "3.1.0",
@@ -65,189 +59,186 @@ const FAILURE: &str = "#/components/schemas/Failure";
 
 /// `GET /openapi.json`. Open to everybody: it only describes what is public anyway.
 pub(crate) async fn openapi(call: Call) -> Result<Reply, Failure> {
-    Ok(match call.shared.description.get() {
+    let document = call.shared.extension::<Document>();
+    Ok(match document.get() {
         Some(document) => Reply::bare_json(document),
         None => Reply::unavailable(),
     })
 }
 
-impl Line {
-    fn operations(&self, generator: &mut SchemaGenerator) -> Map<String, Value> {
-        let mut operations = Map::new();
-        if self.methods != Methods::Post {
-            operations.insert("get".to_owned(), self.operation("get", generator));
-        }
-        if self.methods != Methods::Get {
-            operations.insert("post".to_owned(), self.operation("post", generator));
-        }
-        operations
+fn operations(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Value> {
+    let mut operations = Map::new();
+    if route.methods != Methods::Post {
+        operations.insert("get".to_owned(), operation(route, "get", generator));
     }
-
-    fn operation(&self, method: &str, generator: &mut SchemaGenerator) -> Value {
-        let name: Vec<&str> =
-            self.path.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '_').collect();
-        let name = name.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("_");
-        let mut operation = json!({
-            "operationId": format!("{method}_{name}"),
-            "summary": self.doc.summary,
-            "tags": [tag(self.path)],
-            "parameters": self.parameters(method),
-            "responses": self.responses(generator),
-        });
-        let needed = self.access.right().map(|right| format!("Needs the right `{right}`."));
-        let description: Vec<&str> =
-            [self.doc.notes].into_iter().filter(|notes| !notes.is_empty()).chain(needed.as_deref()).collect();
-        if !description.is_empty() {
-            insert(&mut operation, "description", json!(description.join(" ")));
-        }
-        if method == "post" && (self.doc.others.is_some() || self.sent().next().is_some()) {
-            insert(&mut operation, "requestBody", self.body());
-        }
-        if self.access.is_administrative() {
-            let session =
-                if method == "get" { json!({ "session": [] }) } else { json!({ "session": [], "csrf": [] }) };
-            insert(&mut operation, "security", json!([session, { "key": [] }]));
-        } else if self.access.needs_session() {
-            insert(&mut operation, "security", json!([{ "user": [] }]));
-        }
-        operation
+    if route.methods != Methods::Get {
+        operations.insert("post".to_owned(), operation(route, "post", generator));
     }
+    operations
+}
 
-    fn sent(&self) -> impl Iterator<Item = &'static Param> {
-        self.doc.all().filter(|param| param.place == Place::Sent)
+fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -> Value {
+    let name: Vec<&str> =
+        route.path.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '_').collect();
+    let name = name.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("_");
+    let mut operation = json!({
+        "operationId": format!("{method}_{name}"),
+        "summary": route.doc.summary,
+        "tags": [tag(route.path)],
+        "parameters": parameters(route, method),
+        "responses": responses(route, generator),
+    });
+    let needed = route.access.right().map(|right| format!("Needs the right `{right}`."));
+    let description: Vec<&str> =
+        [route.doc.notes].into_iter().filter(|notes| !notes.is_empty()).chain(needed.as_deref()).collect();
+    if !description.is_empty() {
+        insert(&mut operation, "description", json!(description.join(" ")));
     }
+    if method == "post" && (route.doc.others.is_some() || sent(route).next().is_some()) {
+        insert(&mut operation, "requestBody", body(route));
+    }
+    if route.access.is_administrative() {
+        let session =
+            if method == "get" { json!({ "session": [] }) } else { json!({ "session": [], "csrf": [] }) };
+        insert(&mut operation, "security", json!([session, { "key": [] }]));
+    } else if route.access.needs_session() {
+        insert(&mut operation, "security", json!([{ "user": [] }]));
+    }
+    operation
+}
 
-    fn parameters(&self, method: &str) -> Vec<Value> {
-        let mut all = Vec::new();
-        for param in self.doc.all() {
-            let (place, sent) = match param.place {
-                Place::Path => ("path", true),
-                Place::Sent => ("query", method == "get"),
-            };
-            if !sent {
-                continue;
-            }
-            for (name, schema) in schemas(param) {
-                let required = param.required && !matches!(param.kind, Kind::List);
-                all.push(
-                    json!({ "name": name, "in": place, "required": required, "description": param.about,
-                    "schema": schema }),
-                );
-            }
+fn sent(route: &RouteSpec) -> impl Iterator<Item = &'static Param> {
+    route.doc.all().filter(|param| param.place == ParamLocation::Sent)
+}
+
+fn parameters(route: &RouteSpec, method: &str) -> Vec<Value> {
+    let mut all = Vec::new();
+    for param in route.doc.all() {
+        let (place, sent) = match param.place {
+            ParamLocation::Path => ("path", true),
+            ParamLocation::Sent => ("query", method == "get"),
+        };
+        if !sent {
+            continue;
         }
-        if self.doc.repeatable {
-            all.push(json!({ "name": "Idempotency-Key", "in": "header", "required": false,
+        for (name, schema) in schemas(param) {
+            let required = param.required && !matches!(param.kind, ParamType::List);
+            all.push(json!({ "name": name, "in": place, "required": required, "description": param.about,
+                    "schema": schema }));
+        }
+    }
+    if route.doc.repeatable {
+        all.push(json!({ "name": "Idempotency-Key", "in": "header", "required": false,
                 "description": "a request repeated under the same key gets the first answer again, for a minute",
                 "schema": { "type": "string", "pattern": "^[!-~]{1,128}$" } }));
-        }
-        all
     }
+    all
+}
 
-    fn body(&self) -> Value {
-        let mut properties = Map::new();
-        let mut required = BTreeSet::new();
-        for param in self.sent() {
-            for (name, mut schema) in schemas(param) {
-                insert(&mut schema, "description", json!(param.about));
-                properties.insert(name, schema);
-            }
-            if param.required && !matches!(param.kind, Kind::List) {
-                required.insert(param.name);
-            }
+fn body(route: &RouteSpec) -> Value {
+    let mut properties = Map::new();
+    let mut required = BTreeSet::new();
+    for param in sent(route) {
+        for (name, mut schema) in schemas(param) {
+            insert(&mut schema, "description", json!(param.about));
+            properties.insert(name, schema);
         }
-        let mut schema = json!({ "type": "object", "properties": properties, "required": required });
-        if let Some(about) = self.doc.others {
-            let text = json!({ "type": "string", "description": about });
-            insert(&mut schema, "additionalProperties", text);
+        if param.required && !matches!(param.kind, ParamType::List) {
+            required.insert(param.name);
         }
-        let media = json!({ "schema": schema });
-        let content = if self.takes == Takes::File {
-            json!({ "multipart/form-data": media })
-        } else {
-            json!({ "application/x-www-form-urlencoded": media, "application/json": media })
-        };
-        json!({ "required": !required.is_empty(), "content": content })
     }
+    let mut schema = json!({ "type": "object", "properties": properties, "required": required });
+    if let Some(about) = route.doc.others {
+        let text = json!({ "type": "string", "description": about });
+        insert(&mut schema, "additionalProperties", text);
+    }
+    let media = json!({ "schema": schema });
+    let content = if route.takes == RequestClass::File {
+        json!({ "multipart/form-data": media })
+    } else {
+        json!({ "application/x-www-form-urlencoded": media, "application/json": media })
+    };
+    json!({ "required": !required.is_empty(), "content": content })
+}
 
-    fn responses(&self, generator: &mut SchemaGenerator) -> Map<String, Value> {
-        let mut responses = Map::new();
-        let page = |about: &str| json!({ "description": about, "content": { "text/html": { "schema": { "type": "string" } } } });
-        let mut add = |status: u16, response: Value| responses.insert(status.to_string(), response);
-        add(400, page("The request cannot be read."));
-        add(413, page("The request is too large."));
-        add(503, json!({ "description": "The cluster or this node cannot decide now; the body is empty." }));
-        let content = self.content(generator);
-        add(200, json!({ "description": "The answer, or a refusal.", "content": content }));
-        let failed = json!({ "application/json": { "schema": { "$ref": FAILURE } } });
-        if self.access.needs_session() {
-            add(401, json!({ "description": "There is no valid session.", "content": failed }));
-        }
-        if self.access.is_administrative() {
-            add(
-                403,
-                json!({ "description": "The API key is not for this, or (`/api/v2`) a right is missing.", "content": failed }),
-            );
-        }
-        let may_change_without_credential =
-            matches!(self.access, Access::Open | Access::User) && self.methods != Methods::Get;
-        if limits::guards(self.path) || may_change_without_credential {
-            add(429, page("Too many refusals or changes; `Retry-After` says how many seconds to wait."));
-        }
-        if self.doc.repeatable {
-            add(422, page("The Idempotency-Key was used for another request."));
-        }
-        for (status, about) in self.doc.statuses {
-            let redirects = (300..400).contains(status);
-            let response = json!({ "description": about, "content": content });
-            add(*status, if redirects { json!({ "description": about }) } else { response });
-        }
-        responses
+fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Value> {
+    let mut responses = Map::new();
+    let page = |about: &str| json!({ "description": about, "content": { "text/html": { "schema": { "type": "string" } } } });
+    let mut add = |status: u16, response: Value| responses.insert(status.to_string(), response);
+    add(400, page("The request cannot be read."));
+    add(413, page("The request is too large."));
+    add(503, json!({ "description": "The cluster or this node cannot decide now; the body is empty." }));
+    let content = content(route, generator);
+    add(200, json!({ "description": "The answer, or a refusal.", "content": content }));
+    let failed = json!({ "application/json": { "schema": { "$ref": FAILURE } } });
+    if route.access.needs_session() {
+        add(401, json!({ "description": "There is no valid session.", "content": failed }));
     }
+    if route.access.is_administrative() {
+        add(
+            403,
+            json!({ "description": "The API key is not for this, or (`/api/v2`) a right is missing.", "content": failed }),
+        );
+    }
+    let may_change_without_credential =
+        matches!(route.access, Access::Open | Access::User) && route.methods != Methods::Get;
+    if rate_limit::guards(route.path) || may_change_without_credential {
+        add(429, page("Too many refusals or changes; `Retry-After` says how many seconds to wait."));
+    }
+    if route.doc.repeatable {
+        add(422, page("The Idempotency-Key was used for another request."));
+    }
+    for (status, about) in route.doc.statuses {
+        let redirects = (300..400).contains(status);
+        let response = json!({ "description": about, "content": content });
+        add(*status, if redirects { json!({ "description": about }) } else { response });
+    }
+    responses
+}
 
-    /// The forms of the reply by media type.
-    fn content(&self, generator: &mut SchemaGenerator) -> Map<String, Value> {
-        let mut json_forms = Vec::new();
-        let mut content = Map::new();
-        for form in self.doc.replies {
-            match form {
-                Content::Other(media) => {
-                    content.insert((*media).to_owned(), json!({ "schema": { "type": "string" } }));
-                    continue;
-                }
-                Content::BareAs(media, schema) => {
-                    content.insert((*media).to_owned(), json!({ "schema": schema(generator) }));
-                }
-                Content::Bare(schema) => json_forms.push(json!(schema(generator))),
-                Content::Failure => json_forms.push(json!({ "$ref": FAILURE })),
-                Content::Envelope { value, detail } => {
-                    let value = value(generator);
-                    let result = object(&json!({ "status": { "const": true }, "value": value }), &[]);
-                    let detail = detail.map(|detail| json!(detail(generator)));
-                    json_forms.push(envelope(&result, detail));
-                }
-                Content::Neither => {
-                    let result = json!({ "status": { "const": false }, "value": { "const": false } });
-                    json_forms.push(envelope(&object(&result, &[]), None));
-                }
-                Content::Streamed(row) => {
-                    let rows = json!({ "type": "array", "items": row(generator) });
-                    let number = json!({ "type": "integer" });
-                    let result = json!({ "status": { "const": true }, "value": rows, "queried": number, "page": number });
-                    let detail = json!({ "type": "object" });
-                    json_forms.push(envelope(&object(&result, &["page"]), Some(detail)));
-                }
+/// The forms of the reply by media type.
+fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Value> {
+    let mut json_forms = Vec::new();
+    let mut content = Map::new();
+    for form in route.doc.replies {
+        match form {
+            Content::Other(media) => {
+                content.insert((*media).to_owned(), json!({ "schema": { "type": "string" } }));
+                continue;
+            }
+            Content::BareAs(media, schema) => {
+                content.insert((*media).to_owned(), json!({ "schema": schema(generator) }));
+            }
+            Content::Bare(schema) => json_forms.push(json!(schema(generator))),
+            Content::Failure => json_forms.push(json!({ "$ref": FAILURE })),
+            Content::Envelope { value, detail } => {
+                let value = value(generator);
+                let result = object(&json!({ "status": { "const": true }, "value": value }), &[]);
+                let detail = detail.map(|detail| json!(detail(generator)));
+                json_forms.push(envelope(&result, detail));
+            }
+            Content::Neither => {
+                let result = json!({ "status": { "const": false }, "value": { "const": false } });
+                json_forms.push(envelope(&object(&result, &[]), None));
+            }
+            Content::Streamed(row) => {
+                let rows = json!({ "type": "array", "items": row(generator) });
+                let number = json!({ "type": "integer" });
+                let result =
+                    json!({ "status": { "const": true }, "value": rows, "queried": number, "page": number });
+                let detail = json!({ "type": "object" });
+                json_forms.push(envelope(&object(&result, &["page"]), Some(detail)));
             }
         }
-        if self.access.needs_session() {
-            json_forms.push(json!({ "$ref": FAILURE }));
-        }
-        let schema =
-            if json_forms.len() > 1 { Some(json!({ "anyOf": json_forms })) } else { json_forms.pop() };
-        if let Some(schema) = schema {
-            content.insert("application/json".to_owned(), json!({ "schema": schema }));
-        }
-        content
     }
+    if route.access.needs_session() {
+        json_forms.push(json!({ "$ref": FAILURE }));
+    }
+    let schema = if json_forms.len() > 1 { Some(json!({ "anyOf": json_forms })) } else { json_forms.pop() };
+    if let Some(schema) = schema {
+        content.insert("application/json".to_owned(), json!({ "schema": schema }));
+    }
+    content
 }
 
 /// The controller.
@@ -264,13 +255,13 @@ fn tag(path: &str) -> &str {
 fn schemas(param: &Param) -> Vec<(String, Value)> {
     let text = json!({ "type": "string" });
     let schema = match param.kind {
-        Kind::Text => text,
-        Kind::Secret => json!({ "type": "string", "format": "password" }),
-        Kind::Number => json!({ "type": "integer", "minimum": 0 }),
-        Kind::Flag => json!({ "type": "boolean" }),
-        Kind::OneOf(words) => json!({ "enum": words }),
-        Kind::File => json!({ "type": "string", "format": "binary" }),
-        Kind::List => {
+        ParamType::Text => text,
+        ParamType::Secret => json!({ "type": "string", "format": "password" }),
+        ParamType::Number => json!({ "type": "integer", "minimum": 0 }),
+        ParamType::Flag => json!({ "type": "boolean" }),
+        ParamType::OneOf(words) => json!({ "enum": words }),
+        ParamType::File => json!({ "type": "string", "format": "binary" }),
+        ParamType::List => {
             let list = (format!("{}[]", param.name), json!({ "type": "array", "items": text }));
             return vec![(param.name.to_owned(), text), list];
         }
@@ -317,19 +308,19 @@ fn failure() -> Value {
 
 #[cfg(test)]
 mod tests {
+    use tessera_api_http::describe::{at, optional, required, value};
     use tessera_core::decide::rights::Right;
     use tessera_core::policy::catalogue::cluster;
 
     use super::*;
-    use crate::describe::{at, may, must, value};
 
     const DOC: Doc = Doc::new("Does something.", &[value::<bool>()]).takes(&[
         &[at("name", "its name")],
-        &[must("pin", Kind::Secret, "a PIN"), may("serial", Kind::List, "serial numbers")],
+        &[required("pin", ParamType::Secret, "a PIN"), optional("serial", ParamType::List, "serial numbers")],
     ]);
 
     fn described(access: Access, path: &'static str) -> Value {
-        let line = Line { path, methods: Methods::Any, access, takes: Takes::Form, doc: &DOC };
+        let line = RouteSpec { path, methods: Methods::Any, access, takes: RequestClass::Form, doc: &DOC };
         document(&[line])["paths"][path].clone()
     }
 

@@ -4,7 +4,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use tessera_api::params::{BodyKind, MAX_PARAMETERS, decode};
+use tessera_api_http::params::{BodyKind, MAX_PARAMETERS, decode};
 
 fuzz_target!(|input: &[u8]| {
     let mut parts = input.splitn(3, |byte| *byte == 0);

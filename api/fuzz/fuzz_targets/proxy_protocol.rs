@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use tessera_api::proxy_protocol::{Origin, read};
+use tessera_api_http::proxy_protocol::{Origin, read};
 
 fuzz_target!(|input: &[u8]| {
     let mut rest = input;

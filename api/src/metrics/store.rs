@@ -2,20 +2,19 @@
 
 use std::fmt::{Display, Write as _};
 
+use tessera_api_http::call::Call;
 use tessera_node::store::{Distribution, LocalStatus, StoreMetrics};
-
-use crate::call::Call;
 
 /// The kind of a metric.
 #[derive(Clone, Copy)]
-pub(super) enum Kind {
+pub(crate) enum MetricType {
     Counter,
     Gauge,
     /// A gauge in microseconds, shown in seconds.
     Micros,
 }
 
-impl Kind {
+impl MetricType {
     const fn label(self) -> &'static str {
         match self {
             Self::Counter => "counter",
@@ -41,9 +40,9 @@ impl Unit {
     }
 }
 
-type Line = (&'static str, Kind, &'static str, u64);
+type Line = (&'static str, MetricType, &'static str, u64);
 
-pub(super) fn write(text: &mut String, call: &Call) {
+pub(crate) fn write(text: &mut String, call: &Call) {
     let node = &call.shared.node;
     let store = node.store();
     let (numbers, status) = (store.metrics(), store.status());
@@ -78,12 +77,12 @@ pub(super) fn write(text: &mut String, call: &Call) {
     forwarding(text, &numbers);
     followers(text, &status, |id| store.lag(id));
     keys(text, call);
-    family(text, "build_info", Kind::Gauge, "1; the labels say what runs.");
+    family(text, "build_info", MetricType::Gauge, "1; the labels say what runs.");
     sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
 
 fn raft(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
-    use Kind::{Counter, Gauge, Micros};
+    use MetricType::{Counter, Gauge, Micros};
     let lag = status.last_log_index.saturating_sub(status.applied_index);
     vec![
         ("raft_term", Gauge, "The current term.", status.term),
@@ -128,7 +127,7 @@ fn raft(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
 }
 
 fn log(numbers: &StoreMetrics) -> Vec<Line> {
-    use Kind::{Counter, Gauge, Micros};
+    use MetricType::{Counter, Gauge, Micros};
     vec![
         (
             "raft_sync_last_seconds",
@@ -170,7 +169,7 @@ fn log(numbers: &StoreMetrics) -> Vec<Line> {
 }
 
 fn history(numbers: &StoreMetrics) -> Vec<Line> {
-    use Kind::{Counter, Gauge};
+    use MetricType::{Counter, Gauge};
     vec![
         ("raft_history_rows", Gauge, "Number of the newest row of the audit trail.", numbers.history_rows),
         (
@@ -201,7 +200,7 @@ fn history(numbers: &StoreMetrics) -> Vec<Line> {
 }
 
 fn consistency(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
-    use Kind::{Counter, Gauge, Micros};
+    use MetricType::{Counter, Gauge, Micros};
     vec![
         (
             "raft_checkpoint_index",
@@ -239,7 +238,7 @@ fn consistency(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
 
 fn forwarding(text: &mut String, numbers: &StoreMetrics) {
     let name = "raft_forwarded_total";
-    family(text, name, Kind::Counter, "Commands sent to the leader, by what came of it.");
+    family(text, name, MetricType::Counter, "Commands sent to the leader, by what came of it.");
     for (result, value) in [
         ("answered", numbers.forwarded),
         ("refused", numbers.forward_refused),
@@ -252,7 +251,12 @@ fn forwarding(text: &mut String, numbers: &StoreMetrics) {
 /// Only the leader knows how far the others have got.
 fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Option<u64>) {
     let name = "raft_follower_lag_entries";
-    family(text, name, Kind::Gauge, "On the leader: entries of its log that a member does not have yet.");
+    family(
+        text,
+        name,
+        MetricType::Gauge,
+        "On the leader: entries of its log that a member does not have yet.",
+    );
     if status.leader != Some(status.node_id) {
         return;
     }
@@ -266,7 +270,7 @@ fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Optio
 /// How often the cluster keys were used: after a rotation, use of the old one must stop.
 fn keys(text: &mut String, call: &Call) {
     let name = "key_uses_total";
-    family(text, name, Kind::Counter, "Secrets sealed and opened on this node, by cluster key.");
+    family(text, name, MetricType::Counter, "Secrets sealed and opened on this node, by cluster key.");
     for uses in call.shared.node.keyring().uses() {
         for (operation, value) in [("seal", uses.sealed), ("open", uses.opened)] {
             sample(text, name, &[("key", &uses.key.0), ("operation", &operation)], value);
@@ -274,7 +278,7 @@ fn keys(text: &mut String, call: &Call) {
     }
 }
 
-pub(super) fn family(text: &mut String, name: &str, kind: Kind, help: &str) {
+pub(crate) fn family(text: &mut String, name: &str, kind: MetricType, help: &str) {
     head(text, name, kind.label(), help);
 }
 
@@ -283,7 +287,7 @@ fn head(text: &mut String, name: &str, kind: &str, help: &str) {
     let _ = writeln!(text, "# HELP tessera_{name} {help}\n# TYPE tessera_{name} {kind}");
 }
 
-pub(super) fn sample(text: &mut String, name: &str, labels: &[(&str, &dyn Display)], value: impl Display) {
+pub(crate) fn sample(text: &mut String, name: &str, labels: &[(&str, &dyn Display)], value: impl Display) {
     let labels: Vec<String> = labels.iter().map(|(label, value)| format!("{label}=\"{value}\"")).collect();
     let _ = if labels.is_empty() {
         writeln!(text, "tessera_{name} {value}")
@@ -292,11 +296,11 @@ pub(super) fn sample(text: &mut String, name: &str, labels: &[(&str, &dyn Displa
     };
 }
 
-pub(super) fn single(text: &mut String, name: &str, kind: Kind, help: &str, value: u64) {
+pub(crate) fn single(text: &mut String, name: &str, kind: MetricType, help: &str, value: u64) {
     family(text, name, kind, help);
     match kind {
-        Kind::Micros => sample(text, name, &[], seconds(value)),
-        Kind::Counter | Kind::Gauge => sample(text, name, &[], value),
+        MetricType::Micros => sample(text, name, &[], seconds(value)),
+        MetricType::Counter | MetricType::Gauge => sample(text, name, &[], value),
     }
 }
 
@@ -322,7 +326,7 @@ mod tests {
     #[test]
     fn microseconds_are_shown_as_seconds() {
         let mut text = String::new();
-        single(&mut text, "raft_sync_last_seconds", Kind::Micros, "Help.", 1_002_003);
+        single(&mut text, "raft_sync_last_seconds", MetricType::Micros, "Help.", 1_002_003);
         assert_eq!(
             text,
             "# HELP tessera_raft_sync_last_seconds Help.\n# TYPE tessera_raft_sync_last_seconds gauge\n\

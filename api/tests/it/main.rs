@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
 mod admin;
+mod admin_ui;
 mod admins;
 mod api_v2;
 mod audit;
@@ -11,10 +12,8 @@ mod cluster;
 mod compatibility;
 mod concurrent;
 mod consistency;
-mod desk;
 mod everywhere;
 mod floods;
-mod gateways;
 mod gettoken;
 mod health;
 mod https;
@@ -26,11 +25,13 @@ mod metrics;
 mod monitoring;
 mod openapi;
 mod ports;
+mod radius;
 mod reference;
 mod reporting;
 mod rights;
 mod server;
 mod sizes;
+mod structure;
 mod system;
 mod tools;
 mod transport;

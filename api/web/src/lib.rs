@@ -1,19 +1,18 @@
-//! The web pages: pure functions from data to HTML.
+//! The web UI: the pages of administrators (`admin`) and the self-service portal (`selfservice`).
 //!
-//! A page is a function of a struct with exactly what it shows. Nothing here decides anything or knows rights: what an
-//! administrator may not do is not in the input. Texts stand in English and German side by side ([`language`]), so that none
-//! can be missing.
+//! `routes` lists all pages. A page's `handler` runs requests on the node and checks rights. Its `view` is a pure function from
+//! data to HTML, built from `components`, with English and German text side by side so that neither can be missing.
 //!
-//! [`frame`] has what surrounds every page, [`part`] what pages are made of, [`manage`] the pages of administrators and
-//! [`selfservice`] those of users, one file each.
-//!
-//! Styles are in `css/`, scripts in `js/`; [`asset`] joins them. Every page works without scripts.
+//! Styles are in `css/` and scripts in `js/`; `assets` bundles them. Every page works without scripts.
 
-pub mod asset;
-pub mod frame;
-pub mod language;
-pub mod manage;
-pub mod part;
-pub mod selfservice;
+pub mod admin;
+mod assets;
+pub mod components;
+mod error_page;
+mod layout;
+mod local_time;
+mod routes;
+mod selfservice;
 
-pub use maud::Markup;
+pub use error_page::handler::ERROR_PAGES;
+pub use routes::routes;

@@ -1,85 +1,67 @@
 //! PINs: the rule in words, and the page for another one.
 
 use maud::{Markup, html};
+use tessera_api_http::say;
+use tessera_core::decide::selfservice::pin_rule::PinRule;
 
-use crate::part::field;
-use crate::say;
-use crate::selfservice::frame::{Layout, Reader, Sheet, Snag, snag};
+use super::layout::{FormError, Layout, PortalPage, Viewer, error_note};
+use crate::components::field;
 
-/// What a PIN has to be like.
-#[derive(Clone, Debug, Default)]
-pub struct PinWords {
-    /// The fewest characters.
-    pub shortest: usize,
-    /// The most.
-    pub longest: Option<usize>,
-    /// The groups of characters: `c` letters, `n` digits, `s` special characters, `o` others.
-    pub groups: String,
-    /// Whether each of them has to occur.
-    pub needs_each: bool,
-    /// Whether other groups are forbidden.
-    pub is_closed: bool,
+fn describe(rule: &PinRule, reader: Viewer<'_>) -> String {
+    let language = reader.language;
+    let length = match (rule.shortest, rule.longest) {
+        (0 | 1, None) => String::new(),
+        (0 | 1, Some(most)) => {
+            say!(language, " At most {most} characters.", " Höchstens {most} Zeichen.")
+        }
+        (least, None) => say!(language, " At least {least} characters.", " Mindestens {least} Zeichen."),
+        (least, Some(most)) if least == most => say!(language, " {most} characters.", " {most} Zeichen."),
+        (least, Some(most)) => {
+            say!(language, " {least} to {most} characters.", " {least} bis {most} Zeichen.")
+        }
+    };
+    let name = |group| match group {
+        'c' => reader.say("letters", "Buchstaben"),
+        'n' => reader.say("digits", "Ziffern"),
+        's' => reader.say("signs such as ! ? #", "Zeichen wie ! ? #"),
+        _ => reader.say("characters such as ä or -", "Zeichen wie ä oder -"),
+    };
+    let joint = if rule.needs_each { reader.say(" and ", " und ") } else { reader.say(" or ", " oder ") };
+    let groups = rule.groups.chars().map(name).collect::<Vec<_>>().join(joint);
+    let contents = match rule.is_closed {
+        _ if groups.is_empty() => String::new(),
+        true => say!(language, " With {groups}, and nothing else.", " Mit {groups}, und sonst nichts."),
+        false => say!(language, " With {groups}.", " Mit {groups}."),
+    };
+    format!(
+        "{}{length}{contents}",
+        reader.say("You type it when you log in.", "Sie geben sie beim Anmelden ein.")
+    )
 }
 
-impl PinWords {
-    fn text(&self, reader: Reader<'_>) -> String {
-        let language = reader.language;
-        let length = match (self.shortest, self.longest) {
-            (0 | 1, None) => String::new(),
-            (0 | 1, Some(most)) => {
-                say!(language, " At most {most} characters.", " Höchstens {most} Zeichen.")
-            }
-            (least, None) => say!(language, " At least {least} characters.", " Mindestens {least} Zeichen."),
-            (least, Some(most)) if least == most => say!(language, " {most} characters.", " {most} Zeichen."),
-            (least, Some(most)) => {
-                say!(language, " {least} to {most} characters.", " {least} bis {most} Zeichen.")
-            }
-        };
-        let name = |group| match group {
-            'c' => reader.say("letters", "Buchstaben"),
-            'n' => reader.say("digits", "Ziffern"),
-            's' => reader.say("signs such as ! ? #", "Zeichen wie ! ? #"),
-            _ => reader.say("characters such as ä or -", "Zeichen wie ä oder -"),
-        };
-        let joint = if self.needs_each { reader.say(" and ", " und ") } else { reader.say(" or ", " oder ") };
-        let groups = self.groups.chars().map(name).collect::<Vec<_>>().join(joint);
-        let contents = match self.is_closed {
-            _ if groups.is_empty() => String::new(),
-            true => say!(language, " With {groups}, and nothing else.", " Mit {groups}, und sonst nichts."),
-            false => say!(language, " With {groups}.", " Mit {groups}."),
-        };
-        format!(
-            "{}{length}{contents}",
-            reader.say("You type it when you log in.", "Sie geben sie beim Anmelden ein.")
-        )
-    }
+pub(crate) fn input(rule: &PinRule, reader: Viewer<'_>, label: &str, has_focus: bool) -> Markup {
+    // No `maxlength`: it would cut a PIN without a word.
+    let input = html! {
+        input.input #pin type="password" name="pin" autocomplete="new-password" minlength=(rule.shortest) aria-describedby="pin-help" required autofocus[has_focus];
+    };
+    field("pin", label, &describe(rule, reader), None, &input)
+}
 
-    pub(super) fn field(&self, reader: Reader<'_>, label: &str, has_focus: bool) -> Markup {
-        // No `maxlength`: it would cut a PIN without a word.
-        let input = html! {
-            input.input #pin type="password" name="pin" autocomplete="new-password" minlength=(self.shortest) aria-describedby="pin-help" required autofocus[has_focus];
-        };
-        field("pin", label, &self.text(reader), None, &input)
-    }
-
-    /// The page for another PIN.
-    #[must_use]
-    pub fn show(&self, reader: Reader<'_>, problem: Option<&Snag>) -> Sheet {
-        let again =
-            html! { input.input #again type="password" name="again" autocomplete="new-password" required; };
-        let content = html! {
-            (snag(reader, problem))
-            (self.field(reader, reader.say("New PIN", "Neue PIN"), true))
-            (field("again", reader.say("Once more", "Noch einmal"), "", None, &again))
-            button.button.main.wide { (reader.say("Save", "Speichern")) }
-        };
-        let lead =
-            reader.say("It counts for all your ways to log in.", "Sie gilt für alle Ihre Anmeldewege.");
-        Sheet::new(
-            Layout::Narrow,
-            reader.say("Choose another PIN", "Wählen Sie eine andere PIN"),
-            lead,
-            reader.form("/selfservice/pin", "pin", "card door", &content),
-        )
-    }
+/// The page for another PIN.
+pub(crate) fn show(rule: &PinRule, reader: Viewer<'_>, problem: Option<&FormError>) -> PortalPage {
+    let again =
+        html! { input.input #again type="password" name="again" autocomplete="new-password" required; };
+    let content = html! {
+        (error_note(reader, problem))
+        (input(rule, reader, reader.say("New PIN", "Neue PIN"), true))
+        (field("again", reader.say("Once more", "Noch einmal"), "", None, &again))
+        button.button.main.wide { (reader.say("Save", "Speichern")) }
+    };
+    let lead = reader.say("It counts for all your ways to log in.", "Sie gilt für alle Ihre Anmeldewege.");
+    PortalPage::new(
+        Layout::Narrow,
+        reader.say("Choose another PIN", "Wählen Sie eine andere PIN"),
+        lead,
+        reader.form("/selfservice/pin", "pin", "card door", &content),
+    )
 }

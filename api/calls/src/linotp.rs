@@ -1,0 +1,17 @@
+//! LinOTP's API, and Tessera's additions to its controllers. Files follow the URLs: `/admin/init` is `admin/init.rs`.
+
+pub(crate) mod admin;
+mod api_v2;
+mod audit;
+mod gettoken;
+mod maintenance;
+mod manage;
+mod monitoring;
+mod reporting;
+pub(crate) mod routes;
+mod system;
+pub(crate) mod token_rows;
+mod tools;
+mod ttype;
+mod userservice;
+pub(crate) mod validate;

@@ -1,0 +1,107 @@
+//! `ANY /admin/checkstatus`: the challenges of tokens.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Map, Value};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, SERIAL, TRANSACTION, USER, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply};
+use tessera_core::calendar::DateTime;
+use tessera_core::decide::tokens::challenges::{ChallengeView, Challenged, CheckStatus};
+
+use super::show::{Cell, token_members};
+
+#[derive(Serialize, JsonSchema)]
+struct Values {
+    values: Members<Status>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Status {
+    challenges: Members<Challenge>,
+    tokeninfo: TokenInfo,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Challenge {
+    id: u64,
+    transid: String,
+    challenge: String,
+    tokenserial: String,
+    data: Value,
+    timestamp: String,
+    received_tan: bool,
+    valid_tan: bool,
+    session: Session,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Session {
+    status: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accept: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reject: Option<bool>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct TokenInfo {
+    #[serde(rename = "type")]
+    token_type: &'static str,
+    token: Members<Cell>,
+    info: Map<String, Value>,
+}
+
+pub(crate) const CHECK_STATUS: Doc = Doc::new("Lists challenges of tokens.", &[value::<Values>()]).takes(&[
+    TRANSACTION,
+    SERIAL,
+    USER,
+    &[optional("open", ParamType::Flag, "also closed challenges, but not with `user`")],
+]);
+
+/// Errors have `id` 0.
+pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let request = CheckStatus {
+        transaction: params.owned("transactionid").or_else(|| params.transaction().map(str::to_owned)),
+        serial: params.owned("serial"),
+        user: call.user(),
+        closed: params.is_set("open"),
+    };
+    let found = call.run(request).await.map_err(Failure::with_id_0)?;
+    let members = found.into_iter().map(|one| (one.token.serial.to_string(), status(one)));
+    Ok(reply::value(Values { values: Members(members.collect()) }))
+}
+
+fn status(one: Challenged) -> Status {
+    let challenges = one.challenges.iter().map(|view| (view.transaction_id.to_string(), challenge(view)));
+    Status {
+        challenges: Members(challenges.collect()),
+        tokeninfo: TokenInfo {
+            token_type: one.token.token_type,
+            info: one.token.info.object(),
+            token: Members(token_members(one.token)),
+        },
+    }
+}
+
+fn challenge(view: &ChallengeView) -> Challenge {
+    let record = &view.record;
+    let DateTime { year, month, day, hour, minute, second } = DateTime::of(record.created_at);
+    Challenge {
+        id: view.id,
+        transid: view.transaction_id.to_string(),
+        challenge: record.message.to_string(),
+        tokenserial: record.serial.to_string(),
+        data: serde_json::from_str(&record.data).unwrap_or_else(|_| record.data.to_string().into()),
+        timestamp: format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}"),
+        received_tan: record.received,
+        valid_tan: record.valid,
+        session: Session {
+            status: if record.open { "open" } else { "closed" },
+            accept: record.confirmed.filter(|confirmed| *confirmed),
+            reject: record.confirmed.filter(|confirmed| !*confirmed).map(|_| true),
+        },
+    }
+}

@@ -1,0 +1,33 @@
+//! `POST /admin/copyTokenPin`, `POST /admin/copyTokenUser`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, Param, ParamType, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::tokens::copy::{CopyPin, CopyUser, FromTo};
+
+fn from_to(call: &Call) -> FromTo {
+    FromTo { from: call.params.owned("from"), to: call.params.owned("to") }
+}
+
+const FROM_TO: &[Param] = &[
+    required("from", ParamType::Text, "serial number of the one"),
+    required("to", ParamType::Text, "serial number of the other"),
+];
+
+pub(crate) const COPY_TOKEN_PIN: Doc =
+    Doc::new("Gives a token the PIN of another one.", &[value::<bool>()]).takes(&[FROM_TO]);
+
+pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
+    call.run(CopyPin(from_to(&call))).await?;
+    Ok(reply::value(true))
+}
+
+pub(crate) const COPY_TOKEN_USER: Doc =
+    Doc::new("Assigns a token to the owner of another one, with its realms.", &[value::<bool>()])
+        .takes(&[FROM_TO]);
+
+pub(crate) async fn copy_token_user(call: Call) -> Result<Reply, Failure> {
+    call.run(CopyUser(from_to(&call))).await?;
+    Ok(reply::value(true))
+}

@@ -1,0 +1,28 @@
+//! `POST /admin/endsessions`: signs a user out everywhere. Not a call of LinOTP.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, USER, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::tokens::revocation::user::{EndSessions, Ended};
+
+#[derive(Serialize, JsonSchema)]
+struct EndedSessions {
+    /// The number of sessions that were ended in the portal and at `/userservice`.
+    sessions: u32,
+    /// The number of links that the user had made and that were withdrawn.
+    links: u32,
+    /// Whether the user can be an administrator, and was signed out as one too.
+    administrator: bool,
+}
+
+pub(crate) const END_SESSIONS: Doc = Doc::new("Ends all sessions of a user or an administrator.", &[value::<EndedSessions>()])
+    .notes("Needs the right `disable` in the user's realm. The caller's own session continues. Not a call of LinOTP.")
+    .takes(&[USER]);
+
+pub(crate) async fn end_sessions(call: Call) -> Result<Reply, Failure> {
+    let Ended { sessions, links, administrator } = call.run(EndSessions { user: call.user() }).await?;
+    Ok(reply::value(EndedSessions { sessions, links, administrator }))
+}

@@ -1,0 +1,119 @@
+//! `ANY /admin/getSerialByOtp`, `ANY /admin/check_serial`, `ANY /admin/totp_lookup`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, optional, required, value, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::calendar::DateTime;
+use tessera_core::decide::tokens::find::{OtpMoment, OtpOwner, SerialByOtp, TotpLookup};
+use tessera_core::decision::Refusal;
+use tessera_core::serial::{CheckSerialFree, SerialProposal};
+use tessera_core::time::UnixMillis;
+
+#[derive(Serialize, JsonSchema)]
+struct Owner<'a> {
+    success: bool,
+    serial: &'a str,
+    user_login: &'a str,
+    user_resolver: &'a str,
+}
+
+pub(crate) const GET_SERIAL_BY_OTP: Doc =
+    Doc::new("Finds the token that shows an OTP.", &[value::<Owner<'_>>()])
+        .notes("No counter is changed. Without a match the three texts are empty.")
+        .takes(&[&[
+            required("otp", ParamType::Secret, "the OTP"),
+            optional("type", ParamType::Text, "only tokens of this type"),
+            optional("realm", ParamType::Text, "only tokens of this realm"),
+            optional("assigned", ParamType::OneOf(&["0", "1"]), "only unassigned (0) or assigned (1) tokens"),
+        ]]);
+
+/// Finding no token is not an error: all three texts are empty then.
+pub(crate) async fn get_serial_by_otp(mut call: Call) -> Result<Reply, Failure> {
+    let otp = call.params.take_secret("otp");
+    let params = &call.params;
+    let request = SerialByOtp {
+        otp,
+        token_type: params.owned("type"),
+        realm: params.owned("realm"),
+        assigned: match params.text("assigned") {
+            Some("1") => Some(true),
+            Some("0") => Some(false),
+            Some(_) | None => None,
+        },
+    };
+    let found = call.run(request).await?;
+    let (serial, login, resolver) = match &found {
+        Some(OtpOwner { serial, login, resolver }) => {
+            (serial.as_str(), login.as_str(), resolver.as_ref().map_or("", |resolver| resolver.as_str()))
+        }
+        None => ("", "", ""),
+    };
+    Ok(reply::value(Owner { success: true, serial, user_login: login, user_resolver: resolver }))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Proposal<'a> {
+    unique: bool,
+    new_serial: &'a str,
+}
+
+pub(crate) const CHECK_SERIAL: Doc =
+    Doc::new("Tells whether a serial number is free, and one that is.", &[value::<Proposal<'_>>()])
+        .takes(&[ONE_SERIAL]);
+
+pub(crate) async fn check_serial(call: Call) -> Result<Reply, Failure> {
+    let wanted = call.params.filled("serial").ok_or(Refusal::MissingParameter("serial"))?;
+    let SerialProposal { unique, new_serial } =
+        call.run(CheckSerialFree { serial: wanted.to_owned() }).await?;
+    Ok(reply::value(Proposal { unique, new_serial: new_serial.as_str() }))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct TotpMatch<'a> {
+    serial: &'a str,
+    otp: &'a str,
+    counter: u64,
+    time: String,
+    seconds: u64,
+    span: u64,
+}
+
+pub(crate) const TOTP_LOOKUP: Doc =
+    Doc::new("Finds when a TOTP token shows an OTP.", &[value_with::<bool, TotpMatch<'_>>()]).takes(&[
+        ONE_SERIAL,
+        &[
+            required("otp", ParamType::Secret, "the OTP"),
+            optional("window", ParamType::Text, "how far to look back and ahead, `24h` if not given"),
+        ],
+    ]);
+
+/// Errors have `id` 0.
+pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
+    let otp = call.params.take_secret("otp");
+    let request = TotpLookup {
+        serial: call.params.owned("serial"),
+        otp: otp.clone(),
+        window: call.params.owned("window"),
+    };
+    let found = call.run(request).await.map_err(Failure::with_id_0)?;
+    let Some(OtpMoment { serial, counter, seconds, span }) = found else { return Ok(reply::value(false)) };
+    let detail = TotpMatch {
+        serial: serial.as_str(),
+        // A past value, which the caller has sent.
+        otp: otp.as_ref().map_or("", |otp| otp.expose()),
+        counter,
+        time: iso(seconds),
+        seconds,
+        span,
+    };
+    Ok(reply::success(true, 1, Some(detail)))
+}
+
+/// ISO 8601 in UTC without zone.
+fn iso(seconds: u64) -> String {
+    let DateTime { year, month, day, hour, minute, second } = DateTime::of(UnixMillis::from_seconds(seconds));
+    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
+}

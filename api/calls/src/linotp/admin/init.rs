@@ -1,0 +1,337 @@
+//! `POST /admin/init`: enrolment.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{
+    Anything, Content, Doc, ONE_SERIAL, Param, ParamType, QR, USER, optional, required, value, value_with,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{self, Members, QrForm, Reply, image_tag, qr_reply, svg_uri};
+use tessera_api_ops::enroll::{read, texts};
+use tessera_core::decide::tokens::enroll::Enrolled;
+use tessera_core::decide::tokens::first_code::FirstCode;
+use tessera_core::decision::Refusal;
+use tessera_core::secret::SecretText;
+use tessera_core::token::init::Shown;
+
+/// Widths of the images beside seed and URL, in pixels.
+const SEED_WIDTH: u32 = 200;
+pub(crate) const URL_WIDTH: u32 = 250;
+
+#[derive(Serialize, JsonSchema)]
+struct QrImage {
+    order: &'static str,
+    description: &'static str,
+    value: String,
+    img: String,
+    /// The same code as a data URI of an SVG, which LinOTP does not have.
+    svg: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Detail<'a> {
+    serial: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    otpkey: Option<QrImage>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    enrollment_url: Option<&'a QrImage>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    googleurl: Option<&'a QrImage>,
+    #[serde(flatten)]
+    of_type: Members<Member<'a>>,
+}
+
+/// What only single token types return.
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+enum Member<'a> {
+    Text(&'a str),
+    Code(QrImage),
+    Pairing(Pairing<'a>),
+    Json(Anything),
+}
+
+/// What a phone is paired by; here LinOTP writes the place as a number.
+#[derive(Serialize, JsonSchema)]
+struct Pairing<'a> {
+    order: u8,
+    description: &'static str,
+    value: &'a str,
+    img: String,
+    svg: String,
+}
+
+const COMMON: &[Param] = &[
+    optional("type", ParamType::Text, "token type, `hmac` if not given"),
+    optional("serial", ParamType::Text, "serial number, made if not given"),
+    optional("prefix", ParamType::Text, "how a made serial number begins"),
+    optional("description", ParamType::Text, "description"),
+    optional("pin", ParamType::Secret, "the PIN in front of the OTP"),
+    optional("encryptpin", ParamType::Flag, "whether the PIN can be shown again"),
+    optional("enable", ParamType::Flag, "whether the token can be used at once; true if not given"),
+    optional(
+        "verify",
+        ParamType::Flag,
+        "whether the token counts only from its first right OTP on (`/admin/verify`)",
+    ),
+    optional("scope", ParamType::Text, "JSON text with the paths the token is for"),
+    optional("rollout", ParamType::Text, "if present, the token is for the self-service only"),
+];
+const SEED: &[Param] = &[
+    optional("otpkey", ParamType::Secret, "the seed in hexadecimal; the password of type `pw`"),
+    optional("genkey", ParamType::OneOf(&["0", "1"]), "1 makes a seed"),
+    optional("otplen", ParamType::Number, "digits of an OTP"),
+    optional("hashlib", ParamType::OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
+    optional("timeStep", ParamType::Number, "seconds between OTPs"),
+    optional("timeWindow", ParamType::Number, "how far a login looks, in seconds"),
+    optional("timeShift", ParamType::Text, "seconds the token's clock is ahead"),
+];
+/// What only single token types take.
+const BY_TYPE: &[Param] = &[
+    optional("onetime", ParamType::Text, "`pw` and `spass`: if present, good for one login"),
+    optional("otppin", ParamType::Secret, "`motp`: the PIN typed into the device"),
+    optional("ocrapin", ParamType::Secret, "`ocra2`: the PIN typed into the device"),
+    optional(
+        "public_uid",
+        ParamType::Text,
+        "`yubikey`: what it types in front of each OTP; empty if nothing",
+    ),
+    optional("ocrasuite", ParamType::Text, "`ocra2`: its suite"),
+    optional("sharedsecret", ParamType::Text, "`ocra2`: if present, the first step of the roll-out"),
+    optional("activationcode", ParamType::Secret, "`ocra2`: the second step of the roll-out"),
+    optional("message", ParamType::Text, "`ocra2`: text of the challenge of the second step"),
+    optional(
+        "no_callback",
+        ParamType::Text,
+        "`ocra2`: if present, the challenge names no address to answer to",
+    ),
+    optional("callback.id", ParamType::Text, "`ocra2`: which address the challenge names"),
+    optional("callback.user", ParamType::Text, "`ocra2`: user name for that address"),
+    optional("callback.password", ParamType::Secret, "`ocra2`: password for that address"),
+    optional("forward.serial", ParamType::Text, "`forward`: the token that decides"),
+    optional("yubico.tokenid", ParamType::Text, "`yubico`: the first 12 characters it types"),
+    optional("phone", ParamType::Text, "`sms` and `voice`: where OTPs are sent to"),
+    optional("email_address", ParamType::Text, "`email`: where OTPs are sent to"),
+    optional(
+        "attestationResponse",
+        ParamType::Text,
+        "`fido2`: the second step, what the browser has returned, as JSON",
+    ),
+    optional("phase", ParamType::OneOf(&["registration1", "registration2"]), "`u2f`: the step"),
+    optional("appid", ParamType::Text, "`u2f`: the application, instead of that of a policy"),
+    optional(
+        "userpin",
+        ParamType::Secret,
+        "`hmac` on a smart card: the user's PIN of the card, kept with the token",
+    ),
+    optional("sopin", ParamType::Secret, "`hmac` on a smart card: the PIN of its security officer"),
+];
+
+const UPSTREAM: &[Param] = &[
+    optional(
+        "remote.server",
+        ParamType::Text,
+        "`remote`: URL of the server that checks the OTPs, or several",
+    ),
+    optional("remote.path", ParamType::Text, "`remote`: path behind the URL, instead of that of the call"),
+    optional("remote.serial", ParamType::Text, "`remote`: the token there"),
+    optional(
+        "remote.user",
+        ParamType::Text,
+        "`remote`: the user there; the one who logs in, if neither is given",
+    ),
+    optional("remote.realm", ParamType::Text, "`remote`: the user's realm there"),
+    optional("remote.resConf", ParamType::Text, "`remote`: the user's resolver there"),
+    optional("remote.local_checkpin", ParamType::Flag, "`remote`: the PIN is checked here, unless false"),
+    optional("radius.server", ParamType::Text, "`radius`: `host` or `host:port`"),
+    optional("radius.user", ParamType::Text, "`radius`: the user there"),
+    optional("radius.secret", ParamType::Secret, "`radius`: the secret shared with the server"),
+    optional("radius.local_checkpin", ParamType::Flag, "`radius`: the PIN is checked there, unless true"),
+];
+
+pub(crate) const INIT: Doc = Doc::new(
+    "Enrols a token.",
+    &[value_with::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
+)
+.notes("The token of an existing serial number is initialised again; it has to be of the same type.")
+.takes(&[COMMON, USER, SEED, BY_TYPE, UPSTREAM, QR]);
+
+pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
+    let request = read(&mut call)?;
+    let form = ReplyForm::read(&call.params)?;
+    Ok(form.reply(&call.run(request).await?))
+}
+
+/// Whether the reply is to be a QR code, and how it looks then.
+pub(crate) struct ReplyForm {
+    qr: Option<QrForm>,
+    width: Option<u32>,
+    alt: Option<String>,
+}
+
+impl ReplyForm {
+    pub(crate) fn read(params: &Params) -> Result<Self, Refusal> {
+        // An empty `qr` counts here as well.
+        Ok(Self {
+            qr: params.text("qr").map(QrForm::parse),
+            width: params.number("width")?,
+            alt: params.owned("alt"),
+        })
+    }
+
+    pub(crate) fn reply(&self, enrolled: &Enrolled) -> Reply {
+        match (self.qr, url_of(enrolled)) {
+            (Some(form), Some(url)) => {
+                qr_reply(form, url.expose(), self.width, self.alt.as_deref(), &texts(enrolled))
+            }
+            _ => json(enrolled),
+        }
+    }
+}
+
+pub(crate) const VERIFY: Doc =
+    Doc::new("Checks the first OTP of a new token, which counts from then on.", &[value::<bool>()])
+        .notes("For tokens that were enrolled with `verify`. The OTP is spent. Not a call of LinOTP.")
+        .takes(&[ONE_SERIAL, &[required("otp", ParamType::Secret, "what the device shows, without PIN")]]);
+
+pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
+    let otp = call.params.take_secret("otp").ok_or(Refusal::MissingParameter("otp"))?;
+    Ok(reply::value(call.run(FirstCode { serial: call.params.owned("serial"), otp }).await?))
+}
+
+pub(crate) fn json(enrolled: &Enrolled) -> Reply {
+    let url = enrolled.otpauth_url.as_ref().map(|url| code("OTPAuth Url", url));
+    let detail = Detail {
+        serial: enrolled.serial.as_str(),
+        otpkey: enrolled.seed_text.as_ref().map(seed),
+        enrollment_url: url.as_ref(),
+        googleurl: url.as_ref(),
+        of_type: Members(
+            enrolled.detail.iter().map(|(name, shown)| ((*name).to_owned(), member(shown))).collect(),
+        ),
+    };
+    reply::success(true, 1, Some(detail))
+}
+
+fn member(shown: &Shown) -> Member<'_> {
+    match shown {
+        Shown::Text(text) => Member::Text(text.expose()),
+        // Only roll-outs of `ocra2` show one.
+        Shown::Code(url) => Member::Code(code("URL for OCRA2 token", url)),
+        Shown::Pairing(order, description, text) => Member::Pairing(Pairing {
+            order: *order,
+            description,
+            value: text,
+            img: image_tag(text, Some(URL_WIDTH), None),
+            svg: svg_uri(text),
+        }),
+        Shown::Json(text) => Member::Json(serde_json::from_str(text).unwrap_or_default()),
+    }
+}
+
+/// A URL with its QR code.
+fn code(description: &'static str, url: &SecretText) -> QrImage {
+    let img = image_tag(url.expose(), Some(URL_WIDTH), None);
+    QrImage { order: "0", description, value: url.expose().to_owned(), img, svg: svg_uri(url.expose()) }
+}
+
+/// What the `qr` reply form encodes.
+pub(crate) fn url_of(enrolled: &Enrolled) -> Option<&SecretText> {
+    let code = enrolled.detail.iter().find_map(|(name, shown)| match shown {
+        Shown::Code(url) => Some(url),
+        Shown::Text(url) => Some(url).filter(|_| *name == "pairing_url"),
+        Shown::Json(_) | Shown::Pairing(..) => None,
+    });
+    enrolled.otpauth_url.as_ref().or(code)
+}
+
+/// The seed; its image encodes it without the `seed://`.
+fn seed(text: &SecretText) -> QrImage {
+    let bare = text.expose().strip_prefix("seed://").unwrap_or(text.expose());
+    QrImage {
+        order: "1",
+        description: "OTP seed",
+        value: format!("seed://{bare}"),
+        img: image_tag(bare, Some(SEED_WIDTH), None),
+        svg: svg_uri(bare),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+    use tessera_api_ops::enroll::generate;
+    use tessera_core::user::Serial;
+
+    use super::*;
+
+    fn body(enrolled: &Enrolled) -> Value {
+        serde_json::from_slice(&json(enrolled).body).unwrap()
+    }
+
+    #[test]
+    fn seed_and_url_are_shown_with_images() {
+        let url = "otpauth://hotp/LinOTP:A1?secret=GEZDGNBVGY3TQOJQ&counter=0&issuer=LinOTP";
+        let value = body(&Enrolled {
+            serial: Serial::from("A1"),
+            seed_text: Some("seed://3132".into()),
+            otpauth_url: Some(url.into()),
+            detail: Vec::new(),
+        });
+        assert_eq!((&value["id"], &value["result"]["value"]), (&Value::from(1), &Value::from(true)));
+        let detail = &value["detail"];
+        assert_eq!(detail["serial"], "A1");
+        assert_eq!(detail["otpkey"]["value"], "seed://3132");
+        assert_eq!((&detail["otpkey"]["order"], &detail["googleurl"]["order"]), (&"1".into(), &"0".into()));
+        assert_eq!(detail["otpkey"]["description"], "OTP seed");
+        assert_eq!(detail["googleurl"]["description"], "OTPAuth Url");
+        assert_eq!(detail["googleurl"]["value"], url);
+        assert_eq!(detail["googleurl"], detail["enrollment_url"]);
+        let img = |key: &str| detail[key]["img"].as_str().unwrap().to_owned();
+        assert!(
+            img("otpkey").starts_with("<img id=\"challenge_qrcode\" width=200 src=\"data:image/png;base64,")
+        );
+        assert!(img("googleurl").starts_with("<img id=\"challenge_qrcode\" width=250 src="));
+        assert_eq!(img("otpkey"), image_tag("3132", Some(200), None));
+        assert!(detail["googleurl"]["svg"].as_str().unwrap().starts_with("data:image/svg+xml;base64,"));
+    }
+
+    #[test]
+    fn a_token_without_seed_shows_its_serial_only() {
+        let value = body(&Enrolled {
+            serial: Serial::from("S"),
+            seed_text: None,
+            otpauth_url: None,
+            detail: Vec::new(),
+        });
+        assert_eq!(value["detail"], serde_json::json!({"serial": "S"}));
+    }
+
+    #[test]
+    fn roll_out_shows_texts_and_a_code() {
+        let url = "lseqr://init?sh=00&os=OCRA-1%3AHOTP-SHA256-6%3AC-QA64&se=S";
+        let value = body(&Enrolled {
+            serial: Serial::from("S"),
+            seed_text: None,
+            otpauth_url: None,
+            detail: vec![("sharedsecret", Shown::Text("00".into())), ("ocraurl", Shown::Code(url.into()))],
+        });
+        assert_eq!(
+            value["detail"],
+            serde_json::json!({"serial": "S", "sharedsecret": "00", "ocraurl": {
+                "order": "0", "description": "URL for OCRA2 token", "value": url,
+                "img": image_tag(url, Some(250), None), "svg": svg_uri(url)}})
+        );
+    }
+
+    #[test]
+    fn genkey_is_0_or_1() {
+        let wish = |query: &str| generate(&decode(Some(query), BodyKind::None, b"").unwrap());
+        assert_eq!((wish(""), wish("genkey=0"), wish("genkey=1")), (Ok(false), Ok(false), Ok(true)));
+        assert!(wish("genkey=2").is_err() && wish("genkey=true").is_err());
+    }
+}

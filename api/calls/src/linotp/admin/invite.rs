@@ -1,0 +1,44 @@
+//! `POST /admin/invite`: a link by which somebody sets up a token.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, USER, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::enroll;
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::tokens::invite::Invite;
+
+#[derive(Serialize, JsonSchema)]
+struct Invited<'a> {
+    serial: &'a str,
+    link: &'a str,
+    expires: String,
+    /// The address for which a provider has taken the link; null if it was not sent.
+    sent_to: Option<&'a str>,
+}
+
+pub(crate) const INVITE: Doc = Doc::new("Prepares a token for a user, and makes a one-time link by which they set it up.", &[value::<Invited<'_>>()])
+    .notes("Needs the right to enrol the type, and the setting `selfservice.url`. A former link of the user is void. Not a call of LinOTP.")
+    .takes(&[
+        USER,
+        &[
+            optional("type", ParamType::OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type, `totp` if not given"),
+            optional("send", ParamType::Flag, "whether the link is sent by e-mail; true if not given"),
+        ],
+    ])
+    .others("as for `/admin/init`; serial and seed are always generated");
+
+pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
+    let request =
+        Invite { token: enroll::read(&mut call)?, sends: call.params.flag("send")?.unwrap_or(true) };
+    let made = call.run(request).await?;
+    let (serial, link) = (made.serial.as_str(), made.link.expose());
+    Ok(reply::value(Invited {
+        serial,
+        link,
+        expires: timestamp(made.expires_at),
+        sent_to: made.sent_to.as_deref(),
+    }))
+}

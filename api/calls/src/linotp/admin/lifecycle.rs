@@ -1,0 +1,81 @@
+//! The life cycle of tokens: `remove`, `enable`, `disable`, `assign`, `unassign`, `reset`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{
+    Content, Doc, ONE_SERIAL, Param, ParamType, SERIAL, USER, optional, required, value, value_with,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, NO_DETAIL, Reply};
+use tessera_core::decide::rights::selection::{Count, Missing};
+use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
+
+use super::Message;
+
+/// The number of tokens, with a reason if it is 0.
+fn counted(count: Count) -> Reply {
+    let detail = count.missing.map(|missing| {
+        Message::new(match missing {
+            Missing::Serial(serial) => format!("No token with serial {serial}"),
+            Missing::User(user) => format!("No tokens for this user: {user}"),
+        })
+    });
+    reply::success(count.tokens, 1, detail)
+}
+
+/// The number of tokens, with a reason if it is 0.
+const COUNT: Content = value_with::<u64, Message>();
+const NEW_PIN: Param = optional("pin", ParamType::Secret, "a new PIN");
+
+pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT])
+    .takes(&[&[optional("serial", ParamType::List, "serial numbers")], USER]);
+
+pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
+    let request = Remove { serials: call.params.list("serial"), user: call.user() };
+    Ok(counted(call.run(request).await?))
+}
+
+pub(crate) const ENABLE: Doc = Doc::new("Enables tokens.", &[COUNT]).takes(&[SERIAL, USER]);
+
+pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
+    set_active(call, true).await
+}
+
+pub(crate) const DISABLE: Doc = Doc::new("Disables tokens.", &[COUNT]).takes(&[SERIAL, USER]);
+
+pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
+    set_active(call, false).await
+}
+
+async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
+    let counts = call.run_selected(move |selection| SetActive { selection, active }).await?;
+    Ok(counted(Count::sum(counts)))
+}
+
+pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<bool>()])
+    .notes("The tokens get all realms of the user. Without a user they become unassigned.")
+    .takes(&[&[required("serial", ParamType::List, "serial numbers")], USER, &[NEW_PIN]]);
+
+/// The `id` of the reply is the number of serials, or 0 on errors.
+pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
+    let pin = call.params.take_secret("pin");
+    let request = Assign { serials: call.params.list("serial"), user: call.user(), pin };
+    let serials = call.run(request).await.map_err(Failure::with_id_0)?;
+    Ok(reply::success(true, u64::from(serials), NO_DETAIL))
+}
+
+pub(crate) const UNASSIGN: Doc =
+    Doc::new("Takes a token from its owner.", &[value::<bool>()]).takes(&[ONE_SERIAL, &[NEW_PIN]]);
+
+pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
+    let pin = call.params.take_secret("pin");
+    call.run(Unassign { serial: call.params.owned("serial"), pin }).await?;
+    Ok(reply::value(true))
+}
+
+pub(crate) const RESET: Doc =
+    Doc::new("Sets the fail counters of tokens to 0.", &[COUNT]).takes(&[SERIAL, USER]);
+
+pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
+    let counts = call.run_selected(|selection| Reset { selection }).await?;
+    Ok(counted(Count::sum(counts)))
+}

@@ -1,0 +1,84 @@
+//! `POST /admin/login`.
+
+use http::StatusCode;
+use tessera_api_http::auth::session;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, required, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply, ReplyOutcome};
+use tessera_core::decide::admins::session::{AdminLogin, Admitted};
+use tessera_core::decide::login::second_factor::{SecondFactor, SecondStep};
+use tessera_core::secret::SecretText;
+
+use super::Message;
+
+pub(crate) const LOGIN: Doc =
+    Doc::new("Begins the session of an administrator.", &[value_with::<bool, Message>()])
+        .notes("Sets the cookies `access_token_cookie` and `csrf_access_token`, and the same under names of this cluster.")
+        .takes(&[&[
+            required("username", ParamType::Text, "login name"),
+            required("password", ParamType::Secret, "password"),
+            optional("otp", ParamType::Secret, "OTP of the administrator's own token, if a policy asks for it (`mfa_login`)"),
+            optional("transactionid", ParamType::Text, "the challenge that `otp` answers"),
+        ]])
+        .statuses(&[(401, "Name or password are wrong, or an OTP is needed.")]);
+
+pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
+    let password = call.params.take_secret("password").unwrap_or_default();
+    let second = call.params.take_secret("otp").map(|otp| (otp, call.params.owned("transactionid")));
+    Ok(match sign_in(&call, call.params.text("username").unwrap_or_default(), password, second).await? {
+        Ok(admitted) => welcome(&call, &admitted, false),
+        Err(why) => refused(why),
+    })
+}
+
+/// Checks the password, and the OTP with its transaction if a policy wants one. The inner error is for the caller.
+pub(crate) async fn sign_in(
+    call: &Call,
+    login: &str,
+    password: SecretText,
+    second: Option<(SecretText, Option<String>)>,
+) -> Result<Result<Admitted, &'static str>, Failure> {
+    let admitted = match call.run(AdminLogin { login: login.to_owned(), password }).await {
+        Ok(Some(admitted)) => admitted,
+        // Unknown, ambiguous and wrong logins get the same reply.
+        Ok(None) | Err(Failure::Refused { .. }) => return Ok(Err(BAD)),
+        Err(other) => return Err(other),
+    };
+    let (otp, transaction) = second.unzip();
+    let request = SecondFactor {
+        administrator: admitted.administrator.clone(),
+        otp,
+        transaction: transaction.flatten(),
+    };
+    Ok(match call.run(request).await? {
+        SecondStep::NotNeeded | SecondStep::Right => Ok(admitted),
+        SecondStep::Wrong => Err(BAD),
+        SecondStep::Needed { .. } => Err(NEEDS_OTP),
+    })
+}
+
+const BAD: &str = "Bad username or password";
+/// Clients compare this text to ask for the OTP.
+const NEEDS_OTP: &str = "The OTP of your token is needed, too: parameter otp";
+
+pub(super) fn refused(why: &str) -> Reply {
+    reply::success(false, 1, Some(Message::new(why)))
+        .status(StatusCode::UNAUTHORIZED)
+        .ending(ReplyOutcome::Rejected)
+}
+
+pub(super) fn welcome(call: &Call, admitted: &Admitted, is_legacy: bool) -> Reply {
+    let shared = &call.shared;
+    let (state, now) = (shared.node.store().view(), shared.node.store().now());
+    match session::begin(&*state, &shared.node.keyring(), admitted, now, shared.settings.lifetime()) {
+        Ok((issued, names)) => {
+            let detail = Message::new(format!("Login successful for {}", admitted.administrator.login));
+            let reply = reply::success(true, 1, Some(detail));
+            let reply =
+                if is_legacy { shared.settings.cookies().set_legacy(reply, &issued.id) } else { reply };
+            shared.settings.cookies().set(reply, &names, &issued.token, &issued.csrf)
+        }
+        Err(_) => Reply::unavailable(),
+    }
+}

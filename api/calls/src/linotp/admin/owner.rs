@@ -1,0 +1,35 @@
+//! `ANY /admin/getTokenOwner` and `POST /admin/tokenrealm`: who has a token, and which realms it belongs to.
+
+use std::collections::BTreeMap;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::tokens::owner::TokenOwner;
+use tessera_core::decide::tokens::token_realm::SetTokenRealms;
+
+pub(crate) const GET_TOKEN_OWNER: Doc =
+    Doc::new("Shows the owner of a token.", &[value::<BTreeMap<String, String>>()])
+        .notes("The attributes are those of the user store; there are none if nobody owns the token.")
+        .takes(&[ONE_SERIAL]);
+
+pub(crate) async fn get_token_owner(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(call.run(TokenOwner { serial: call.params.owned("serial") }).await?))
+}
+
+pub(crate) const TOKEN_REALM: Doc = Doc::new("Replaces the realms of a token.", &[value::<u32>()]).takes(&[
+    ONE_SERIAL,
+    &[required(
+        "realms",
+        ParamType::List,
+        "the realms; one text with commas does as well, an empty one takes it out of all",
+    )],
+]);
+
+pub(crate) async fn token_realm(call: Call) -> Result<Reply, Failure> {
+    // The list may be one text with commas, or `realms[]`.
+    let realms = call.params.has("realms").then(|| call.params.list("realms").join(","));
+    call.run(SetTokenRealms { serial: call.params.owned("serial"), realms }).await?;
+    Ok(reply::value(1_u32))
+}

@@ -1,0 +1,34 @@
+//! `POST /admin/resync`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, SERIAL, USER, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::tokens::resync::Resync;
+use tessera_core::decision::Refusal;
+use tessera_core::secret::SecretText;
+
+pub(crate) const RESYNC: Doc = Doc::new("Synchronises tokens by two consecutive OTPs.", &[value::<bool>()])
+    .takes(&[
+        SERIAL,
+        USER,
+        &[
+            required("otp1", ParamType::Secret, "an OTP"),
+            required("otp2", ParamType::Secret, "the next one"),
+            optional("challenge1", ParamType::Text, "the challenge `otp1` answers"),
+            optional("challenge2", ParamType::Text, "the challenge `otp2` answers"),
+        ],
+    ]);
+
+pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
+    let otp1 = otp(&mut call.params, "otp1")?;
+    let otp2 = otp(&mut call.params, "otp2")?;
+    let challenges = call.params.owned("challenge1").zip(call.params.owned("challenge2"));
+    let request = Resync { selection: call.selection(), otp1, otp2, challenges };
+    Ok(reply::value(call.run(request).await?))
+}
+
+fn otp(params: &mut Params, name: &'static str) -> Result<SecretText, Refusal> {
+    params.take_secret(name).ok_or(Refusal::MissingParameter(name))
+}

@@ -1,0 +1,92 @@
+//! `POST /admin/set` and `/admin/setPin`. Parameter names are case-insensitive.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ONE_SERIAL, Param, ParamType, SERIAL, USER, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{self, Members, Reply};
+use tessera_core::decide::tokens::lifecycle::SetPin;
+use tessera_core::decide::tokens::set::{Change, Set};
+use tessera_core::decision::Refusal;
+use tessera_core::token::init::CardPins;
+
+pub(crate) const SET: Doc = Doc::new("Changes properties of tokens.", &[value::<Members<u64>>()])
+    .notes("Names are case-insensitive. For each property the number of changed tokens is told.")
+    .takes(&[
+        SERIAL,
+        USER,
+        &[
+            optional("pin", ParamType::Secret, "the PIN in front of the OTP"),
+            optional("MaxFailCount", ParamType::Number, "failures until the token is locked"),
+            optional("SyncWindow", ParamType::Number, "how far resynchronisation looks"),
+            optional("description", ParamType::Text, "description"),
+            optional("CounterWindow", ParamType::Number, "how far a login looks ahead"),
+            optional("OtpLen", ParamType::Number, "digits of an OTP"),
+            optional("hashlib", ParamType::OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
+            optional("timeWindow", ParamType::Number, "how far a login looks, in seconds"),
+            optional("timeStep", ParamType::Number, "seconds between OTPs"),
+            optional("timeShift", ParamType::Text, "seconds the token's clock is ahead"),
+            optional("countAuth", ParamType::Number, "logins so far"),
+            optional("countAuthMax", ParamType::Number, "logins until the token ends"),
+            optional("countAuthSuccess", ParamType::Number, "successful logins so far"),
+            optional("countAuthSuccessMax", ParamType::Number, "successful logins until the token ends"),
+            optional("validityPeriodStart", ParamType::Text, "`DD/MM/YY HH:MM` in UTC"),
+            optional("validityPeriodEnd", ParamType::Text, "`DD/MM/YY HH:MM` in UTC"),
+            optional("phone", ParamType::Text, "phone number"),
+        ],
+    ]);
+
+pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    let changes = changes(&call.params)?;
+    let parts = call.run_selected(move |selection| Set { selection, changes: changes.clone() }).await?;
+    let mut members: Vec<(String, u32)> = Vec::new();
+    for (name, tokens) in parts.into_iter().flatten() {
+        let name = format!("set {name}");
+        match members.iter_mut().find(|(known, _)| *known == name) {
+            Some((_, sum)) => *sum = sum.saturating_add(tokens),
+            None => members.push((name, tokens)),
+        }
+    }
+    Ok(reply::value(Members(members)))
+}
+
+fn changes(params: &Params) -> Result<Vec<Change>, Refusal> {
+    let parsed = params.iter().map(|(name, text)| Change::parse(name, text));
+    Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
+}
+
+pub(crate) const SET_PIN: Doc =
+    Doc::new("Sets the PIN that is typed into the token itself.", &[value::<Members<u64>>()])
+        .takes(&[ONE_SERIAL, CARD_PINS]);
+
+const CARD_PINS: &[Param] = &[
+    optional("userpin", ParamType::Secret, "the PIN; has to be given unless the token is on a smart card"),
+    optional("sopin", ParamType::Secret, "the PIN of a smart card's security officer"),
+];
+
+pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    let pins =
+        CardPins { user: call.params.take_secret("userpin"), officer: call.params.take_secret("sopin") };
+    let given = [("set userpin", pins.user.is_some()), ("set sopin", pins.officer.is_some())];
+    let request = SetPin { serial: call.params.owned("serial"), pins };
+    call.run(request).await.map_err(Failure::with_id_0)?;
+    let set = given.into_iter().filter(|(_, is_given)| *is_given).map(|(name, _)| (name.to_owned(), 1));
+    Ok(reply::value(Members(set.collect())))
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+
+    use super::*;
+
+    #[test]
+    fn known_names_in_any_case_become_changes() {
+        let params = decode(Some("OTPLEN=8&serial=A1&maxfailcount=3&x=y"), BodyKind::None, b"").unwrap();
+        let changes = changes(&params.lowercased()).unwrap();
+        assert_eq!(changes, [Change::OtpLen(8), Change::MaxFailCount(3)]);
+    }
+}

@@ -1,0 +1,35 @@
+//! `POST /admin/setValidity`. Parameter names are case-insensitive.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::tokens::set_validity::SetValidity;
+
+use crate::linotp::system::config::everything;
+
+pub(crate) const SET_VALIDITY: Doc = Doc::new(
+    "Limits when and how often tokens can be used.",
+    &[value::<Vec<String>>()],
+)
+.notes("Names are case-insensitive. `unlimited` removes a limit; serial numbers nobody has are passed over.")
+.takes(&[&[
+    required("tokens", ParamType::List, "serial numbers"),
+    optional("countAuthMax", ParamType::Text, "logins until the token ends"),
+    optional("countAuthSuccessMax", ParamType::Text, "successful logins until the token ends"),
+    optional(
+        "validityPeriodStart",
+        ParamType::Text,
+        "when the token begins to be good, in seconds since 1970",
+    ),
+    optional("validityPeriodEnd", ParamType::Text, "when it ends, in seconds since 1970"),
+]]);
+
+/// The reply is the list of serials as sent; errors have `id` 0.
+pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    let serials = call.params.list("tokens");
+    let parameters = everything(&call.params);
+    call.run(SetValidity { serials: serials.clone(), parameters }).await.map_err(Failure::with_id_0)?;
+    Ok(reply::value(serials))
+}

@@ -1,0 +1,346 @@
+//! `ANY /admin/show`: the token list.
+
+use std::borrow::Cow;
+use std::io;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Serialize, Serializer};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, ParamType, USER, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::date::http_date;
+use tessera_api_http::reply::{self, Each, Members, Reply, apostrophes_doubled, token_table};
+use tessera_core::decide::tokens::show::{Show, TokenPage, TokenRow};
+
+use crate::linotp::token_rows::TokenRows;
+use crate::linotp::token_rows::list_tokens;
+
+/// A value of a token record.
+pub(crate) enum Cell {
+    Text(String),
+    Number(u64),
+    Flag(bool),
+    List(Vec<String>),
+    Object(serde_json::Map<String, serde_json::Value>),
+}
+
+impl Serialize for Cell {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Text(text) => text.serialize(serializer),
+            Self::Number(number) => number.serialize(serializer),
+            Self::Flag(flag) => flag.serialize(serializer),
+            Self::List(list) => list.serialize(serializer),
+            Self::Object(object) => object.serialize(serializer),
+        }
+    }
+}
+
+impl JsonSchema for Cell {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> Cow<'static, str> {
+        "Cell".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "type": ["string", "integer", "boolean", "array", "object"] })
+    }
+}
+
+impl Cell {
+    /// The value as LinOTP prints it in CSV: `True`, `['realm']`.
+    fn printed(self) -> String {
+        match self {
+            Self::Text(text) => apostrophes_doubled(&text),
+            Self::Number(number) => number.to_string(),
+            Self::Flag(flag) => if flag { "True" } else { "False" }.to_owned(),
+            Self::List(list) => {
+                let quoted: Vec<String> =
+                    list.iter().map(|item| format!("'{}'", apostrophes_doubled(item))).collect();
+                format!("[{}]", quoted.join(", "))
+            }
+            Self::Object(object) => apostrophes_doubled(&serde_json::Value::Object(object).to_string()),
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Listing {
+    data: Each<Members<Cell>>,
+    resultset: ResultSet,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ResultSet {
+    pages: u64,
+    pagesize: u64,
+    tokens: u64,
+    page: u64,
+}
+
+pub(crate) const SHOW: Doc =
+    Doc::new("Lists tokens.", &[value::<Listing>(), Content::Other("application/force-download")]).takes(&[
+        USER,
+        &[
+            optional("serial", ParamType::Text, "serial number, `*` stands for any characters"),
+            optional(
+                "viewrealm",
+                ParamType::Text,
+                "only tokens of these realms: names with commas, or a pattern",
+            ),
+            optional("filter", ParamType::Text, "part of description, serial number, type or owner"),
+            optional(
+                "sortby",
+                ParamType::OneOf(&[
+                    "TokenDesc",
+                    "TokenId",
+                    "TokenType",
+                    "TokenSerialnumber",
+                    "IdResolver",
+                    "IdResClass",
+                    "Userid",
+                    "FailCount",
+                    "Count",
+                    "Isactive",
+                    "CreationDate",
+                    "LastAuthMatch",
+                    "LastAuthSuccess",
+                ]),
+                "column to sort by, `TokenDesc` if not given",
+            ),
+            optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "direction"),
+            optional("page", ParamType::Number, "page, from 1; everything without it"),
+            optional("pagesize", ParamType::Number, "tokens per page"),
+            optional("user_fields", ParamType::Text, "attributes of the owners to show, with commas"),
+            optional("outform", ParamType::OneOf(&["json", "csv"]), "form of the reply"),
+            optional(
+                "tokeninfo_format",
+                ParamType::OneOf(&["json"]),
+                "the token info as an object in the place of text",
+            ),
+        ],
+    ]);
+
+pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
+    let csv = call.params.text("outform") == Some("csv");
+    let structured = call.params.text("tokeninfo_format") == Some("json");
+    let page = list_tokens(&call, read(&call)).await?;
+    Ok(if csv { table(page) } else { listing(page, structured) })
+}
+
+fn read(call: &Call) -> Show {
+    let params = &call.params;
+    Show {
+        serial: params.owned("serial"),
+        user: call.user(),
+        view_realm: params.owned("viewrealm"),
+        filter: params.owned("filter"),
+        sort_by: params.owned("sortby"),
+        descending: params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
+        page: params.text("page").map(str::to_owned),
+        page_size: params.owned("pagesize"),
+        user_fields: user_fields(params),
+        ..Show::default()
+    }
+}
+
+fn user_fields(params: &Params) -> Vec<String> {
+    let fields = params.text("user_fields").unwrap_or_default().split(',').map(str::trim);
+    fields.filter(|field| !field.is_empty()).map(str::to_owned).collect()
+}
+
+fn listing(page: TokenPage<TokenRows>, structured: bool) -> Reply {
+    let resultset =
+        ResultSet { pages: page.pages, pagesize: page.page_size, tokens: page.tokens, page: page.page };
+    let is_long = page.rows.is_long;
+    let data = page.rows.each(move |row| Members(described(row, structured)));
+    reply::list(is_long, Listing { data, resultset })
+}
+
+fn table(page: TokenPage<TokenRows>) -> Reply {
+    let is_long = page.rows.is_long;
+    let rows = page.rows.map(|row| Ok::<_, io::Error>(printed(row?)));
+    token_table(is_long, rows)
+}
+
+/// A token record for JSON. The end of a lock appears only for locked tokens, and never in tables, whose columns scripts count.
+fn described(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
+    let locked_until = row.locked_until.map(http_date);
+    let mut members = record(row, structured);
+    members.extend(locked_until.map(|end| ("LinOtp.LockedUntil".to_owned(), Cell::Text(end))));
+    members
+}
+
+/// A token record in the classic format, with its owner.
+fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
+    let user = std::mem::take(&mut row.user);
+    let mut members = members(row, structured);
+    let named = [
+        ("User.username", user.username),
+        ("User.userid", user.user_id),
+        ("User.description", user.description),
+    ];
+    members.extend(named.map(|(name, value)| (name.to_owned(), Cell::Text(value))));
+    for (field, value) in user.fields {
+        let name = format!("User.{field}");
+        if members.iter().all(|(known, _)| *known != name) {
+            members.push((name, Cell::Text(value)));
+        }
+    }
+    members
+}
+
+/// A token record as text.
+pub(crate) fn printed(row: TokenRow) -> Vec<(String, String)> {
+    record(row, false).into_iter().map(|(name, cell)| (name, cell.printed())).collect()
+}
+
+/// What a token record says about the token itself.
+pub(crate) fn token_members(row: TokenRow) -> Vec<(String, Cell)> {
+    members(row, false)
+}
+
+fn members(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
+    let text = Cell::Text;
+    let info = if structured { Cell::Object(row.info.object()) } else { text(row.info.text()) };
+    let (class, user_id) = match row.owner {
+        Some(owner) => (owner.resolver.to_string(), owner.user_id.to_string()),
+        None => Default::default(),
+    };
+    let number = |number: u32| Cell::Number(number.into());
+    let named = [
+        ("LinOtp.TokenId", Cell::Number(row.id)),
+        ("LinOtp.TokenSerialnumber", text(row.serial.to_string())),
+        ("LinOtp.TokenType", text(row.token_type.to_owned())),
+        ("LinOtp.TokenDesc", text(row.description)),
+        ("LinOtp.TokenInfo", info),
+        ("LinOtp.IdResolver", text(row.resolver_id)),
+        ("LinOtp.IdResClass", text(class)),
+        ("LinOtp.Userid", text(user_id)),
+        ("LinOtp.OtpLen", number(row.digits)),
+        ("LinOtp.MaxFail", number(row.fail_count_max)),
+        ("LinOtp.FailCount", number(row.fail_count)),
+        ("LinOtp.Count", Cell::Number(row.next_counter)),
+        ("LinOtp.CountWindow", number(row.count_window)),
+        ("LinOtp.SyncWindow", number(row.sync_window)),
+        ("LinOtp.Isactive", Cell::Flag(row.active)),
+        ("LinOtp.CreationDate", text(http_date(row.created_at))),
+        ("LinOtp.LastAuthSuccess", text(row.last_success_at.map(http_date).unwrap_or_default())),
+        ("LinOtp.LastAuthMatch", text(row.last_match_at.map(http_date).unwrap_or_default())),
+        ("LinOtp.RealmNames", Cell::List(row.realms.iter().map(ToString::to_string).collect())),
+    ];
+    named.into_iter().map(|(name, cell)| (name.to_owned(), cell)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use tessera_core::decide::tokens::show::{Group, Groups, InfoView, RowUser};
+    use tessera_core::time::UnixMillis;
+    use tessera_core::user::{Owner, RealmName, ResolverSpec, Serial, UserId};
+
+    use super::*;
+
+    fn row() -> TokenRow {
+        TokenRow {
+            id: 7,
+            serial: Serial::from("A1"),
+            token_type: "HMAC",
+            description: "two\nlines".to_owned(),
+            info: InfoView::default(),
+            resolver_id: "/etc/passwd".to_owned(),
+            owner: Some(Owner {
+                resolver: ResolverSpec::from("useridresolver.PasswdIdResolver.IdResolver.pwres"),
+                user_id: UserId::from("1001"),
+            }),
+            digits: 6,
+            fail_count_max: 10,
+            fail_count: 1,
+            locked_until: None,
+            next_counter: 5,
+            count_window: 10,
+            sync_window: 1000,
+            active: true,
+            // date -u -d @1795293016 +'%a, %d %b %Y %H:%M:%S GMT'
+            created_at: UnixMillis::from_seconds(1_795_293_016),
+            last_success_at: None,
+            last_match_at: None,
+            realms: vec![RealmName::from("myrealm")],
+            user: RowUser {
+                username: "alice".to_owned(),
+                user_id: "1001".to_owned(),
+                description: String::new(),
+                fields: vec![
+                    ("email".to_owned(), "alice@example.com".to_owned()),
+                    ("username".to_owned(), "alice".to_owned()),
+                ],
+            },
+            group: Group::Ready,
+        }
+    }
+
+    fn page(rows: Vec<TokenRow>) -> TokenPage<TokenRows> {
+        TokenPage {
+            rows: TokenRows::from(rows),
+            pages: 4,
+            page_size: 5,
+            tokens: 20,
+            page: 2,
+            groups: Groups::default(),
+        }
+    }
+
+    #[test]
+    fn token_record_has_linotps_members() {
+        let reply = listing(page(vec![row()]), false);
+        let value: Value = serde_json::from_slice(&reply.body).unwrap();
+        let value = &value["result"]["value"];
+        assert_eq!(value["resultset"], json!({"pages": 4, "pagesize": 5, "tokens": 20, "page": 2}));
+        assert_eq!(
+            value["data"][0],
+            json!({
+                "LinOtp.TokenId": 7, "LinOtp.TokenSerialnumber": "A1", "LinOtp.TokenType": "HMAC",
+                "LinOtp.TokenDesc": "two\nlines", "LinOtp.TokenInfo": "", "LinOtp.IdResolver": "/etc/passwd",
+                "LinOtp.IdResClass": "useridresolver.PasswdIdResolver.IdResolver.pwres", "LinOtp.Userid": "1001",
+                "LinOtp.OtpLen": 6, "LinOtp.MaxFail": 10, "LinOtp.FailCount": 1, "LinOtp.Count": 5,
+                "LinOtp.CountWindow": 10, "LinOtp.SyncWindow": 1000, "LinOtp.Isactive": true,
+                "LinOtp.CreationDate": "Sat, 21 Nov 2026 20:30:16 GMT", "LinOtp.LastAuthSuccess": "",
+                "LinOtp.LastAuthMatch": "", "LinOtp.RealmNames": ["myrealm"], "User.username": "alice",
+                "User.userid": "1001", "User.description": "", "User.email": "alice@example.com"
+            })
+        );
+        let reply = listing(page(vec![row()]), true);
+        let value: Value = serde_json::from_slice(&reply.body).unwrap();
+        assert_eq!(value["result"]["value"]["data"][0]["LinOtp.TokenInfo"], json!({}));
+    }
+
+    #[test]
+    fn only_locked_tokens_have_the_end_of_their_lock_and_tables_never() {
+        let locked = TokenRow { locked_until: Some(UnixMillis::from_seconds(1_795_293_016)), ..row() };
+        let reply = listing(page(vec![locked.clone(), row()]), false);
+        let value: Value = serde_json::from_slice(&reply.body).unwrap();
+        let rows = &value["result"]["value"]["data"];
+        assert_eq!(rows[0]["LinOtp.LockedUntil"], json!("Sat, 21 Nov 2026 20:30:16 GMT"));
+        assert_eq!(rows[1].get("LinOtp.LockedUntil"), None);
+        assert_eq!(table(page(vec![locked])).body, table(page(vec![row()])).body);
+    }
+
+    #[test]
+    fn csv_prints_values_as_the_original() {
+        let reply = table(page(vec![row()]));
+        let text = std::str::from_utf8(&reply.body).unwrap();
+        let lines: Vec<&str> = text.lines().collect();
+        assert_eq!(lines.len(), 2);
+        assert!(lines[0].starts_with("'LinOtp.TokenId'; 'LinOtp.TokenSerialnumber'; "));
+        assert!(lines[0].ends_with("'User.email'; "));
+        assert!(lines[1].starts_with("'7'; 'A1'; 'HMAC'; 'two lines'; ''; "));
+        assert!(
+            lines[1].contains("'True'; 'Sat, 21 Nov 2026 20:30:16 GMT'; ''; ''; '['myrealm']'; 'alice'; ")
+        );
+        assert!(table(page(Vec::new())).body.is_empty());
+    }
+}

@@ -1,0 +1,95 @@
+//! `POST /admin/testresolver`: whether a user store answers.
+
+use serde_json::{Value, json};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::users::resolver::{TestResolver, Tested};
+use tessera_core::facts::ResolverTest;
+use tessera_core::record::ResolverKind;
+
+pub(crate) const TESTRESOLVER: Doc =
+    Doc::new("Asks the user store of a resolver whether it works.", &[value::<Value>()])
+        .takes(&[&[required("name", ParamType::Text, "the resolver")]]);
+
+pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
+    let tested = call.run(TestResolver { name: call.params.owned("name") }).await?;
+    Ok(reply::value(shown(tested)))
+}
+
+/// Directories return the users found, the others their number.
+fn shown(tested: Tested) -> Value {
+    match (tested.kind, tested.outcome) {
+        (_, Ok(ResolverTest::Users { uids, size_limit_exceeded, problem })) => {
+            let users: Vec<Value> = uids.into_iter().map(|uid| json!({ "userid": uid })).collect();
+            let result = if size_limit_exceeded { "success SIZELIMIT_EXCEEDED" } else { "success" };
+            let mut shown = json!({ "result": result, "desc": users });
+            if let Some(shown) = shown.as_object_mut().filter(|_| !problem.is_empty()) {
+                shown.insert("note".to_owned(), problem.into());
+            }
+            shown
+        }
+        (_, Ok(ResolverTest::Rows(rows))) => {
+            json!({ "result": true, "desc": { "rows": rows, "err_string": "" } })
+        }
+        (_, Ok(ResolverTest::Partly { rows, problem })) => {
+            json!({ "result": true, "desc": { "rows": rows, "err_string": problem } })
+        }
+        (ResolverKind::Ldap, Err(problem)) => json!({ "result": "error", "desc": problem }),
+        (ResolverKind::Passwd | ResolverKind::Sql, Err(problem)) => {
+            json!({ "result": false, "desc": { "rows": -1, "err_string": problem } })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_type_answers_in_its_own_form() {
+        let noted = |cut, problem: &str| ResolverTest::Users {
+            uids: vec!["cn=a".to_owned()],
+            size_limit_exceeded: cut,
+            problem: problem.to_owned(),
+        };
+        let users = |cut| noted(cut, "");
+        let problem = || Err("down".to_owned());
+        for (kind, outcome, expected) in [
+            (
+                ResolverKind::Ldap,
+                Ok(users(false)),
+                json!({"result": "success", "desc": [{"userid": "cn=a"}]}),
+            ),
+            (
+                ResolverKind::Ldap,
+                Ok(users(true)),
+                json!({"result": "success SIZELIMIT_EXCEEDED", "desc": [{"userid": "cn=a"}]}),
+            ),
+            (
+                ResolverKind::Ldap,
+                Ok(noted(false, "no mail")),
+                json!({"result": "success", "desc": [{"userid": "cn=a"}], "note": "no mail"}),
+            ),
+            (ResolverKind::Ldap, problem(), json!({"result": "error", "desc": "down"})),
+            (
+                ResolverKind::Sql,
+                Ok(ResolverTest::Rows(3)),
+                json!({"result": true, "desc": {"rows": 3, "err_string": ""}}),
+            ),
+            (
+                ResolverKind::Sql,
+                Ok(ResolverTest::Partly { rows: 3, problem: "no mail".to_owned() }),
+                json!({"result": true, "desc": {"rows": 3, "err_string": "no mail"}}),
+            ),
+            (
+                ResolverKind::Sql,
+                problem(),
+                json!({"result": false, "desc": {"rows": -1, "err_string": "down"}}),
+            ),
+        ] {
+            assert_eq!(shown(Tested { kind, outcome }), expected);
+        }
+    }
+}

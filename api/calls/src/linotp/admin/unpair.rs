@@ -1,0 +1,20 @@
+//! `POST /admin/unpair`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, SERIAL, USER, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply, third_shape};
+use tessera_core::decide::tokens::unpair::Unpair;
+
+pub(crate) const UNPAIR: Doc =
+    Doc::new("Breaks the connection between a token and its app.", &[value::<bool>(), Content::Neither])
+        .takes(&[SERIAL, USER]);
+
+/// The reason for a refusal, even a missing right, is only in the audit trail.
+pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {
+    match call.run(Unpair { selection: call.selection() }).await {
+        Err(Failure::Refused { .. }) => Ok(third_shape()),
+        Err(failure @ (Failure::Unread(_) | Failure::Status { .. } | Failure::Run(_))) => Err(failure),
+        Ok(()) => Ok(reply::value(true)),
+    }
+}

@@ -1,0 +1,34 @@
+//! `ANY /admin/userlist`: searching the user stores.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, PAGE, USER, streamed};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Members, Page, Reply};
+use tessera_core::decide::users::userlist::{ListedUser, UserList};
+use tessera_core::facts::SearchTerm;
+
+/// Parameters that are not search fields.
+const NO_FIELDS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];
+
+pub(crate) const USERLIST: Doc = Doc::new("Searches users.", &[streamed::<Members<String>>()])
+    .takes(&[USER, PAGE])
+    .others("pattern for the attribute of this name, `*` stands for any characters");
+
+pub(crate) async fn userlist(call: Call) -> Result<Reply, Failure> {
+    let page = Page::read(&call.params)?;
+    let fields = call.params.iter().filter(|(name, _)| !NO_FIELDS.contains(name));
+    let terms =
+        fields.map(|(name, text)| SearchTerm { field: name.to_owned(), pattern: text.to_owned() }).collect();
+    let (users, list) = call.run_list(UserList { user: call.user(), terms }).await?;
+    Ok(page.render(users, row, list.into_turns()))
+}
+
+fn row(user: &ListedUser) -> Members<String> {
+    let attributes = user.entry.attributes.iter().filter(|(name, _)| *name != "cryptpass");
+    let mut members: Vec<(String, String)> =
+        attributes.map(|(name, text)| (name.clone(), text.clone())).collect();
+    for name in ["useridresolver", "resolver"] {
+        members.push((name.to_owned(), user.resolver.to_string()));
+    }
+    Members(members)
+}

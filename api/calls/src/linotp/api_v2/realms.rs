@@ -1,0 +1,54 @@
+//! `GET /api/v2/realms/` and `/api/v2/realms/<realm>/users`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, PAGE, at, streamed, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Page, Reply};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::users::realm::GetRealms;
+use tessera_core::decide::users::userlist::UserList;
+
+use super::{FIELDS, User, terms};
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct Realm {
+    name: String,
+    entry: String,
+    user_id_resolvers: Vec<String>,
+    default: bool,
+    admin: bool,
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists realms.", &[value::<Vec<Realm>>()]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let realms = call.run(GetRealms { realm: None }).await?;
+    let shown: Vec<Realm> = realms
+        .into_iter()
+        .map(|view| Realm {
+            name: view.name.to_string(),
+            entry: view.entry,
+            user_id_resolvers: view.resolvers.iter().map(ToString::to_string).collect(),
+            default: view.default,
+            admin: view.admin,
+        })
+        .collect();
+    Ok(reply::value(shown))
+}
+
+pub(crate) const USERS: Doc = Doc::new("Searches the users of a realm.", &[streamed::<User>()])
+    .notes("`rp` alone asks for the first page.")
+    .takes(&[&[at("realm", "name of the realm")], PAGE])
+    .others(FIELDS);
+
+/// The users of a realm; the reply is on one line, like that of `admin/userlist`.
+pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
+    let page = Page::read_sized(&call.params)?;
+    let user = UserParams { realm: Some(call.at("realm").to_owned()), ..UserParams::default() };
+    let request = UserList { user, terms: terms(&call.params, &["page", "rp"]) };
+    let (users, list) = call.run_list(request).await?;
+    Ok(page.render(users, User::new, list.into_turns()))
+}

@@ -1,0 +1,106 @@
+//! `GET /api/v2/resolvers/`, `/api/v2/resolvers/<name>/users` and `/api/v2/resolvers/<name>/users/<id>`.
+
+use http::StatusCode;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, Param, ParamType, at, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::{self, Each, Reply};
+use tessera_api_ops::users::{paginate, sort};
+use tessera_core::decide::users::resolver_users::{ListResolvers, ResolverUser, ResolverUsers};
+use tessera_core::decision::Refusal;
+
+use super::{FIELDS, PAGING, Paged, USER_FIELDS, User, paging, terms};
+
+/// Parameters that are not search fields.
+const NO_FIELDS: [&str; 4] = ["page", "pageSize", "sortBy", "sortOrder"];
+
+#[derive(Serialize, JsonSchema)]
+struct Resolver {
+    name: String,
+    #[serde(rename = "type")]
+    kind: &'static str,
+    spec: String,
+    /// `true` or `null`.
+    readonly: Option<bool>,
+    admin: bool,
+    realms: Vec<String>,
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists resolvers.", &[value::<Vec<Resolver>>()]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let resolvers = call.run(ListResolvers).await?;
+    let shown: Vec<Resolver> = resolvers
+        .into_iter()
+        .map(|(view, realms)| Resolver {
+            name: view.name,
+            kind: view.kind,
+            spec: view.spec.to_string(),
+            readonly: view.readonly.then_some(true),
+            admin: view.admin,
+            realms: realms.iter().map(ToString::to_string).collect(),
+        })
+        .collect();
+    Ok(reply::value(shown))
+}
+
+const RESOLVER: Param = at("resolver", "name of the resolver");
+
+const UNKNOWN: &[(u16, &str)] = &[(404, "There is no such resolver, or no such user in it.")];
+
+pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[value::<Paged<User>>()])
+    .takes(&[
+        &[RESOLVER],
+        PAGING,
+        &[optional("sortBy", ParamType::OneOf(&USER_FIELDS), "field to sort by, `username` if not given")],
+    ])
+    .others(FIELDS)
+    .statuses(UNKNOWN);
+
+/// Here, a missing object has a status of its own.
+fn missing(failure: Failure) -> Failure {
+    let unknown = matches!(
+        &failure,
+        Failure::Refused { refusal: Refusal::UnknownUser(_) | Refusal::UnknownResolver(_), .. }
+    );
+    if unknown { failure.with_status(StatusCode::NOT_FOUND) } else { failure }
+}
+
+pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let (page, size) = paging(params)?;
+    let sort_by = params.owned("sortBy").unwrap_or_else(|| "username".to_owned());
+    let descending = params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
+    if !USER_FIELDS.contains(&sort_by.as_str()) {
+        return Err(invalid("sortBy", "users have no such field").into());
+    }
+    let request =
+        ResolverUsers { resolver: call.at("resolver").to_owned(), terms: terms(params, &NO_FIELDS) };
+    let (mut users, list) = call.run_list(request).await.map_err(missing)?;
+    sort(&mut users, descending, |user| User::new(user).field(&sort_by).to_owned());
+    // One page, or everything if no size is given.
+    let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
+    let size = size.filter(|size| *size > 0).unwrap_or(total);
+    let (is_long, users) = paginate(users, page.saturating_mul(size), size);
+    let found = Paged {
+        page,
+        page_size: size,
+        total_pages: total.div_ceil(size.max(1)),
+        total_records: total,
+        page_records: Each::of(users.map(|user| User::new(&user)), list.into_turns()),
+    };
+    Ok(reply::list(is_long, found))
+}
+
+pub(crate) const USER: Doc = Doc::new("Shows a user of a resolver.", &[value::<User>()])
+    .takes(&[&[RESOLVER, at("user", "id of the user in the resolver")]])
+    .statuses(UNKNOWN);
+
+pub(crate) async fn user(call: Call) -> Result<Reply, Failure> {
+    let request =
+        ResolverUser { resolver: call.at("resolver").to_owned(), user_id: call.at("user").to_owned() };
+    Ok(reply::value(User::new(&call.run(request).await.map_err(missing)?)))
+}

@@ -1,0 +1,264 @@
+//! `GET /api/v2/tokens/` and `/api/v2/tokens/<serial>`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Map, Value};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, at, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::calendar::{DateTime, parse_validity};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::tokens::show::{Show, TokenRow};
+use tessera_core::decision::Refusal;
+use tessera_core::record::InfoValue;
+use tessera_core::time::UnixMillis;
+
+use super::{PAGING, Paged, paging};
+use crate::linotp::token_rows::list_tokens;
+
+/// The names of the fields to sort by, here and in the classic interface.
+const SORT: [(&str, &str); 13] = [
+    ("serial", "TokenSerialnumber"),
+    ("id", "TokenId"),
+    ("isActive", "Isactive"),
+    ("type", "TokenType"),
+    ("failedLogins", "FailCount"),
+    ("description", "TokenDesc"),
+    ("userId", "Userid"),
+    ("resolver", "IdResolver"),
+    ("resolverClass", "IdResClass"),
+    ("otpCounter", "Count"),
+    ("creationDate", "CreationDate"),
+    ("lastAuthenticationMatch", "LastAuthMatch"),
+    ("lastSuccessfulLoginAttempt", "LastAuthSuccess"),
+];
+
+/// An empty object.
+#[derive(Serialize, JsonSchema)]
+struct Nothing {}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct Token {
+    id: u64,
+    description: String,
+    serial: String,
+    #[serde(rename = "type")]
+    token_type: String,
+    creation_date: Option<String>,
+    is_active: bool,
+    realms: Vec<String>,
+    token_configuration: TokenConfiguration,
+    user_info: Option<UserInfo>,
+    usage_data: UsageData,
+    validity_period: ValidityPeriod,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct TokenConfiguration {
+    hash_lib: Value,
+    time_window: Value,
+    time_shift: Value,
+    time_step: Value,
+    count_window: u32,
+    sync_window: u32,
+    otp_length: u32,
+    otp_counter: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct UserInfo {
+    user_id: String,
+    username: String,
+    user_description: String,
+    id_resolver_info: ResolverInfo,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct ResolverInfo {
+    resolver_name: String,
+    resolver_class: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct UsageData {
+    login_attempts: Value,
+    max_login_attempts: Value,
+    successful_login_attempts: Value,
+    max_successful_login_attempts: Value,
+    last_successful_login_attempt: Option<String>,
+    failed_login_attempts: u32,
+    max_failed_login_attempts: u32,
+    last_authentication_match: Option<String>,
+    /// Only for tokens whose lock ends by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    locked_until: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct ValidityPeriod {
+    validity_start: Option<String>,
+    validity_end: Option<String>,
+}
+
+/// ISO 8601 with offset.
+fn iso(at: UnixMillis) -> String {
+    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
+    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}+00:00")
+}
+
+impl Token {
+    fn new(row: TokenRow) -> Self {
+        let info: Map<String, Value> = row.info.object();
+        let of_info = |key: &str| info.get(key).cloned().unwrap_or_default();
+        let date = |key: &str| match row.info.0.get(key) {
+            Some(InfoValue::Text(text)) => parse_validity(text).map(iso),
+            Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
+        };
+        let owner = row.owner.as_ref().map(|owner| UserInfo {
+            user_id: owner.user_id.to_string(),
+            username: row.user.username.clone(),
+            user_description: row.user.description.clone(),
+            id_resolver_info: ResolverInfo {
+                resolver_name: owner.resolver.resolver().to_string(),
+                // `useridresolver.<class>.IdResolver.<name>`
+                resolver_class: owner.resolver.as_str().split('.').nth(1).unwrap_or_default().to_owned(),
+            },
+        });
+        Self {
+            id: row.id,
+            description: row.description,
+            serial: row.serial.to_string(),
+            token_type: row.token_type.to_lowercase(),
+            creation_date: Some(iso(row.created_at)),
+            is_active: row.active,
+            realms: row.realms.iter().map(ToString::to_string).collect(),
+            token_configuration: TokenConfiguration {
+                hash_lib: of_info("hashlib"),
+                time_window: of_info("timeWindow"),
+                time_shift: of_info("timeShift"),
+                time_step: of_info("timeStep"),
+                count_window: row.count_window,
+                sync_window: row.sync_window,
+                otp_length: row.digits,
+                otp_counter: row.next_counter,
+            },
+            user_info: owner,
+            usage_data: UsageData {
+                login_attempts: of_info("count_auth"),
+                max_login_attempts: of_info("count_auth_max"),
+                successful_login_attempts: of_info("count_auth_success"),
+                max_successful_login_attempts: of_info("count_auth_success_max"),
+                last_successful_login_attempt: row.last_success_at.map(iso),
+                failed_login_attempts: row.fail_count,
+                max_failed_login_attempts: row.fail_count_max,
+                last_authentication_match: row.last_match_at.map(iso),
+                locked_until: row.locked_until.map(iso),
+            },
+            validity_period: ValidityPeriod {
+                validity_start: date("validity_period_start"),
+                validity_end: date("validity_period_end"),
+            },
+        }
+    }
+}
+
+fn read(call: &Call) -> Result<(Show, u64), Refusal> {
+    let params = &call.params;
+    let (page, size) = paging(params)?;
+    if size == Some(0) && page > 0 {
+        return Err(invalid("page", "there is one page only if pageSize is 0"));
+    }
+    let sort = params.filled("sortBy").unwrap_or("serial");
+    let sort_by = SORT.iter().find(|(name, _)| *name == sort).map(|(_, classic)| (*classic).to_owned());
+    let show = Show {
+        user: UserParams {
+            user: params.text("username").unwrap_or_default().to_owned(),
+            realm: Some(params.filled("realm").unwrap_or("*").to_owned()),
+            ..UserParams::default()
+        },
+        view_realm: params.owned("realm"),
+        filter: params.owned("searchTerm"),
+        sort_by: Some(sort_by.ok_or_else(|| invalid("sortBy", "tokens have no such field"))?),
+        descending: params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
+        page: (size != Some(0)).then(|| page.saturating_add(1).to_string()),
+        page_size: size.map(|size| size.to_string()),
+        owner_id: params.owned("userId"),
+        resolver_name: params.owned("resolverName"),
+        strict: true,
+        ..Show::default()
+    };
+    Ok((show, page))
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()]).takes(&[
+    PAGING,
+    &[
+        optional(
+            "sortBy",
+            ParamType::OneOf(&[
+                "serial",
+                "id",
+                "isActive",
+                "type",
+                "failedLogins",
+                "description",
+                "userId",
+                "resolver",
+                "resolverClass",
+                "otpCounter",
+                "creationDate",
+                "lastAuthenticationMatch",
+                "lastSuccessfulLoginAttempt",
+            ]),
+            "field to sort by, `serial` if not given",
+        ),
+        optional("searchTerm", ParamType::Text, "part of description, serial number, type or owner"),
+        optional("userId", ParamType::Text, "only tokens of owners with this id"),
+        optional("resolverName", ParamType::Text, "only tokens of owners in this resolver"),
+        optional("username", ParamType::Text, "only tokens of this user; `*` stands for any characters"),
+        optional("realm", ParamType::Text, "only tokens in this realm; a pattern"),
+    ],
+]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let (show, page) = read(&call)?;
+    let found = list_tokens(&call, show).await?;
+    let is_long = found.rows.is_long;
+    let list = Paged {
+        page,
+        page_size: found.page_size,
+        total_pages: found.pages,
+        total_records: found.tokens,
+        page_records: found.rows.each(Token::new),
+    };
+    Ok(reply::list(is_long, list))
+}
+
+pub(crate) const ONE: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<Nothing>()])
+    .notes("Without such a token the value is an empty object.")
+    .takes(&[&[at("serial", "serial number")]]);
+
+/// Returns an empty object for a token that does not exist, or that the administrator may not see.
+pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
+    let serial = call.at("serial").to_owned();
+    // A pattern may match all tokens; two are enough to notice.
+    let (page, page_size) = (Some("1".to_owned()), Some("2".to_owned()));
+    let found = call.run(Show { serial: Some(serial.clone()), page, page_size, ..Show::default() }).await?;
+    let mut rows = found.rows.into_iter();
+    match (rows.next(), rows.next()) {
+        (Some(row), None) => Ok(reply::value(Token::new(row))),
+        (None, _) => Ok(reply::value(Nothing {})),
+        (Some(_), Some(_)) => {
+            let refusal = Refusal::Other(format!("more than one token matches {serial}"));
+            Err(Failure::Refused { refusal, id: 1 })
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! `GET /api/v2/auditlog/`.
+
+use http::HeaderValue;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::reply::{self, Reply, one_line};
+use tessera_api_ops::audit::{find, patterns};
+use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
+use tessera_core::decision::Refusal;
+use tessera_node::audit::TrailRow;
+
+use super::{COLUMNS, Form, quoted};
+
+const PAGE_ROWS: u64 = 15;
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct Record<'a> {
+    id: u64,
+    timestamp: String,
+    serial: Option<&'a str>,
+    /// Path of the request without the leading slash.
+    action: Option<&'a str>,
+    action_detail: Option<&'a str>,
+    success: bool,
+    token_type: Option<&'a str>,
+    user: Option<&'a str>,
+    realm: Option<&'a str>,
+    administrator: Option<String>,
+    info: Option<&'a str>,
+    linotp_server: Option<&'a str>,
+    client: Option<&'a str>,
+    log_level: &'static str,
+    clearance_level: u32,
+    /// Whether the row is unchanged since it was written.
+    signature_check: bool,
+}
+
+/// The reply, which is assembled by hand.
+#[derive(JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[expect(dead_code, reason = "its fields are only described")]
+struct Page<'a> {
+    page: u64,
+    /// Records on this page.
+    page_size: u64,
+    total_pages: u64,
+    total_records: u64,
+    page_records: Vec<Record<'a>>,
+}
+
+const PATTERN: &str = "only rows with this text; `*` is any text";
+
+pub(crate) const AUDITLOG: Doc =
+    Doc::new("Lists the audit trail, the newest row first.", &[value::<Page<'_>>()]).takes(&[&[
+        optional("page", ParamType::Number, "page, from 0"),
+        optional("pageSize", ParamType::Number, "rows per page, 15 if not given; 0 for all"),
+        optional("sortBy", ParamType::Text, "column to sort by, `id` if not given or not known"),
+        optional("sortOrder", ParamType::Text, "`asc` or `desc`, which is the default"),
+        optional("id", ParamType::Text, PATTERN),
+        optional("timestamp", ParamType::Text, "only rows of this time in UTC, as `2026-11-21T*`"),
+        optional("action", ParamType::Text, PATTERN),
+        optional("actionDetail", ParamType::Text, PATTERN),
+        optional("success", ParamType::Flag, "only calls that succeeded, or that did not"),
+        optional("serial", ParamType::Text, PATTERN),
+        optional("tokenType", ParamType::Text, PATTERN),
+        optional("user", ParamType::Text, PATTERN),
+        optional("realm", ParamType::Text, PATTERN),
+        optional("administrator", ParamType::Text, PATTERN),
+        optional("info", ParamType::Text, PATTERN),
+        optional("linotpServer", ParamType::Text, PATTERN),
+        optional("client", ParamType::Text, PATTERN),
+        optional("logLevel", ParamType::Text, PATTERN),
+        optional("clearanceLevel", ParamType::Text, PATTERN),
+    ]]);
+
+pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
+    let page = call.params.number("page")?.unwrap_or(0);
+    let size = call.params.number("pageSize")?.unwrap_or(PAGE_ROWS);
+    let query = read(&call.params, page, size)?;
+    let (trail, found, turns) = find(&call, query).await?;
+    let pages = if size == 0 { 1 } else { found.total.div_ceil(size) };
+    let head = format!(
+        "{{\"page\": {page}, \"pageSize\": {}, \"totalPages\": {pages}, \"totalRecords\": {}, \"pageRecords\": [",
+        found.numbers.len(),
+        found.total
+    );
+    let (before, after) = reply::around_value();
+    let form = Form {
+        content_type: HeaderValue::from_static("application/json"),
+        before: before + &head,
+        between: ", ",
+        after: format!("]}}{after}"),
+        row: record,
+        named: false,
+    };
+    form.reply(trail, found.numbers, turns).await
+}
+
+fn read(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
+    let named =
+        |name: &str| COLUMNS.iter().find(|(_, _, known)| *known == name).map(|(column, _, _)| *column);
+    let mut conditions = Vec::new();
+    for (column, _, name) in &COLUMNS {
+        let Some(text) = params.filled(name) else { continue };
+        let any_of = if *column == Column::Success {
+            vec![Pattern::exactly(if params.flag(name)? == Some(true) { "1" } else { "0" })]
+        } else {
+            patterns(*column, text, Pattern::glob)
+        };
+        conditions.push(Condition { column: *column, any_of });
+    }
+    let skip = page.checked_mul(size).ok_or_else(|| invalid("page", "there is no such page"))?;
+    Ok(Query {
+        conditions,
+        sort: params.filled("sortBy").and_then(named).unwrap_or(Column::Number),
+        descending: params.text("sortOrder") != Some("asc"),
+        skip,
+        take: if size == 0 { u64::MAX } else { size },
+        ..Query::default()
+    })
+}
+
+fn record(TrailRow { number, row, proven }: &TrailRow, _: bool) -> Vec<u8> {
+    fn filled(text: &str) -> Option<&str> {
+        Some(text).filter(|text| !text.is_empty())
+    }
+    one_line(&Record {
+        id: *number,
+        timestamp: timestamp(row.at),
+        serial: filled(&row.serial),
+        action: filled(&row.action),
+        action_detail: filled(&row.action_detail),
+        success: row.success,
+        token_type: filled(&row.token_type),
+        user: filled(&row.user),
+        realm: filled(&row.realm),
+        administrator: filled(&row.administrator).map(quoted),
+        info: filled(&row.info),
+        linotp_server: filled(&row.server),
+        client: filled(&row.client),
+        log_level: LOG_LEVEL,
+        clearance_level: CLEARANCE_LEVEL,
+        signature_check: *proven,
+    })
+}

@@ -1,0 +1,26 @@
+//! `GET /audit/key`: the key that verifies signatures of the audit trail, also elsewhere. For those who may see the trail.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::admins::audit::ViewAudit;
+
+#[derive(Serialize, JsonSchema)]
+struct Key {
+    /// `Ed25519`.
+    algorithm: &'static str,
+    /// The public key in PEM.
+    public_key: Option<String>,
+}
+
+pub(crate) const KEY: Doc =
+    Doc::new("Shows the public key that signatures of the audit trail are checked with.", &[value::<Key>()]);
+
+pub(crate) async fn key(call: Call) -> Result<Reply, Failure> {
+    call.run(ViewAudit::default()).await?;
+    let public_key = call.shared.node.audit_key().map(|key| key.to_pem());
+    Ok(reply::value(Key { algorithm: "Ed25519", public_key }))
+}

@@ -1,0 +1,282 @@
+//! `ANY /audit/search`.
+
+use http::HeaderValue;
+use http::header::CONTENT_DISPOSITION;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, Param, ParamType, bare, optional};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::reply::{Reply, one_line, quoted_cell};
+use tessera_api_ops::audit::{filter, find, patterns};
+use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
+use tessera_core::decision::Refusal;
+use tessera_node::audit::TrailRow;
+
+use super::{COLUMNS, Form, quoted};
+
+const JSON: HeaderValue = HeaderValue::from_static("application/json");
+const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
+const ATTACHMENT: HeaderValue = HeaderValue::from_static("attachment; filename=linotp-audit.csv");
+
+/// Rows per page unless the client specifies a number.
+const PAGE_ROWS: u64 = 15;
+
+/// The names of a row's cells, in order.
+const CELLS: [&str; 17] = [
+    "number",
+    "date",
+    "sig_check",
+    "missing_line",
+    "action",
+    "success",
+    "serial",
+    "token_type",
+    "user",
+    "realm",
+    "administrator",
+    "action_detail",
+    "info",
+    "linotp_server",
+    "client",
+    "log_level",
+    "clearance_level",
+];
+
+#[derive(Serialize, JsonSchema)]
+struct Row {
+    id: u64,
+    /// The values in this order:
+    ///
+    /// number, date, `sig_check` (`OK` or `FAIL`), `missing_line`, action, success (`0` or `1`), serial, `token_type`, user,
+    /// realm, administrator, `action_detail`, info, `linotp_server`, client, `log_level`, `clearance_level`.
+    cell: Vec<Value>,
+    /// The names of the cells.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    data: Option<[&'static str; 17]>,
+}
+
+/// The reply, which is assembled by hand.
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "its fields are only described")]
+struct Page {
+    page: u64,
+    rows: Vec<Row>,
+    /// Matching rows on all pages.
+    total: u64,
+}
+
+const PATTERN: &str = "pattern for this column: `%` is any text, `_` any character";
+
+const FILTERS: &[Param] = &[
+    optional("number", ParamType::Text, PATTERN),
+    optional("date", ParamType::Text, "pattern for the time in UTC, as `2026-11-21T20:33:12.620+00:00`"),
+    optional("action", ParamType::Text, PATTERN),
+    optional("action_detail", ParamType::Text, PATTERN),
+    optional("success", ParamType::Text, "`1` or `0`"),
+    optional("serial", ParamType::Text, PATTERN),
+    optional("tokentype", ParamType::Text, PATTERN),
+    optional("user", ParamType::Text, PATTERN),
+    optional("realm", ParamType::Text, PATTERN),
+    optional("administrator", ParamType::Text, PATTERN),
+    optional("info", ParamType::Text, PATTERN),
+    optional("linotp_server", ParamType::Text, "pattern for the name of the node"),
+    optional("client", ParamType::Text, "pattern for the client's address"),
+    optional("log_level", ParamType::Text, PATTERN),
+    optional("clearance_level", ParamType::Text, PATTERN),
+    optional("or", ParamType::Flag, "one matching column is enough"),
+];
+
+pub(crate) const SEARCH: Doc =
+    Doc::new("Searches the audit trail.", &[bare::<Page>(), Content::Other("text/csv")]).takes(&[
+        FILTERS,
+        filter::PARAMS,
+        &[
+            optional(
+                "query",
+                ParamType::Text,
+                "pattern for the column `qtype`; the filters above are then ignored",
+            ),
+            optional(
+                "qtype",
+                ParamType::Text,
+                "column of `query`, or `extsearch` for `column=pattern;column=pattern`",
+            ),
+            optional("page", ParamType::Text, "page, from 1; everything without `page` and `rp`"),
+            optional("rp", ParamType::Text, "rows per page, 15 if not given"),
+            optional("sortname", ParamType::Text, "column to sort by, `number` if not given"),
+            optional("sortorder", ParamType::Text, "`asc` or `desc`"),
+            optional("outform", ParamType::Text, "`json` or `csv`"),
+            optional("headers", ParamType::Text, "if present, the names of the columns are sent, too"),
+            optional("delimiter", ParamType::Text, "accepted and ignored"),
+        ],
+    ]);
+
+pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
+    let (query, page) = read(&call.params)?;
+    let wanted = filter::read(&call.params, true)?;
+    let query = filter::narrowed(query, &wanted, &call.shared.node);
+    let csv = call.params.text("outform") == Some("csv");
+    let named = call.params.has("headers");
+    let (trail, found, turns) = find(&call, query).await?;
+    if !csv {
+        let (before, after) =
+            (format!("{{\"page\": {page}, \"rows\": ["), format!("], \"total\": {}}}", found.total));
+        let form = Form { content_type: JSON, before, between: ", ", after, row: json_row, named };
+        return form.reply(trail, found.numbers, turns).await;
+    }
+    let before = if named { line(&CELLS.map(Value::from)) } else { String::new() };
+    let form =
+        Form { content_type: CSV, before, between: "", after: "\n".to_owned(), row: csv_row, named: false };
+    Ok(form.reply(trail, found.numbers, turns).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
+}
+
+/// Reads the search, and the page number for the reply.
+pub(crate) fn read(params: &Params) -> Result<(Query, u64), Refusal> {
+    let number = |name| params.filled(name).and_then(|text| text.trim().parse().ok()).filter(|n| *n > 0);
+    let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(PAGE_ROWS));
+    let paged = params.has("page") || params.has("rp");
+    let (skip, take) = if paged { ((page - 1).saturating_mul(rows), rows) } else { (0, u64::MAX) };
+    let sort = params.filled("sortname").map(|name| column("sortname", name));
+    let sort = sort.transpose()?.unwrap_or(Column::Number);
+    let query = Query {
+        conditions: conditions(params)?,
+        any: params.is_set("or"),
+        sort,
+        descending: params.text("sortorder").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
+        skip,
+        take,
+        ..Query::default()
+    };
+    Ok((query, if paged { page } else { 1 }))
+}
+
+fn conditions(params: &Params) -> Result<Vec<Condition>, Refusal> {
+    let Some(query) = params.text("query") else {
+        let given = COLUMNS.iter().filter_map(|(column, name, _)| Some((*column, params.filled(name)?)));
+        return Ok(given.map(|(column, pattern)| condition(column, pattern)).collect());
+    };
+    match params.filled("qtype") {
+        Some(_) if query.is_empty() => Ok(Vec::new()),
+        None => Ok(Vec::new()),
+        Some("extsearch") => {
+            let parts = query.split(';').filter(|part| !part.trim().is_empty());
+            let pairs = parts.map(|part| part.split_once('=').ok_or_else(|| unknown("query", part)));
+            let wanted = pairs.map(|pair| {
+                let (name, pattern) = pair?;
+                Ok((!pattern.is_empty()).then_some(condition(column("query", name)?, pattern)))
+            });
+            Ok(wanted.collect::<Result<Vec<_>, Refusal>>()?.into_iter().flatten().collect())
+        }
+        Some(name) => Ok(vec![condition(column("qtype", name)?, query)]),
+    }
+}
+
+fn condition(column: Column, pattern: &str) -> Condition {
+    Condition { column, any_of: patterns(column, pattern, Pattern::like) }
+}
+
+/// Finds a column by its name in a parameter; the names of the cells work too.
+fn column(parameter: &str, name: &str) -> Result<Column, Refusal> {
+    let name = if name.trim() == "token_type" { "tokentype" } else { name.trim() };
+    let known = COLUMNS.iter().find(|(_, known, _)| *known == name);
+    known.map(|(column, _, _)| *column).ok_or_else(|| unknown(parameter, name))
+}
+
+fn unknown(parameter: &str, name: &str) -> Refusal {
+    let names: Vec<&str> = COLUMNS.iter().map(|(_, name, _)| *name).collect();
+    invalid(parameter, &format!("'{name}' is none of {}", names.join(", ")))
+}
+
+fn cells(TrailRow { number, row, proven }: &TrailRow) -> Vec<Value> {
+    vec![
+        json!(number),
+        json!(timestamp(row.at)),
+        json!(if *proven { "OK" } else { "FAIL" }),
+        json!(""),
+        json!(row.action),
+        json!(if row.success { "1" } else { "0" }),
+        json!(row.serial),
+        json!(row.token_type),
+        json!(row.user),
+        json!(row.realm),
+        json!(quoted(&row.administrator)),
+        json!(row.action_detail),
+        json!(row.info),
+        json!(row.server),
+        json!(row.client),
+        json!(LOG_LEVEL),
+        json!(CLEARANCE_LEVEL),
+    ]
+}
+
+fn json_row(row: &TrailRow, named: bool) -> Vec<u8> {
+    one_line(&Row { id: row.number, cell: cells(row), data: named.then_some(CELLS) })
+}
+
+fn csv_row(row: &TrailRow, _: bool) -> Vec<u8> {
+    line(&cells(row)).into_bytes()
+}
+
+/// A line of the CSV dialect: JSON texts and numbers separated by commas.
+fn line(values: &[Value]) -> String {
+    let cells = values.iter().map(|value| match value.as_str() {
+        Some(text) => quoted_cell(text),
+        None => value.to_string(),
+    });
+    format!("{}\n", cells.collect::<Vec<_>>().join(","))
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+
+    use super::*;
+
+    fn query(text: &str) -> Result<(Query, u64), Refusal> {
+        read(&decode(Some(text), BodyKind::None, b"").unwrap())
+    }
+
+    fn conditions(text: &str) -> Vec<(Column, bool)> {
+        let all = query(text).unwrap().0.conditions;
+        all.iter().map(|condition| (condition.column, condition.matches("alice"))).collect()
+    }
+
+    #[test]
+    fn patterns_come_as_columns_or_as_query() {
+        assert_eq!(
+            conditions("user=al%25&serial=&realm=corp"),
+            [(Column::User, true), (Column::Realm, false)]
+        );
+        assert_eq!(conditions("user=bob&query=al%25&qtype=user"), [(Column::User, true)]);
+        assert_eq!(
+            conditions("qtype=extsearch&query=user%3Dal%25%3Bsuccess%3D0%3Brealm%3D"),
+            [(Column::User, true), (Column::Success, false)]
+        );
+        assert_eq!(conditions("user=bob&query=&qtype="), []);
+        assert!(query("query=x&qtype=colour").is_err());
+        assert!(query("sortname=colour").is_err());
+    }
+
+    #[test]
+    fn paging_is_active_when_it_is_asked_for() {
+        let paging = |text: &str| {
+            let (query, page) = query(text).unwrap();
+            (query.skip, query.take, page)
+        };
+        assert_eq!(paging(""), (0, u64::MAX, 1));
+        assert_eq!(paging("page=3"), (30, 15, 3));
+        assert_eq!(paging("rp=20"), (0, 20, 1));
+        assert_eq!(paging("page=x&rp=-1"), (0, 15, 1));
+    }
+
+    #[test]
+    fn csv_cells_are_json_and_no_formulas() {
+        // python3: json.dumps([5, "a'b'", "é"], separators=(",", ":"))[1:-1]
+        assert_eq!(line(&[json!(5), json!("a\"b\""), json!("\u{e9}")]), "5,\"a'b'\",\"\\u00e9\"\n");
+        assert_eq!(line(&[json!(-1), json!("=1+1"), json!("-1")]), "-1,\"'=1+1\",\"-1\"\n");
+    }
+}

@@ -1,0 +1,74 @@
+//! `GET /audit/trail`: the chained and signed history, to be verified elsewhere. For those who may see the trail.
+//!
+//! One JSON object per line: first the position before the first row, then the rows with their hashes. `tessera audit verify
+//! --file` checks it; docs/operations.md explains how other programs can.
+
+use data_encoding::HEXLOWER;
+use http::HeaderValue;
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, ParamType, optional};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{PieceSender, Pieces, Reply, one_line};
+use tessera_core::decide::admins::audit::ViewAudit;
+use tessera_node::audit::Trail;
+use tessera_node::telemetry::request_span;
+use tracing::Instrument as _;
+
+const LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
+const ROWS_AT_ONCE: usize = 1000;
+
+pub(crate) const TRAIL: Doc = Doc::new(
+    "Exports the audit trail with its hashes and signatures.",
+    &[Content::Other("application/x-ndjson")],
+)
+.takes(&[&[optional("from", ParamType::Number, "number of the first row; the oldest if not given")]]);
+
+pub(crate) async fn trail(call: Call) -> Result<Reply, Failure> {
+    let from = call.params.number::<u64>("from")?.unwrap_or(1);
+    // Only signed rows can be verified elsewhere. An unsigned export is still evidence, so a failure does not stop it.
+    if let Err(error) = call.shared.node.seal_audit().await {
+        tracing::warn!(error = %error, "failed to sign the audit trail before an export");
+    }
+    let trail = call.shared.node.trail().await?;
+    call.run(ViewAudit::default()).await?;
+    let (sender, pieces) = Pieces::channel();
+    tokio::spawn(send(trail, from, sender).instrument(request_span()));
+    Ok(Reply::streamed(LINES, pieces))
+}
+
+async fn send(trail: Trail, from: u64, sender: PieceSender) {
+    let mut before = match trail.before(from).await {
+        Ok(before) => before,
+        Err(error) => {
+            tracing::warn!(error = %error, "the audit trail cannot be exported");
+            return;
+        }
+    };
+    let mut text =
+        one_line(&json!({"before": {"number": before.number, "hash": HEXLOWER.encode(&before.hash)}}));
+    text.push(b'\n');
+    loop {
+        if !sender.send(std::mem::take(&mut text)).await {
+            return;
+        }
+        if before.number >= trail.head().number {
+            return sender.finish();
+        }
+        let rows = match trail.chained(before.number.saturating_add(1), ROWS_AT_ONCE).await {
+            Ok(rows) if !rows.is_empty() => rows,
+            Ok(_) => return,
+            Err(error) => {
+                tracing::warn!(error = %error, "the audit trail could not be exported as a whole");
+                return;
+            }
+        };
+        for (place, row) in rows {
+            text.extend(one_line(
+                &json!({"number": place.number, "hash": HEXLOWER.encode(&place.hash), "row": row}),
+            ));
+            text.push(b'\n');
+            before = place;
+        }
+    }
+}

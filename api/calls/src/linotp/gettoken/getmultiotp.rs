@@ -1,0 +1,126 @@
+//! `ANY /gettoken/getmultiotp`: the next values of a token, as JSON or as a page to print.
+
+use std::fmt::Write as _;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, ONE_SERIAL, ParamType, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, escape};
+use tessera_core::calendar::DateTime;
+use tessera_core::decide::tokens::gettoken::{GetOtps, ListedOtps};
+use tessera_core::secret::SecretText;
+use tessera_core::token::Foretold;
+
+use super::{failed, uncached};
+
+pub(crate) const GETMULTIOTP: Doc =
+    Doc::new("Lists the next OTPs of a token.", &[value::<Listed<'_>>(), Content::Other("text/html")])
+        .notes("Off unless the node, the configuration and a policy allow it. A policy says how many.")
+        .takes(&[
+            ONE_SERIAL,
+            &[
+                required("count", ParamType::Number, "how many"),
+                optional("view", ParamType::Text, "`1` for a page to print"),
+            ],
+        ]);
+
+pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
+    // A value that is not a number counts as absent: the reply says that there is no count.
+    let count = call.params.filled("count").and_then(|count| count.trim().parse().ok());
+    let request = GetOtps { serial: call.params.owned("serial"), count };
+    let listed = call.run(request).await.map_err(|failure| failed("getmultiotp", failure))?;
+    if call.params.filled("view").is_some() {
+        return Ok(uncached(Reply::html(page(&listed))));
+    }
+    Ok(uncached(reply::success(shown(&listed), 0, NO_DETAIL)))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Listed<'a> {
+    #[serde(rename = "type")]
+    token_type: &'a str,
+    otp: Members<MultiOtpResponse<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shift: Option<i64>,
+    #[serde(rename = "timeStepping", skip_serializing_if = "Option::is_none")]
+    time_step: Option<u64>,
+    result: bool,
+    serial: &'a str,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+enum MultiOtpResponse<'a> {
+    Value(&'a str),
+    InStep { otpval: &'a str, time: String },
+}
+
+fn shown(listed: &ListedOtps) -> Listed<'_> {
+    let (otps, steps) = match &listed.values {
+        Foretold::Counters(values) => {
+            (values.iter().map(|(counter, otp)| (counter.to_string(), plain(otp))).collect(), None)
+        }
+        Foretold::Steps { values, shift, length } => {
+            let told = values.iter().map(|(step, begins, otp)| {
+                (
+                    step.to_string(),
+                    MultiOtpResponse::InStep { otpval: otp.expose(), time: time(DateTime::of(*begins)) },
+                )
+            });
+            (told.collect(), Some((*shift, *length)))
+        }
+        Foretold::Days(values) => (values.iter().map(|(date, otp)| (day(*date), plain(otp))).collect(), None),
+    };
+    Listed {
+        token_type: listed.token_type,
+        otp: Members(otps),
+        shift: steps.map(|(shift, _)| shift),
+        time_step: steps.map(|(_, length)| length),
+        result: true,
+        serial: listed.serial.as_str(),
+    }
+}
+
+fn plain(otp: &SecretText) -> MultiOtpResponse<'_> {
+    MultiOtpResponse::Value(otp.expose())
+}
+
+/// `YYYY-MM-DD HH:MM:SS` in UTC.
+fn time(DateTime { year, month, day, hour, minute, second }: DateTime) -> String {
+    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
+}
+
+/// `YY-MM-DD`.
+fn day(DateTime { year, month, day, .. }: DateTime) -> String {
+    format!("{:02}-{month:02}-{day:02}", year % 100)
+}
+
+/// A table for printing.
+fn page(listed: &ListedOtps) -> String {
+    let (head, rows): (_, Vec<(String, &str)>) = match &listed.values {
+        Foretold::Counters(values) => {
+            ("Counter", values.iter().map(|(counter, otp)| (counter.to_string(), otp.expose())).collect())
+        }
+        Foretold::Steps { values, .. } => (
+            "Good from (UTC)",
+            values.iter().map(|(_, begins, otp)| (time(DateTime::of(*begins)), otp.expose())).collect(),
+        ),
+        Foretold::Days(values) => {
+            ("Day", values.iter().map(|(date, otp)| (day(*date), otp.expose())).collect())
+        }
+    };
+    let title = format!("{} {}", listed.token_type, listed.serial);
+    let title = escape(&title);
+    let mut page = format!(
+        "<!DOCTYPE html>\n<html lang=\"en\">\n<head><title>{title}</title></head>\n\
+         <body><h1>{title}</h1>\n<table>\n<tr><th>{head}</th><th>OTP</th></tr>\n"
+    );
+    for (due, otp) in rows {
+        // Writing to a String cannot fail.
+        let _ = writeln!(page, "<tr><td>{due}</td><td>{}</td></tr>", escape(otp));
+    }
+    page.push_str("</table></body>\n</html>\n");
+    page
+}

@@ -1,0 +1,56 @@
+//! `ANY /gettoken/getotp`: the value a token shows now.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, SERIAL, USER, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, NO_DETAIL, Reply};
+use tessera_core::decide::tokens::gettoken::{GetOtp, OneOtp};
+use tessera_core::decision::Refusal;
+
+use super::{failed, uncached};
+
+pub(crate) const GETOTP: Doc =
+    Doc::new("Tells the OTP a token shows now.", &[value::<OtpResponse<'_>>(), value::<NotOne<'_>>()])
+        .notes("Off unless the node, the configuration and a policy allow it.")
+        .takes(&[SERIAL, USER]);
+
+#[derive(Serialize, JsonSchema)]
+struct OtpResponse<'a> {
+    result: bool,
+    otpval: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pin: Option<&'a str>,
+    pass: &'a str,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct NotOne<'a> {
+    result: bool,
+    description: &'a str,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    serials: Vec<&'a str>,
+}
+
+pub(crate) async fn getotp(call: Call) -> Result<Reply, Failure> {
+    let request = GetOtp { selection: call.selection() };
+    let told = call.run(request).await.map_err(|failure| failed("getotp", failure))?;
+    let reply = match &told {
+        OneOtp::Told { otp, pin, pass } => {
+            let pin = pin.as_ref().map(|pin| pin.expose());
+            let value = OtpResponse { result: true, otpval: otp.expose(), pin, pass: pass.expose() };
+            reply::success(value, 0, NO_DETAIL)
+        }
+        OneOtp::NotOne(serials) => {
+            let description = if serials.is_empty() { "No token found" } else { "Multiple tokens found" };
+            let serials = serials.iter().map(|serial| serial.as_str()).collect();
+            reply::success(NotOne { result: false, description, serials }, 0, NO_DETAIL)
+        }
+        OneOtp::NoneAllowed => {
+            let text = "no policy of scope gettoken allows you a value of this token";
+            return Err(Failure::Refused { refusal: Refusal::Other(text.to_owned()), id: 1 });
+        }
+    };
+    Ok(uncached(reply))
+}

@@ -1,0 +1,50 @@
+//! `/maintenance`: calls for whoever runs the system. Audited only if refused.
+
+use http::StatusCode;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, value, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::{self, Reply, ReplyOutcome};
+use tessera_core::decide::system::maintenance::SetLogLevel;
+
+pub(crate) const SET_LOG_LEVEL: Doc = Doc::new("Sets the log level of all nodes.", &[value::<bool>()])
+    .notes("Levels are those of Python: 10 debug, 20 info, 30 warning, 40 error, 50 nothing; 0 takes the setting back.")
+    .takes(&[&[
+        optional("loggerName", ParamType::Text, "part of the program, as `tessera_raft`; all of it if not given"),
+        optional("level", ParamType::Number, "the level, 0 if not given"),
+    ]]);
+
+pub(crate) async fn set_log_level(call: Call) -> Result<Reply, Failure> {
+    let logger = call.params.text("loggerName").unwrap_or_default().to_owned();
+    let level =
+        call.params.number::<u32>("level").map_err(|_| invalid("level", "a number from 0 is needed"))?;
+    call.run(SetLogLevel { logger, level: level.unwrap_or(0) }).await?;
+    Ok(reply::value(true))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Status {
+    config: Config,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Config {
+    /// Settings of the system configuration.
+    entries: usize,
+}
+
+pub(crate) const CHECK_STATUS: Doc =
+    Doc::new("Tells whether the replicated store answers.", &[value_with::<bool, Status>()])
+        .statuses(&[(500, "It does not.")]);
+
+pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
+    let node = &call.shared.node;
+    if node.store().barrier().await.is_err() {
+        return Ok(Reply::empty(StatusCode::INTERNAL_SERVER_ERROR, ReplyOutcome::Unavailable));
+    }
+    let entries = node.configuration().settings.iter().count();
+    Ok(reply::success(true, 0, Some(Status { config: Config { entries } })))
+}

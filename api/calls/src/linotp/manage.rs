@@ -1,0 +1,66 @@
+//! `/manage`: calls that only the web interface makes.
+
+pub(crate) mod context;
+pub(crate) mod tokens;
+pub(crate) mod users;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::describe::{Param, ParamType, optional};
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::Each;
+use tessera_core::decision::Refusal;
+
+/// Rows per page unless the request specifies a number.
+const ROWS: u64 = 20;
+
+/// A page of a table.
+#[derive(Serialize, JsonSchema)]
+struct Table<C> {
+    /// Counted from 1.
+    page: u64,
+    /// Rows on all pages.
+    total: u64,
+    rows: Each<Row<C>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Row<C> {
+    id: String,
+    cell: C,
+}
+
+/// What a table on a web page asks for.
+struct GridQuery {
+    /// Counted from 1.
+    page: u64,
+    /// Rows per page.
+    size: u64,
+    sort_by: Option<String>,
+    descending: bool,
+    query: Option<String>,
+    field: Option<String>,
+}
+
+/// The parameters of a table.
+const TABLE: &[Param] = &[
+    optional("page", ParamType::Number, "page, from 1"),
+    optional("rp", ParamType::Number, "rows per page, 20 if not given"),
+    optional("sortname", ParamType::Text, "column to sort by"),
+    optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "direction"),
+    optional("query", ParamType::Text, "what is looked for; `*` stands for any characters"),
+    optional("qtype", ParamType::Text, "where it is looked for"),
+];
+
+impl GridQuery {
+    fn read(params: &Params) -> Result<Self, Refusal> {
+        Ok(Self {
+            page: params.number("page")?.unwrap_or(1).max(1),
+            size: params.number("rp")?.filter(|size| *size > 0).unwrap_or(ROWS),
+            sort_by: params.owned("sortname"),
+            descending: params.text("sortorder").is_some_and(|order| order.eq_ignore_ascii_case("desc")),
+            query: params.owned("query"),
+            field: params.owned("qtype"),
+        })
+    }
+}

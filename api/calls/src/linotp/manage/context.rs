@@ -1,0 +1,50 @@
+//! `GET /manage/context`: who the administrator is, and what they may do.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, PRODUCT, Reply};
+use tessera_core::decide::admins::permissions::AdminContext;
+
+pub(crate) const COPYRIGHT: &str = "Copyright the authors of Tessera, Apache License 2.0";
+
+#[derive(Serialize, JsonSchema)]
+struct Context {
+    version: &'static str,
+    copyright: &'static str,
+    user: Members<String>,
+    permissions: Permissions,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct Permissions {
+    in_realm: BTreeMap<String, BTreeSet<String>>,
+    any_realm: BTreeSet<String>,
+    global: BTreeSet<String>,
+}
+
+pub(crate) const CONTEXT: Doc =
+    Doc::new("Tells who you are and what you may do.", &[value_with::<bool, Context>()]);
+
+pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
+    let view = call.run(AdminContext).await?;
+    let mut user: Vec<(String, String)> = view.attributes.into_iter().collect();
+    user.push(("realm".to_owned(), view.realm));
+    user.push(("resolver".to_owned(), view.resolver));
+    let context = Context {
+        version: PRODUCT,
+        copyright: COPYRIGHT,
+        user: Members(user),
+        permissions: Permissions {
+            in_realm: view.in_realm.into_iter().map(|(realm, rights)| (realm.to_string(), rights)).collect(),
+            any_realm: view.any_realm,
+            global: view.global,
+        },
+    };
+    Ok(reply::success(true, 1, Some(context)))
+}

@@ -1,0 +1,89 @@
+//! `ANY /manage/tokenview_flexi` and `ANY /manage/tokeninfo`: the token table, and one token in full.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Content, Doc, ONE_SERIAL, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply, escape};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::tokens::show::{Show, TokenRow};
+
+use super::{GridQuery, Row, TABLE, Table};
+use crate::linotp::admin::show::printed;
+use crate::linotp::token_rows::list_tokens;
+
+/// The columns of the table, in order.
+type Cells =
+    (String, bool, String, Vec<String>, &'static str, u32, String, u32, u32, u32, u32, String, String);
+
+pub(crate) const TOKEN_VIEW: Doc = Doc::new("A page of the token table.", &[value::<Table<Vec<Anything>>>()])
+    .notes("`qtype` can be `loginname`, `realm` or `all`.")
+    .takes(&[TABLE]);
+
+/// `qtype` says where to look for `query`: `loginname`, `realm` or everywhere (`all`).
+pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
+    let wish = GridQuery::read(&call.params)?;
+    let mut show = Show {
+        sort_by: wish.sort_by.or_else(|| Some("TokenSerialnumber".to_owned())),
+        descending: wish.descending,
+        page: Some(wish.page.to_string()),
+        page_size: Some(wish.size.to_string()),
+        // The grid asks for its page again after the last row on it was deleted.
+        any_page: true,
+        ..Show::default()
+    };
+    match wish.field.as_deref() {
+        Some("all") => show.filter = wish.query,
+        Some("realm") => show.view_realm = wish.query,
+        _ => {
+            let (user, realm) = (wish.query.unwrap_or_default(), Some("*".to_owned()));
+            show.user = UserParams { user, realm, ..UserParams::default() };
+        }
+    }
+    let found = list_tokens(&call, show).await?;
+    let is_long = found.rows.is_long;
+    let rows = found.rows.each(|token| Row { id: token.serial.to_string(), cell: cells(token) });
+    Ok(reply::list(is_long, Table { page: found.page, total: found.tokens, rows }))
+}
+
+fn cells(token: TokenRow) -> Cells {
+    let (user_id, resolver) = match &token.owner {
+        Some(owner) => (owner.user_id.to_string(), owner.resolver.resolver().to_string()),
+        None => Default::default(),
+    };
+    (
+        token.serial.to_string(),
+        token.active,
+        token.user.username,
+        token.realms.iter().map(ToString::to_string).collect(),
+        token.token_type,
+        token.fail_count,
+        token.description,
+        token.fail_count_max,
+        token.digits,
+        token.count_window,
+        token.sync_window,
+        user_id,
+        resolver,
+    )
+}
+
+pub(crate) const TOKEN_INFO: Doc =
+    Doc::new("Shows a token as HTML.", &[Content::Other("text/html")]).takes(&[ONE_SERIAL]);
+
+/// A table with a row for each member of the token record.
+pub(crate) async fn token_info(call: Call) -> Result<Reply, Failure> {
+    let serial = call.params.required("serial")?.to_owned();
+    // A pattern may match all tokens, of which only the first is shown.
+    let (page, page_size) = (Some("1".to_owned()), Some("1".to_owned()));
+    let found = call.run(Show { serial: Some(serial), page, page_size, ..Show::default() }).await?;
+    // Pages and scripts find the cells by this class.
+    const CELL: &str = "<td class=tokeninfoOuterTable>";
+    let mut html = "<table class=tokeninfoOuterTable>".to_owned();
+    for (name, value) in found.rows.into_iter().flat_map(printed) {
+        for part in ["<tr>", CELL, &escape(&name), "</td>", CELL, &escape(&value), "</td></tr>"] {
+            html.push_str(part);
+        }
+    }
+    html.push_str("</table>");
+    Ok(Reply::html(html))
+}

@@ -1,0 +1,70 @@
+//! `ANY /manage/userview_flexi`: the user table.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::{self, Each, Reply};
+use tessera_api_ops::users::{paginate, sort};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::users::userlist::{ListedUser, UserList};
+use tessera_core::facts::SearchTerm;
+
+use super::{GridQuery, Row, TABLE, Table};
+
+/// The columns in order; all can be sorted by.
+const COLUMNS: [&str; 8] =
+    ["username", "useridresolver", "surname", "givenname", "email", "mobile", "phone", "userid"];
+
+pub(crate) const USER_VIEW: Doc = Doc::new("A page of the user table.", &[value::<Table<Vec<String>>>()])
+    .notes("`qtype` is the name of an attribute.")
+    .takes(&[TABLE, &[optional("realm", ParamType::Text, "the realm; the default realm if not given")]]);
+
+pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
+    let wish = GridQuery::read(&call.params)?;
+    let sort_by = wish.sort_by.as_deref().unwrap_or("username");
+    let Some(column) = COLUMNS.into_iter().find(|name| *name == sort_by) else {
+        return Err(invalid("sortname", "users have no such column").into());
+    };
+    let term = SearchTerm {
+        field: wish.field.unwrap_or_else(|| "username".to_owned()),
+        pattern: wish.query.unwrap_or_else(|| "*".to_owned()),
+    };
+    let user = UserParams { realm: call.params.owned("realm"), ..UserParams::default() };
+    let (mut users, list) = call.run_list(UserList { user, terms: vec![term] }).await?;
+    sort(&mut users, wish.descending, |user| cell(user, column));
+    let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
+    let (is_long, users) = paginate(users, (wish.page - 1).saturating_mul(wish.size), wish.size);
+    let rows = Each::of(users.map(|user| row(&user)), list.into_turns());
+    Ok(reply::list(is_long, Table { page: wish.page, total, rows }))
+}
+
+fn cell(user: &ListedUser, column: &str) -> String {
+    match column {
+        "username" => user.entry.login.clone(),
+        "useridresolver" => resolver(user.resolver.as_str()),
+        "userid" => user.entry.user_id.to_string(),
+        other => user.entry.attributes.get(other).cloned().unwrap_or_default(),
+    }
+}
+
+fn row(user: &ListedUser) -> Row<[String; 8]> {
+    Row { id: user.entry.login.clone(), cell: COLUMNS.map(|column| cell(user, column)) }
+}
+
+/// `name (class)` of `useridresolver.<class>.IdResolver.<name>`.
+fn resolver(spec: &str) -> String {
+    let name = spec.rsplit('.').next().unwrap_or_default();
+    let class = spec.split('.').nth(1).unwrap_or_default();
+    format!("{name} ({class})")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn resolvers_are_shown_with_their_class() {
+        assert_eq!(resolver("useridresolver.LDAPIdResolver.IdResolver.corp"), "corp (LDAPIdResolver)");
+    }
+}

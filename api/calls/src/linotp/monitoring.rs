@@ -1,0 +1,185 @@
+//! `/monitoring`: numbers for monitoring systems. Rights: scope `monitoring`, with the method as action.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Doc, Param, ParamType, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply};
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::reports::count::{Counts, TokenStatus};
+use tessera_core::decide::system::monitoring::{
+    CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUse,
+    UserNumbers,
+};
+use tessera_core::licence::Volume;
+
+pub(crate) const REALMS: &[Param] = &[optional(
+    "realms",
+    ParamType::Text,
+    "realms with commas between them; all if not given, `*` for all and the tokens in none",
+)];
+
+fn realms(call: &Call) -> String {
+    call.params.text("realms").unwrap_or_default().to_owned()
+}
+
+/// Numbers under the names that the client used for the states.
+fn named(counts: &Counts, names: &[(String, Option<TokenStatus>)]) -> Members<u64> {
+    let number = |status: &Option<TokenStatus>| {
+        status.and_then(|status| counts.get(&status)).copied().unwrap_or_default()
+    };
+    Members(names.iter().map(|(name, status)| (name.clone(), number(status))).collect())
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Tokens {
+    /// All realms together; a token in several of them counts once.
+    #[serde(rename = "Summary")]
+    summary: Members<u64>,
+    #[serde(rename = "Realms")]
+    realms: Members<Members<u64>>,
+}
+
+pub(crate) const TOKENS: Doc = Doc::new("Counts tokens by state and realm.", &[value::<Tokens>()]).takes(&[
+    REALMS,
+    &[optional(
+        "status",
+        ParamType::Text,
+        "states with commas between them: `active`, `inactive`, `assigned`, `unassigned`, or two of them joined by `&`; \
+         `total` and `total users` are always counted",
+    )],
+]);
+
+pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
+    let status = call.params.text("status").unwrap_or_default().to_owned();
+    let mut names: Vec<(String, Option<TokenStatus>)> = Vec::new();
+    for name in ["total", "total users"].into_iter().chain(status.split(',').map(str::trim)) {
+        let counted = TokenStatus::parse(name);
+        let is_known = counted.is_some() || TokenStatus::is_contradiction(name);
+        if is_known && names.iter().all(|(known, _)| known != name) {
+            names.push((name.to_owned(), counted));
+        }
+    }
+    let found = call.run(CountTokens { realms: realms(&call), status }).await?;
+    let by_realm = found.realms.iter().map(|(realm, counts)| (realm.to_string(), named(counts, &names)));
+    Ok(reply::value(Tokens { summary: named(&found.summary, &names), realms: Members(by_realm.collect()) }))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Config {
+    /// Whether this node knows the cluster's configuration; it is brought up to date for this call.
+    sync: bool,
+    synctime: String,
+    now: String,
+    /// Entries of the configuration.
+    total: usize,
+    ldapresolver: usize,
+    sqlresolver: usize,
+    passwdresolver: usize,
+    policies: usize,
+    realms: usize,
+    /// Entries that belong to no resolver, realm or policy.
+    netto: usize,
+}
+
+pub(crate) const CONFIG: Doc = Doc::new("Counts what is configured.", &[value::<Config>()]);
+
+pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
+    let found = call.run(CountConfig).await?;
+    let now = timestamp(found.now);
+    Ok(reply::value(Config {
+        sync: true,
+        synctime: now.clone(),
+        now,
+        total: found.total,
+        ldapresolver: found.ldap,
+        sqlresolver: found.sql,
+        passwdresolver: found.passwd,
+        policies: found.policies,
+        realms: found.realms,
+        netto: found.netto,
+    }))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Encryption {
+    /// Spelled without the e.
+    cryptmodul_type: &'static str,
+    cryptmodul_name: &'static str,
+    encryption: bool,
+}
+
+pub(crate) const STORAGE_ENCRYPTION: Doc =
+    Doc::new("Tells whether secrets are encrypted when they are stored.", &[value::<Encryption>()]);
+
+pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
+    let encryption = call.run(CheckEncryption).await?;
+    let (cryptmodul_type, cryptmodul_name) = ("DefaultSecurityModule", "Default");
+    Ok(reply::value(Encryption { cryptmodul_type, cryptmodul_name, encryption }))
+}
+
+pub(crate) const LICENSE: Doc =
+    Doc::new("Shows how much of the subscription is used.", &[value::<Members<Anything>>()]).notes(
+        "Without a valid subscription, which is not needed, `valid` is false and `message` says why; else `token-num`, \
+         `token-active`, `token-left`, or the same of `user`.",
+    );
+
+pub(crate) async fn license(call: Call) -> Result<Reply, Failure> {
+    let invalid = |message: &str| {
+        vec![("valid".to_owned(), Value::Bool(false)), ("message".to_owned(), message.into())]
+    };
+    let members = match call.run(CheckLicense).await? {
+        LicenseUse::None => invalid("license file is empty!"),
+        LicenseUse::Invalid(message) => invalid(&message),
+        LicenseUse::Valid(None) => Vec::new(),
+        LicenseUse::Valid(Some((volume, used))) => {
+            let (what, most) = match volume {
+                Volume::Tokens(most) => ("token", most),
+                Volume::Users(most) => ("user", most),
+            };
+            let numbers = [("num", most), ("active", used), ("left", most.saturating_sub(used))];
+            numbers.map(|(name, number)| (format!("{what}-{name}"), number.into())).into()
+        }
+    };
+    Ok(reply::value(Members(members)))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Users {
+    /// Numbers by realm and resolver.
+    #[serde(rename = "Realms")]
+    realms: Members<BTreeMap<String, u64>>,
+}
+
+fn by_realm(numbers: UserNumbers) -> Members<BTreeMap<String, u64>> {
+    Members(numbers.into_iter().map(|(realm, resolvers)| (realm.to_string(), resolvers)).collect())
+}
+
+pub(crate) const USERINFO: Doc =
+    Doc::new("Counts the users of the resolvers.", &[value::<Users>()]).takes(&[REALMS]);
+
+pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
+    let numbers = call.run(CountUsers { realms: realms(&call) }).await?;
+    Ok(reply::value(Users { realms: by_realm(numbers) }))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ActiveUsers {
+    /// Numbers by realm and resolver.
+    #[serde(rename = "Realms")]
+    realms: Members<BTreeMap<String, u64>>,
+    /// Different users altogether.
+    total: u64,
+}
+
+pub(crate) const ACTIVE_USERS: Doc =
+    Doc::new("Counts the users who have an active token.", &[value::<ActiveUsers>()]).takes(&[REALMS]);
+
+pub(crate) async fn active_users(call: Call) -> Result<Reply, Failure> {
+    let (numbers, total) = call.run(CountActiveUsers { realms: realms(&call) }).await?;
+    Ok(reply::value(ActiveUsers { realms: by_realm(numbers), total }))
+}

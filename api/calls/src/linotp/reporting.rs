@@ -1,0 +1,186 @@
+//! `/reporting`: how the numbers of tokens have changed. Rights: scope `reporting.access`, with the method as action.
+
+pub(crate) mod list;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::reply::{self, Members, Reply};
+use tessera_api_ops::reporting::{DAY_MS, day, remove, visible};
+use tessera_core::audit::ReportRowV1;
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::reports::count::TokenStatus;
+use tessera_core::decide::reports::reporting::ReportedStatuses;
+use tessera_core::decide::system::monitoring::statuses;
+use tessera_core::decision::Refusal;
+use tessera_core::policy::catalogue::Action;
+use tessera_core::policy::catalogue::access::{DELETE_ALL, DELETE_BEFORE, MAXIMUM, PERIOD};
+use tessera_core::time::UnixMillis;
+use tessera_core::user::RealmName;
+
+const REALMS: Param = optional(
+    "realms",
+    ParamType::Text,
+    "realms with commas between them; `*`, the default, for all and the tokens in none",
+);
+const STATUS: Param =
+    optional("status", ParamType::Text, "states with commas between them, `total` if not given; `*` for all");
+
+/// The states asked for.
+fn wanted(params: &Params, default: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
+    match params.filled("status").unwrap_or(default).trim() {
+        "*" => Ok(TokenStatus::ALL.into()),
+        list => statuses(list),
+    }
+}
+
+/// Numbers by realm and state.
+type Numbers = BTreeMap<(Box<str>, Box<str>), u64>;
+
+fn of(numbers: &Numbers, realm: &RealmName, status: TokenStatus) -> Option<u64> {
+    numbers.get(&(realm.as_str().into(), status.name().into())).copied()
+}
+
+fn keep_highest(numbers: &mut Numbers, report: ReportRowV1) {
+    let highest = numbers.entry((report.realm, report.status)).or_default();
+    *highest = report.count.max(*highest);
+}
+
+pub(crate) const MAXIMUM_DOC: Doc =
+    Doc::new("Shows the highest number of tokens ever reported.", &[value::<Members<Members<i64>>>()])
+        .notes("-1 where nothing was reported.")
+        .takes(&[&[REALMS, STATUS]]);
+
+pub(crate) async fn maximum(call: Call) -> Result<Reply, Failure> {
+    let statuses = wanted(&call.params, "total")?;
+    let (realms, reports) = visible(&call, &MAXIMUM, &statuses).await?;
+    let mut most = Numbers::new();
+    reports.each(|_, report| keep_highest(&mut most, report)).await?;
+    let highest = |realm: &RealmName, status: TokenStatus| {
+        of(&most, realm, status).map_or(-1, |most| i64::try_from(most).unwrap_or(i64::MAX))
+    };
+    let by_status = |realm| {
+        Members(statuses.iter().map(|status| (status.name().to_owned(), highest(realm, *status))).collect())
+    };
+    Ok(reply::value(Members(realms.iter().map(|realm| (realm.to_string(), by_status(realm))).collect())))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Period {
+    realms: Vec<RealmPeriod>,
+    period: Span,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RealmPeriod {
+    name: String,
+    /// The highest number in the period by state; the last one before it if it did not change; `null` if there is none.
+    maxtokencount: Members<Option<u64>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Span {
+    from: String,
+    to: String,
+}
+
+pub(crate) const PERIOD_DOC: Doc =
+    Doc::new("Shows the highest number of tokens in a period.", &[value::<Period>()]).takes(&[&[
+        REALMS,
+        STATUS,
+        optional("from", ParamType::Text, "first day, `YYYY-MM-DD`; 1970-01-01 if not given"),
+        optional("to", ParamType::Text, "the day behind the last one; tomorrow if not given"),
+    ]]);
+
+pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
+    let statuses = wanted(&call.params, "total")?;
+    let from = day(&call.params, "from")?.unwrap_or_default();
+    let today = call.shared.node.store().now().0 / DAY_MS;
+    let to = day(&call.params, "to")?.unwrap_or(UnixMillis((today + 1) * DAY_MS));
+    let (realms, reports) = visible(&call, &PERIOD, &statuses).await?;
+    let (mut within, mut before) = (Numbers::new(), Numbers::new());
+    let look = |_, report: ReportRowV1| {
+        if report.at < from {
+            before.insert((report.realm, report.status), report.count);
+        } else if report.at < to {
+            keep_highest(&mut within, report);
+        }
+    };
+    reports.each(look).await?;
+    let most = |realm: &RealmName, status: TokenStatus| {
+        of(&within, realm, status).or_else(|| of(&before, realm, status))
+    };
+    let row = |realm: &RealmName| RealmPeriod {
+        name: realm.to_string(),
+        maxtokencount: Members(
+            statuses.iter().map(|status| (status.name().to_owned(), most(realm, *status))).collect(),
+        ),
+    };
+    let iso = |at: UnixMillis| timestamp(at).chars().take(19).collect();
+    let period = Span { from: iso(from), to: iso(to) };
+    Ok(reply::value(Period { realms: realms.iter().map(row).collect(), period }))
+}
+
+pub(crate) const DELETE_ALL_DOC: Doc =
+    Doc::new("Deletes reports.", &[value::<u64>()]).takes(&[&[REALMS, STATUS]]);
+
+pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
+    delete(&call, &DELETE_ALL, UnixMillis(u64::MAX)).await
+}
+
+pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports from before a day.", &[value::<u64>()])
+    .takes(&[&[
+        required("date", ParamType::Text, "the first day that is kept, `YYYY-MM-DD`"),
+        REALMS,
+        STATUS,
+    ]]);
+
+pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {
+    let before =
+        day(&call.params, "date")?.ok_or_else(|| invalid("date", "a day is needed, as 2026-11-21"))?;
+    delete(&call, &DELETE_BEFORE, before).await
+}
+
+pub(crate) const GET_REPORTED_STATUSES: Doc =
+    Doc::new("Shows which numbers are reported, by realm.", &[value::<Members<Vec<&'static str>>>()])
+        .takes(&[&[REALMS]]);
+
+pub(crate) async fn get_reported_statuses(call: Call) -> Result<Reply, Failure> {
+    let realms = call.params.text("realms").unwrap_or_default().to_owned();
+    let found = call.run(ReportedStatuses { realms }).await?;
+    let names =
+        |statuses: BTreeSet<TokenStatus>| statuses.into_iter().map(TokenStatus::name).collect::<Vec<_>>();
+    Ok(reply::value(Members(
+        found.into_iter().map(|(realm, statuses)| (realm.to_string(), names(statuses))).collect::<Vec<_>>(),
+    )))
+}
+
+/// Replies with the number of reports deleted.
+async fn delete(call: &Call, action: &'static Action<bool>, before: UnixMillis) -> Result<Reply, Failure> {
+    let statuses = wanted(&call.params, "total")?;
+    Ok(reply::value(remove(call, action, &statuses, before).await?))
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+
+    use super::*;
+
+    #[test]
+    fn days_are_read_in_one_form() {
+        let read = |text: &str| day(&decode(Some(text), BodyKind::None, b"").unwrap(), "d");
+        // date -u -d 2026-11-21 +%s
+        assert_eq!(read("d=2026-11-21"), Ok(Some(UnixMillis::from_seconds(1_795_219_200))));
+        assert_eq!(read("d="), Ok(None));
+        for bad in ["d=21.11.2026", "d=2026-13-01", "d=2026-11", "d=2026-11-21T10", "d=today"] {
+            assert!(read(bad).is_err(), "{bad}");
+        }
+    }
+}

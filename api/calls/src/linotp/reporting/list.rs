@@ -1,0 +1,240 @@
+//! `/reporting/show`: the reports themselves.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use http::HeaderValue;
+use http::header::CONTENT_DISPOSITION;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, ParamType, optional, streamed};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::{self, Reply, quoted_cell};
+use tessera_api_ops::reporting::{day, visible};
+use tessera_core::audit::ReportRowV1;
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::tokens::show::ROWS_MAX;
+use tessera_core::policy::catalogue::access::SHOW;
+
+use super::{REALMS, wanted};
+
+const PAGE_ROWS: usize = 50;
+
+/// A report in the list. Fields for which Tessera has no data are empty.
+#[derive(Serialize, JsonSchema)]
+struct Listed {
+    timestamp: String,
+    event: String,
+    realm: String,
+    /// The state.
+    parameter: String,
+    value: &'static str,
+    count: u64,
+    detail: &'static str,
+    session: &'static str,
+    description: &'static str,
+}
+
+impl From<ReportRowV1> for Listed {
+    fn from(row: ReportRowV1) -> Self {
+        Self {
+            timestamp: timestamp(row.at),
+            event: row.event.into(),
+            realm: row.realm.into(),
+            parameter: row.status.into(),
+            value: "",
+            count: row.count,
+            detail: "",
+            session: "",
+            description: "",
+        }
+    }
+}
+
+/// Columns that reports can be sorted by; an empty one keeps their order.
+const SORTABLE: [&str; 9] =
+    ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "description", "session"];
+
+#[derive(Serialize, JsonSchema)]
+struct Paging {
+    pages: usize,
+    pagesize: usize,
+    report_rows: usize,
+    page: usize,
+}
+
+pub(crate) const SHOW_DOC: Doc =
+    Doc::new("Lists the reports.", &[streamed::<Listed>(), Content::Other("text/csv")]).takes(&[&[
+        REALMS,
+        optional("status", ParamType::Text, "states with commas between them; all if not given"),
+        optional("date", ParamType::Text, "only reports since this day, `YYYY-MM-DD`"),
+        optional("sortby", ParamType::OneOf(&SORTABLE), "column to sort by, `timestamp` if not given"),
+        optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "direction"),
+        optional("page", ParamType::Number, "page, from 1; everything without it"),
+        optional("pagesize", ParamType::Number, "reports per page, 50 if not given"),
+        optional("outform", ParamType::OneOf(&["json", "csv"]), "form of the reply"),
+    ]]);
+
+pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let statuses = wanted(params, "*")?;
+    let since = day(params, "date")?.unwrap_or_default();
+    let page = params.number::<usize>("page")?.map(|page| page.max(1));
+    let size = params.number::<usize>("pagesize")?.filter(|size| *size > 0);
+    let sort = params.filled("sortby").unwrap_or("timestamp").to_owned();
+    if !SORTABLE.contains(&sort.as_str()) {
+        return Err(invalid("sortby", &format!("expected one of {}", SORTABLE.join(", "))).into());
+    }
+    let descending = params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
+    let csv = params.text("outform") == Some("csv");
+    let (_, reports) = visible(&call, &SHOW, &statuses).await?;
+    let mut order = Order::default();
+    let look = |number, report: ReportRowV1| {
+        if report.at >= since {
+            order.add(number, &report, &sort);
+        }
+    };
+    reports.each(look).await?;
+    let numbers = order.numbers(descending);
+    let total = numbers.len();
+    let size = size.unwrap_or(if page.is_some() { PAGE_ROWS } else { total.max(1) });
+    let first = page.map_or(0, |page| (page - 1).saturating_mul(size));
+    let take = if page.is_some() { size } else { total };
+    let numbers: Vec<u64> = numbers.into_iter().skip(first).take(take).collect();
+    let count = numbers.len();
+    let rows = reports.rows(numbers).await?.map(|report| report.map(Listed::from));
+    if csv {
+        return Ok(table(count, rows));
+    }
+    let detail =
+        Paging { pages: total.div_ceil(size), pagesize: size, report_rows: total, page: page.unwrap_or(1) };
+    Ok(reply::listed(count, rows, page, detail))
+}
+
+/// The order of a list, with a number per report that settles it: there may be millions.
+#[derive(Default)]
+struct Order {
+    reports: Vec<(u64, u64)>,
+    /// The few texts to sort by, and the numbers that stand for them.
+    texts: BTreeMap<Box<str>, u64>,
+}
+
+impl Order {
+    fn add(&mut self, number: u64, report: &ReportRowV1, sort: &str) {
+        let text = match sort {
+            "event" => &report.event,
+            "realm" => &report.realm,
+            "parameter" => &report.status,
+            "count" => return self.reports.push((report.count, number)),
+            _ => return self.reports.push((0, number)),
+        };
+        let key = match self.texts.get(text) {
+            Some(key) => *key,
+            None => {
+                let key = u64::try_from(self.texts.len()).unwrap_or(u64::MAX);
+                self.texts.insert(text.clone(), key);
+                key
+            }
+        };
+        self.reports.push((key, number));
+    }
+
+    /// The reports in order.
+    fn numbers(mut self, descending: bool) -> Vec<u64> {
+        let places: BTreeMap<u64, u64> = self.texts.values().copied().zip(0..).collect();
+        self.reports.sort_by_key(|(key, _)| places.get(key).copied().unwrap_or(*key));
+        if descending {
+            self.reports.reverse();
+        }
+        self.reports.into_iter().map(|(_, number)| number).collect()
+    }
+}
+
+const COLUMNS: [&str; 9] =
+    ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "session", "description"];
+
+/// The CSV dialect of reports: a comma after every field, including the last.
+fn table(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send + 'static) -> Reply {
+    let write = move |out: &mut dyn io::Write| {
+        for (place, row) in rows.enumerate() {
+            if place == 0 {
+                writeln!(out, "{}", COLUMNS.map(|name| format!("\"{name}\",")).concat())?;
+            }
+            out.write_all(line(&row?).as_bytes())?;
+        }
+        Ok(())
+    };
+    Reply::written(HeaderValue::from_static("text/csv; charset=utf-8"), count > ROWS_MAX, write)
+        .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment; filename=linotp-reports.csv"))
+}
+
+fn line(row: &Listed) -> String {
+    let Listed { timestamp, event, realm, parameter, value, count, detail, session, description } = row;
+    let mut text = String::new();
+    for field in [timestamp, event, realm, parameter, *value] {
+        text += &format!("{},", quoted_cell(field));
+    }
+    text += &format!("{count},");
+    for field in [detail, session, description] {
+        text += &format!("{},", quoted_cell(field));
+    }
+    text.push('\n');
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_core::time::UnixMillis;
+
+    use super::*;
+
+    #[test]
+    fn csv_has_a_comma_behind_every_field() {
+        let row = ReportRowV1 {
+            at: UnixMillis(0),
+            event: "token_init".into(),
+            realm: "corp".into(),
+            status: "total".into(),
+            count: 3,
+        };
+        let text = table(1, [Ok(Listed::from(row))].into_iter());
+        let text = std::str::from_utf8(&text.body).unwrap();
+        let (head, line) = text.split_once('\n').unwrap();
+        assert!(head.starts_with("\"timestamp\",\"event\",") && head.ends_with("\"description\","));
+        let expected =
+            "\"1970-01-01T00:00:00.000+00:00\",\"token_init\",\"corp\",\"total\",\"\",3,\"\",\"\",\"\",\n";
+        assert_eq!(line, expected);
+        assert!(table(0, std::iter::empty()).body.is_empty());
+    }
+
+    #[test]
+    fn reports_are_ordered_by_any_column_and_else_by_their_age() {
+        let report = |event: &str, realm: &str, count| ReportRowV1 {
+            at: UnixMillis(0),
+            event: event.into(),
+            realm: realm.into(),
+            status: "total".into(),
+            count,
+        };
+        let reports = [report("b", "lab", 3), report("a", "corp", 1), report("b", "corp", 2)];
+        for (sort, expected) in [
+            ("timestamp", [1, 2, 3]),
+            ("event", [2, 1, 3]),
+            ("realm", [2, 3, 1]),
+            ("parameter", [1, 2, 3]),
+            ("count", [2, 3, 1]),
+        ] {
+            for descending in [false, true] {
+                let mut order = Order::default();
+                (1..).zip(&reports).for_each(|(number, report)| order.add(number, report, sort));
+                let mut expected = expected;
+                if descending {
+                    expected.reverse();
+                }
+                assert_eq!(order.numbers(descending), expected, "{sort} {descending}");
+            }
+        }
+    }
+}

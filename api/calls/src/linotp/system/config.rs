@@ -1,0 +1,101 @@
+//! The system configuration: `setConfig`, `setDefault`, `getConfig`, `delConfig`.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Doc, ParamType, optional, required, value, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{self, Members, Reply};
+use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig, SetDefault};
+use tessera_core::zone::Moment;
+
+/// An object whose members are all `true`.
+fn all_true(names: impl IntoIterator<Item = String>) -> Reply {
+    reply::value(Members(names.into_iter().map(|name| (name, true)).collect()))
+}
+
+/// All parameters by name.
+pub(crate) fn everything(params: &Params) -> BTreeMap<String, String> {
+    params.iter().map(|(name, text)| (name.to_owned(), text.to_owned())).collect()
+}
+
+/// Comes with the reply to a new `policy_time_zone`.
+#[derive(Serialize, JsonSchema)]
+struct PolicyClock {
+    /// The current time for policies.
+    policy_clock: String,
+}
+
+impl From<Moment> for PolicyClock {
+    fn from(moment: Moment) -> Self {
+        let Moment { year, month, day, hour, minute, .. } = moment;
+        Self { policy_clock: format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}") }
+    }
+}
+
+pub(crate) const SET_CONFIG: Doc =
+    Doc::new("Stores entries of the configuration.", &[value_with::<Members<bool>, PolicyClock>()])
+        .notes("Either one as `key` and `value`, or many, each under its own name.")
+        .takes(&[&[
+            optional("key", ParamType::Text, "name of a single entry"),
+            optional("value", ParamType::Text, "its value"),
+            optional("type", ParamType::Text, "`password` for what is stored sealed"),
+            optional("description", ParamType::Text, "its description"),
+        ]])
+        .others("the value of the entry of this name");
+
+pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let text = |name: &str| params.text(name).map(str::to_owned);
+    let request = match text("key") {
+        Some(key) => SetConfig::Single {
+            key,
+            value: text("value"),
+            kind: text("type"),
+            description: text("description"),
+        },
+        None => SetConfig::Bulk(everything(params)),
+    };
+    let stored = call.run(request).await?;
+    let value = Members(stored.names.into_iter().map(|name| (name, true)).collect());
+    Ok(reply::success(value, 1, stored.policy_clock.map(PolicyClock::from)))
+}
+
+pub(crate) const SET_DEFAULT: Doc = Doc::new("Sets what new tokens begin with.", &[value::<Members<bool>>()])
+    .takes(&[&[
+        optional("DefaultMaxFailCount", ParamType::Number, "failures until a token is locked"),
+        optional("DefaultSyncWindow", ParamType::Number, "how far resynchronisation looks"),
+        optional("DefaultCountWindow", ParamType::Number, "how far a login looks ahead"),
+        optional("DefaultOtpLen", ParamType::Number, "digits of an OTP"),
+        optional("DefaultResetFailCount", ParamType::Flag, "whether a login sets the fail counter to 0"),
+    ]]);
+
+pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
+    let names = call.run(SetDefault { parameters: everything(&call.params) }).await?;
+    Ok(all_true(names.into_iter().map(|name| format!("set {name}"))))
+}
+
+pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<Anything>>()])
+    .takes(&[&[optional("key", ParamType::Text, "only this entry")]]);
+
+pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
+    let request = GetConfig { key: call.params.owned("key"), other_parameters: !call.params.is_empty() };
+    Ok(match call.run(request).await? {
+        ConfigView::All(entries) => reply::value(entries),
+        ConfigView::One(key, value) => reply::value(Members(vec![(format!("getConfig {key}"), value)])),
+    })
+}
+
+pub(crate) const DEL_CONFIG: Doc = Doc::new(
+    "Removes an entry of the configuration.",
+    &[value::<Members<bool>>()],
+)
+.takes(&[&[required("key", ParamType::Text, "its name")]]);
+
+pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
+    let key = call.run(DelConfig { key: call.params.owned("key") }).await?;
+    Ok(all_true([format!("delConfig {key}")]))
+}

@@ -1,0 +1,444 @@
+//! Policies: `setPolicy`, `getPolicy`, `delPolicy`, `importPolicy`, `checkPolicy`, `getPolicyDef`, `policies_flexi`.
+//!
+//! For administrators with the right to read or write the configuration.
+
+use std::sync::Arc;
+
+use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Content, Doc, Param, ParamType, at, optional, required, value};
+use tessera_api_http::error::{self, Failure};
+use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::reply::{self, Members, Reply, escape, xml_failure, xml_success};
+use tessera_core::decide::system::policy::{
+    CheckPolicy, Checked, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
+    ListPolicies, SetPolicy, SortBy,
+};
+use tessera_core::decision::Refusal;
+use tessera_core::policy::Policy;
+use tessera_core::policy::catalogue::{Definition, Values};
+use tessera_core::policy::exchange::export;
+use tessera_core::policy::query::Applicability;
+use tessera_core::policy::value::Kind as ValueKind;
+use tessera_core::text_file::decoded;
+use tessera_core::user::PolicyName;
+
+/// The columns of a policy, named like LinOTP's configuration entries.
+const FIELDS: [&str; 7] = ["action", "scope", "realm", "user", "time", "client", "active"];
+
+/// A policy as clients see it.
+#[derive(Serialize, JsonSchema)]
+struct PolicyResponse<'a> {
+    action: &'a str,
+    scope: &'a str,
+    realm: &'a str,
+    user: &'a str,
+    time: &'a str,
+    client: &'a str,
+    active: &'static str,
+    name: &'a str,
+}
+
+impl<'a> From<&'a Policy> for PolicyResponse<'a> {
+    fn from(policy: &'a Policy) -> Self {
+        let fields = &policy.fields;
+        Self {
+            action: &fields.action,
+            scope: &fields.scope,
+            realm: &fields.realm,
+            user: &fields.user,
+            time: &fields.time,
+            client: &fields.client,
+            active: if fields.active { "True" } else { "False" },
+            name: policy.name.as_str(),
+        }
+    }
+}
+
+/// Whether something is allowed, and by which policies.
+#[derive(Serialize, JsonSchema)]
+struct Permission {
+    allowed: bool,
+    /// The policies by name; a sentence if there are none in the scope.
+    policy: Value,
+}
+
+/// How a policy relates to a request.
+#[derive(Serialize, JsonSchema)]
+struct Explained<'a> {
+    policy: PolicyResponse<'a>,
+    counts: bool,
+    reason: String,
+}
+
+fn by_name(policies: &[Arc<Policy>]) -> Members<PolicyResponse<'_>> {
+    Members(
+        policies
+            .iter()
+            .map(|policy| (policy.name.to_string(), PolicyResponse::from(policy.as_ref())))
+            .collect(),
+    )
+}
+
+fn lowercased(call: &mut Call) {
+    call.params = std::mem::take(&mut call.params).lowercased();
+}
+
+fn sent(params: &Params, name: &str) -> Option<String> {
+    params.text(name).map(str::to_owned)
+}
+
+fn enforces(params: &Params) -> bool {
+    params.text("enforce").is_some_and(|text| text.eq_ignore_ascii_case("true"))
+}
+
+const ENFORCE: Param =
+    optional("enforce", ParamType::OneOf(&["true"]), "even if it locks administrators out");
+const FILTER: &[Param] = &[
+    optional("name", ParamType::Text, "names with commas"),
+    optional("realm", ParamType::Text, "only for this realm"),
+    optional("scope", ParamType::Text, "only of this scope"),
+];
+
+pub(crate) const SET_POLICY: Doc =
+    Doc::new("Creates or changes a policy.", &[value::<Members<Members<bool>>>()]).takes(&[&[
+        required("name", ParamType::Text, "its name"),
+        required("action", ParamType::Text, "actions with commas"),
+        required("scope", ParamType::Text, "scope"),
+        required("realm", ParamType::Text, "realms with commas"),
+        optional("user", ParamType::Text, "users with commas"),
+        optional("client", ParamType::Text, "addresses and networks with commas"),
+        optional("time", ParamType::Text, "time windows"),
+        optional("active", ParamType::Flag, "whether it is in force"),
+        ENFORCE,
+    ]]);
+
+pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let request = SetPolicy {
+        name: sent(params, "name"),
+        action: sent(params, "action"),
+        scope: sent(params, "scope"),
+        realm: sent(params, "realm"),
+        user: sent(params, "user"),
+        client: sent(params, "client"),
+        time: sent(params, "time"),
+        active: sent(params, "active"),
+        enforce: enforces(params),
+    };
+    let name = call.run(request).await?;
+    let stored = Members(
+        ["action", "scope", "realm", "user", "time", "client", "active"]
+            .map(|field| (field.to_owned(), true))
+            .to_vec(),
+    );
+    Ok(reply::value(Members(vec![(format!("setPolicy {name}"), stored)])))
+}
+
+pub(crate) const DEL_POLICY: Doc =
+    Doc::new("Removes policies.", &[value::<Members<Members<Members<bool>>>>()])
+        .takes(&[&[required("name", ParamType::Text, "names with commas"), ENFORCE]]);
+
+pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
+    let request = DelPolicy { name: sent(&call.params, "name"), enforce: enforces(&call.params) };
+    let deleted = call.run(request).await?;
+    let entries =
+        deleted.iter().flat_map(|name| FIELDS.map(|field| (format!("linotp.Policy.{name}.{field}"), true)));
+    let result = Members(vec![("result".to_owned(), Members(entries.collect()))]);
+    Ok(reply::value(Members(vec![("delPolicy".to_owned(), result)])))
+}
+
+fn filter(params: &Params) -> GetPolicy {
+    GetPolicy {
+        name: params.owned("name"),
+        realm: params.owned("realm"),
+        scope: params.owned("scope"),
+        ..GetPolicy::default()
+    }
+}
+
+pub(crate) const GET_POLICY: Doc =
+    Doc::new("Shows policies.", &[value::<Members<PolicyResponse<'_>>>(), Content::Other("text/plain")])
+        .takes(&[
+            FILTER,
+            &[
+                optional("action", ParamType::Text, "only with this action"),
+                optional("user", ParamType::Text, "only for this user"),
+                optional("display_inactive", ParamType::Text, "if not empty, also those not in force"),
+                optional("export", ParamType::OneOf(&["true"]), "as a file that can be imported"),
+            ],
+        ]);
+
+/// Old clients ask for the export under a file name.
+pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.takes(&[
+    FILTER,
+    &[
+        at("file", "not used"),
+        optional("action", ParamType::Text, "only with this action"),
+        optional("user", ParamType::Text, "only for this user"),
+        optional("display_inactive", ParamType::Text, "if not empty, also those not in force"),
+        optional("export", ParamType::OneOf(&["true"]), "as a file that can be imported"),
+    ],
+]);
+
+pub(crate) async fn get_policy(mut call: Call) -> Result<Reply, Failure> {
+    lowercased(&mut call);
+    let request = GetPolicy {
+        action: call.params.owned("action"),
+        user: call.params.owned("user"),
+        inactive: call.params.filled("display_inactive").is_some(),
+        ..filter(&call.params)
+    };
+    let policies = call.run(request).await?;
+    if !call.params.text("export").is_some_and(|text| text.eq_ignore_ascii_case("true")) {
+        return Ok(reply::value(by_name(&policies)));
+    }
+    let file = export(policies.iter().map(AsRef::as_ref));
+    let plain = HeaderValue::from_static("text/plain; charset=utf-8");
+    let attachment = HeaderValue::from_static("attachment; filename=policy.cfg");
+    Ok(Reply::new(plain, file).header(CONTENT_DISPOSITION, attachment))
+}
+
+#[derive(Serialize)]
+struct Row<'a> {
+    id: &'a str,
+    cell: (u8, &'a str, &'a str, &'a str, String, &'a str, &'a str, &'a str),
+}
+
+#[derive(Serialize)]
+struct Table<'a> {
+    page: usize,
+    total: usize,
+    rows: Vec<Row<'a>>,
+}
+
+fn row(policy: &Policy) -> Row<'_> {
+    let fields = &policy.fields;
+    // LinOTP compares the stored text literally here.
+    let active = u8::from(matches!(&*policy.record.active, "True" | ""));
+    let action = escape(&fields.action).into_owned();
+    let name = policy.name.as_str();
+    Row {
+        id: name,
+        cell: (
+            active,
+            name,
+            &fields.user,
+            &fields.scope,
+            action,
+            &fields.realm,
+            &fields.client,
+            &fields.time,
+        ),
+    }
+}
+
+pub(crate) const POLICIES_FLEXI: Doc =
+    Doc::new("Lists policies for a table.", &[Content::Other("text/html")]).takes(&[
+        FILTER,
+        &[
+            optional("sortname", ParamType::Text, "column to sort by, `name` if not given"),
+            optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "direction"),
+            optional("page", ParamType::Number, "page, from 1"),
+            optional("rp", ParamType::Number, "policies per page, all with 0"),
+        ],
+    ]);
+
+pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
+    lowercased(&mut call);
+    let params = &call.params;
+    let sort_by = SortBy::parse(params.filled("sortname"))?;
+    let number = |name: &str| -> Result<Option<usize>, Refusal> { params.number(name) };
+    let page = number("page")?.unwrap_or(1).max(1);
+    let size = number("rp")?.unwrap_or(0);
+    let descending = params.text("sortorder").is_some_and(|order| order.eq_ignore_ascii_case("desc"));
+    let policies = call.run(ListPolicies { filter: filter(params), sort_by, descending }).await?;
+    let first = if size == 0 { 0 } else { (page - 1).saturating_mul(size) };
+    let shown = policies.iter().skip(first).take(if size == 0 { usize::MAX } else { size });
+    let table = Table { page, total: policies.len(), rows: shown.map(|policy| row(policy)).collect() };
+    let mut reply = Reply::bare_json(&table);
+    reply.headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
+    Ok(reply)
+}
+
+pub(crate) const CHECK_POLICY: Doc =
+    Doc::new("Tells which policies allow something.", &[value::<Permission>()]).takes(&[&[
+        required("user", ParamType::Text, "login name"),
+        required("realm", ParamType::Text, "realm of the user"),
+        required("scope", ParamType::Text, "scope"),
+        required("action", ParamType::Text, "action"),
+        required("client", ParamType::Text, "address of the client"),
+    ]]);
+
+pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
+    lowercased(&mut call);
+    let params = &call.params;
+    let request = CheckPolicy {
+        user: sent(params, "user"),
+        realm: sent(params, "realm"),
+        scope: sent(params, "scope"),
+        action: sent(params, "action"),
+        client: sent(params, "client"),
+    };
+    let (allowed, policy) = match call.run(request).await? {
+        Checked::Unrestricted(scope) => {
+            (true, json!(format!("there is no active policy in scope {scope}: everything is allowed")))
+        }
+        Checked::Policies(policies) => (!policies.is_empty(), json!(by_name(&policies))),
+    };
+    Ok(reply::value(Permission { allowed, policy }))
+}
+
+/// What became of a policy, in a sentence.
+fn reason(verdict: &Applicability) -> String {
+    match verdict {
+        Applicability::Counts => "counts".to_owned(),
+        Applicability::Hidden(column) => format!("hidden: another policy is closer in its {}", column.name()),
+        Applicability::Differs(column) => format!("the {} does not match", column.name()),
+        Applicability::Never(problem) => format!("the time does not match, and {problem}"),
+        Applicability::Inactive => "not active".to_owned(),
+        Applicability::Broken(problem) => format!("the request fails: {problem}"),
+    }
+}
+
+pub(crate) const EXPLAIN_POLICY: Doc =
+    Doc::new("Tells for each policy why it counts, or why not.", &[value::<Vec<Explained<'_>>>()]).takes(&[
+        &[
+            required("scope", ParamType::Text, "scope"),
+            required("action", ParamType::Text, "action"),
+            optional("user", ParamType::Text, "login name"),
+            optional("realm", ParamType::Text, "realm of the user"),
+            optional("client", ParamType::Text, "address of the client"),
+            optional(
+                "draft",
+                ParamType::Text,
+                "policies as `getPolicy` exports them, which are explained as if they were stored, and are not; needs the right \
+                 to write",
+            ),
+        ],
+    ]);
+
+/// Says which policy counts, and why. LinOTP has no such call.
+pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
+    lowercased(&mut call);
+    let params = &call.params;
+    let request = ExplainPolicy {
+        scope: params.owned("scope"),
+        action: params.owned("action"),
+        user: params.owned("user"),
+        realm: params.owned("realm"),
+        client: sent(params, "client"),
+        draft: params.owned("draft"),
+    };
+    let explained = call.run(request).await?;
+    let rows: Vec<Explained<'_>> = explained
+        .iter()
+        .map(|found| Explained {
+            policy: PolicyResponse::from(found.policy.as_ref()),
+            counts: found.verdict == Applicability::Counts,
+            reason: reason(&found.verdict),
+        })
+        .collect();
+    Ok(reply::value(rows))
+}
+
+/// An action's definition: type, description, values.
+fn definition(definition: &Definition) -> Value {
+    let value = |text: &str| match text.parse::<i64>() {
+        Ok(number) => json!(number),
+        Err(_) => json!(text),
+    };
+    let mut shown = json!({ "type": definition.kind.name(), "desc": definition.description() });
+    let (name, values) = match (definition.values, definition.kind) {
+        (Values::Any, ValueKind::IntOrDuration) => ("value", json!(["int", "duration"])),
+        (Values::Any, _) => return shown,
+        (Values::OneOf(list), _) => ("value", list.iter().map(|text| value(text)).collect()),
+        (Values::Within(least, most), _) => ("value", (least..=most).map(Value::from).collect()),
+        (Values::Parts(list), _) => ("range", list.iter().map(|text| value(text)).collect()),
+    };
+    if let Some(object) = shown.as_object_mut() {
+        object.insert(name.to_owned(), values);
+    }
+    shown
+}
+
+pub(crate) const GET_POLICY_DEF: Doc = Doc::new(
+    "Lists the actions there are.",
+    &[value::<Members<Anything>>()],
+)
+.takes(&[&[optional("scope", ParamType::Text, "only of this scope")]]);
+
+pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
+    lowercased(&mut call);
+    let scope = call.params.owned("scope");
+    let single = scope.is_some();
+    let scopes = call.run(GetPolicyDef { scope }).await?;
+    let actions = |list: &[&'static Definition]| {
+        Members(list.iter().map(|found| (found.name.to_owned(), definition(found))).collect())
+    };
+    let mut shown: Vec<(String, Members<Value>)> =
+        scopes.iter().map(|(scope, list)| (scope.name().to_owned(), actions(list))).collect();
+    match (single, shown.pop()) {
+        (true, Some((_, actions))) => Ok(reply::value(actions)),
+        (_, last) => {
+            shown.extend(last);
+            Ok(reply::value(Members(shown)))
+        }
+    }
+}
+
+/// What an import would do to the policies of a file: their names.
+#[derive(Serialize, JsonSchema)]
+struct WouldImport {
+    created: Vec<String>,
+    changed: Vec<String>,
+    unchanged: Vec<String>,
+}
+
+pub(crate) const IMPORT_POLICY: Doc = Doc::new(
+    "Imports a file of policies.",
+    &[Content::Other("text/xml"), value::<bool>(), value::<WouldImport>()],
+)
+.takes(&[&[
+    optional("file", ParamType::File, "the file, as `getPolicy` exports it"),
+    optional(
+        "preview",
+        ParamType::Text,
+        "instead of `file`: the text of a file that is not imported; the reply says what would change",
+    ),
+    optional("encoding", ParamType::Text, "of a text that is not in Unicode, such as `windows-1252`"),
+]]);
+
+/// The reply is XML, unless the text was sent as a plain field or is missing. A preview uses a parameter of its own, so that
+/// servers that do not know it import nothing.
+pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
+    if let Some(text) = sent(&call.params, "preview") {
+        let ImportedPolicies { created, changed, unchanged, .. } =
+            call.run(ImportPolicy { file: Some(text), dry_run: true }).await?;
+        let names = |all: Vec<PolicyName>| all.iter().map(ToString::to_string).collect();
+        let (created, changed, unchanged) = (names(created), names(changed), names(unchanged));
+        return Ok(reply::value(WouldImport { created, changed, unchanged }));
+    }
+    let upload = call.params.file("file");
+    let is_upload = upload.is_some();
+    let encoding = call.params.text("encoding").unwrap_or_default();
+    let file = match upload {
+        Some(bytes) => {
+            Some(decoded(bytes.to_vec(), encoding).map_err(|problem| invalid("file", &problem.to_string()))?)
+        }
+        None => sent(&call.params, "file"),
+    };
+    match call.run(ImportPolicy { file, dry_run: false }).await {
+        Ok(imported) if is_upload => Ok(xml_success(&imported.count().to_string(), &[])),
+        Ok(_) => Ok(reply::value(true)),
+        Err(Failure::Refused { refusal, .. })
+            if is_upload && !matches!(refusal, Refusal::MissingParameter(_)) =>
+        {
+            Ok(xml_failure(error::code(&refusal), &error::message(&refusal)))
+        }
+        Err(other) => Err(other),
+    }
+}

@@ -1,0 +1,140 @@
+//! Providers of messages: `setProvider`, `getProvider`, `delProvider`, `setDefaultProvider`, `testProvider`.
+//!
+//! For administrators with the right to read or write the configuration.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_core::decide::system::provider::{
+    Changed, DelProvider, GetProvider, Named, ProviderView, SetDefaultProvider, SetProvider, TestProvider,
+};
+
+/// A provider as clients know it.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "PascalCase")]
+struct ProviderResponse {
+    class: String,
+    timeout: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    config: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    default: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    managed: bool,
+}
+
+impl From<ProviderView> for ProviderResponse {
+    fn from(view: ProviderView) -> Self {
+        let managed = view.config.is_none();
+        Self {
+            class: view.class,
+            timeout: view.timeout,
+            config: view.config,
+            default: view.is_default,
+            managed,
+        }
+    }
+}
+
+/// Why something was not done.
+#[derive(Serialize, JsonSchema)]
+struct Message {
+    message: String,
+}
+
+const TYPE: Param = required("type", ParamType::OneOf(&["sms", "email", "push", "voice"]), "what it sends");
+const NAME: Param = required("name", ParamType::Text, "its name: letters, digits, `_` and `-`");
+const MANAGED: Param = optional("managed", ParamType::Secret, "the password that protects its definition");
+
+fn named(call: &mut Call) -> Named {
+    let managed = call.params.take_secret("managed").filter(|password| !password.expose().is_empty());
+    Named { channel: call.params.owned("type"), name: call.params.owned("name"), managed }
+}
+
+fn changed(outcome: Changed) -> Reply {
+    match outcome {
+        Changed::Yes => reply::value(true),
+        Changed::No(message) => {
+            reply::success(false, 1, Some(Message { message })).ending(ReplyOutcome::Rejected)
+        }
+    }
+}
+
+pub(crate) const SET_PROVIDER: Doc = Doc::new("Defines a provider of messages.", &[value::<bool>()])
+    .notes("The first provider of a type becomes the default one. Stars in `config` stand for the passwords there are.")
+    .takes(&[&[
+        TYPE,
+        NAME,
+        required("class", ParamType::Text, "what it speaks, `HttpSMSProvider` for example"),
+        required("timeout", ParamType::Text, "seconds, or seconds to connect and to reply as `3,30`"),
+        optional("config", ParamType::Secret, "its settings, a JSON object"),
+        optional("default", ParamType::Flag, "whether it becomes the default provider of its type"),
+        MANAGED,
+    ]]);
+
+pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
+    let named = named(&mut call);
+    let config = call.params.take_secret("config");
+    let params = &call.params;
+    let request = SetProvider {
+        named,
+        class: params.owned("class"),
+        timeout: params.owned("timeout"),
+        config,
+        default: params.text("default").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+    };
+    call.run(request).await?;
+    Ok(reply::value(true))
+}
+
+pub(crate) const GET_PROVIDER: Doc = Doc::new(
+    "Shows the providers of a type, with stars for passwords.",
+    &[value::<Members<ProviderResponse>>()],
+)
+.takes(&[&[TYPE, optional("name", ParamType::Text, "only this one"), MANAGED]]);
+
+pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
+    let named = named(&mut call);
+    let found = call.run(GetProvider(named)).await?;
+    let shown: Vec<(String, ProviderResponse)> =
+        found.into_iter().map(|(name, view)| (name, view.into())).collect();
+    Ok(reply::value(Members(shown)))
+}
+
+pub(crate) const DEL_PROVIDER: Doc =
+    Doc::new("Removes a provider that no policy names.", &[value_with::<bool, Message>()])
+        .takes(&[&[TYPE, NAME, MANAGED]]);
+
+pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
+    let named = named(&mut call);
+    Ok(changed(call.run(DelProvider(named)).await?))
+}
+
+pub(crate) const SET_DEFAULT_PROVIDER: Doc = Doc::new(
+    "Chooses the provider that is used where no policy names one.",
+    &[value_with::<bool, Message>()],
+)
+.takes(&[&[TYPE, NAME, MANAGED]]);
+
+pub(crate) async fn set_default_provider(mut call: Call) -> Result<Reply, Failure> {
+    let named = named(&mut call);
+    Ok(changed(call.run(SetDefaultProvider(named)).await?))
+}
+
+pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with::<bool, Message>()])
+    .notes(
+        "Without `to` it is asked whether it is there and takes the login; with it a message is sent, which needs the right to \
+         write the configuration.",
+    )
+    .takes(&[&[TYPE, NAME, optional("to", ParamType::Text, "a number or an address that gets a test message")]]);
+
+pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let named = Named { channel: params.owned("type"), name: params.owned("name"), managed: None };
+    let request = TestProvider { named, to: params.owned("to") };
+    let tested = call.run(request).await?;
+    Ok(changed(tested.problem.map_or(Changed::Yes, Changed::No)))
+}

@@ -1,0 +1,189 @@
+//! Resolvers: `setResolver`, `getResolvers`, `getResolver`, `delResolver`.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, Param, ParamType, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply};
+use tessera_core::decide::users::resolver::{
+    DelResolver, GetResolver, GetResolvers, ResolverView, SetResolver,
+};
+
+use super::config::everything;
+
+/// Parameters of `setResolver` that are not the resolver's own.
+const COMMON: [&str; 4] = ["name", "type", "previous_name", "readonly"];
+
+/// A resolver in the list.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct ResolverSummary {
+    resolvername: String,
+    entry: String,
+    #[serde(rename = "type")]
+    kind: &'static str,
+    spec: String,
+    admin: bool,
+    immutable: bool,
+    /// Only on managed resolvers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    readonly: Option<bool>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ResolverResponse {
+    #[serde(rename = "type")]
+    kind: &'static str,
+    data: BTreeMap<String, String>,
+    resolver: String,
+    spec: String,
+    admin: bool,
+    immutable: bool,
+    /// Only on managed resolvers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    readonly: Option<bool>,
+}
+
+/// The reply for an unknown name.
+#[derive(Serialize, JsonSchema)]
+struct Unknown {
+    #[serde(rename = "type")]
+    kind: Option<&'static str>,
+    data: BTreeMap<String, String>,
+    resolver: String,
+}
+
+const RESOLVER: Param = required("resolver", ParamType::Text, "its name");
+
+pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, changes or renames a resolver.", &[value::<bool>()])
+    .takes(&[&[
+        required("name", ParamType::Text, "its name"),
+        required(
+            "type",
+            ParamType::OneOf(&["passwdresolver", "ldapresolver", "sqlresolver"]),
+            "kind of user store",
+        ),
+        optional("previous_name", ParamType::Text, "its name so far, when it is changed or renamed"),
+        optional("readonly", ParamType::Flag, "whether its users are managed here"),
+    ]])
+    .others("the resolver's own parameter of this name, `fileName` or `LDAPURI` for example");
+
+pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let text = |name: &str| params.text(name).map(str::to_owned);
+    let mut parameters = everything(params);
+    parameters.retain(|name, _| !COMMON.contains(&name.as_str()));
+    let request = SetResolver {
+        name: text("name"),
+        kind: text("type"),
+        previous_name: params.owned("previous_name"),
+        readonly: text("readonly"),
+        parameters,
+    };
+    call.run(request).await?;
+    Ok(reply::value(true))
+}
+
+pub(crate) const GET_RESOLVERS: Doc = Doc::new("Lists resolvers.", &[value::<Members<ResolverSummary>>()]);
+
+pub(crate) async fn get_resolvers(call: Call) -> Result<Reply, Failure> {
+    Ok(listing(call.run(GetResolvers).await?))
+}
+
+impl From<ResolverView> for ResolverSummary {
+    fn from(view: ResolverView) -> Self {
+        Self {
+            resolvername: view.name,
+            entry: view.entry,
+            kind: view.kind,
+            spec: view.spec.to_string(),
+            admin: view.admin,
+            immutable: view.immutable,
+            readonly: view.readonly.then_some(true),
+        }
+    }
+}
+
+fn listing(resolvers: Vec<ResolverView>) -> Reply {
+    let members = resolvers.into_iter().map(|view| (view.name.clone(), view.into()));
+    reply::value(Members::<ResolverSummary>(members.collect()))
+}
+
+pub(crate) const GET_RESOLVER: Doc =
+    Doc::new("Shows a resolver.", &[value::<ResolverResponse>(), value::<Unknown>()]).takes(&[&[RESOLVER]]);
+
+pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    let name = call.params.text("resolver").map(str::to_owned);
+    let found = call.run(GetResolver { resolver: name.clone() }).await?;
+    Ok(match found {
+        Some(view) => shown(view),
+        None => {
+            let resolver = name.unwrap_or_default();
+            reply::value(Unknown { kind: None, data: BTreeMap::new(), resolver })
+        }
+    })
+}
+
+fn shown(view: ResolverView) -> Reply {
+    reply::value(ResolverResponse {
+        kind: view.kind,
+        data: view.data,
+        resolver: view.name,
+        spec: view.spec.to_string(),
+        admin: view.admin,
+        immutable: view.immutable,
+        readonly: view.readonly.then_some(true),
+    })
+}
+
+pub(crate) const DEL_RESOLVER: Doc =
+    Doc::new("Removes a resolver.", &[value::<bool>()]).takes(&[&[RESOLVER]]);
+
+pub(crate) async fn del_resolver(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    Ok(reply::value(call.run(DelResolver { resolver: call.params.owned("resolver") }).await?))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use tessera_core::user::ResolverSpec;
+
+    use super::*;
+
+    fn view(readonly: bool) -> ResolverView {
+        ResolverView {
+            name: "pwres".to_owned(),
+            kind: "passwdresolver",
+            spec: ResolverSpec::from("useridresolver.PasswdIdResolver.IdResolver.pwres"),
+            entry: "linotp.passwdresolver.fileName.pwres".to_owned(),
+            data: BTreeMap::from([("fileName".to_owned(), "/etc/passwd".to_owned())]),
+            admin: false,
+            immutable: false,
+            readonly,
+        }
+    }
+
+    fn value_of(reply: &Reply) -> Value {
+        serde_json::from_slice::<Value>(&reply.body).unwrap()["result"]["value"].clone()
+    }
+
+    #[test]
+    fn resolvers_are_shown_as_linotp_does() {
+        let spec = "useridresolver.PasswdIdResolver.IdResolver.pwres";
+        assert_eq!(
+            value_of(&listing(vec![view(false)])),
+            json!({"pwres": {"resolvername": "pwres", "entry": "linotp.passwdresolver.fileName.pwres",
+                "type": "passwdresolver", "spec": spec, "admin": false, "immutable": false}})
+        );
+        assert_eq!(value_of(&listing(vec![view(true)]))["pwres"]["readonly"], true);
+        assert_eq!(
+            value_of(&shown(view(false))),
+            json!({"type": "passwdresolver", "data": {"fileName": "/etc/passwd"}, "resolver": "pwres",
+                "spec": spec, "admin": false, "immutable": false})
+        );
+    }
+}

@@ -1,0 +1,41 @@
+//! `/system/setupSecurityModule`: whether the keys of the node are there.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, NO_DETAIL, Reply};
+use tessera_core::decide::cluster::security_module::{MODULE, SetupSecurityModule};
+
+#[derive(Serialize, JsonSchema)]
+struct SecurityModule {
+    #[serde(rename = "setupSecurityModule")]
+    state: ModuleState,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct ModuleState {
+    active_security_module: &'static str,
+    connected: bool,
+    /// Only if a module was to be unlocked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    result: Option<bool>,
+}
+
+pub(crate) const SETUP_SECURITY_MODULE: Doc = Doc::new(
+    "Tells whether secrets can be opened.",
+    &[value::<SecurityModule>()],
+)
+.takes(&[&[optional("hsm_id", ParamType::OneOf(&[MODULE]), "the module to unlock")]]);
+
+pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    let module = call.params.owned("hsm_id");
+    let unlocks = module.is_some();
+    let connected = call.run(SetupSecurityModule { module }).await?;
+    let state =
+        ModuleState { active_security_module: MODULE, connected, result: unlocks.then_some(connected) };
+    Ok(reply::success(SecurityModule { state }, 1, NO_DETAIL))
+}

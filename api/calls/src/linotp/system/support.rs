@@ -1,0 +1,53 @@
+//! The subscription and the security module: `getSupportInfo`, `isSupportValid`, `setSupport`, `setupSecurityModule`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, ParamType, optional, required, value, value_with};
+use tessera_api_http::error::{self, Failure};
+use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
+use tessera_api_ops::subscription::licence_of;
+use tessera_core::decide::system::support::{GetSupportInfo, IsSupportValid, SetSupport};
+
+pub(crate) const GET_SUPPORT_INFO: Doc =
+    Doc::new("Shows what the subscription file says.", &[value::<Members<String>>()]);
+
+pub(crate) async fn get_support_info(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(Members(call.run(GetSupportInfo).await?)))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Reason {
+    reason: String,
+}
+
+pub(crate) const IS_SUPPORT_VALID: Doc =
+    Doc::new("Tells whether the subscription is valid.", &[value_with::<bool, Reason>()])
+        .notes("Without a subscription file it is.");
+
+pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {
+    Ok(match call.run(IsSupportValid).await? {
+        None => reply::value(true),
+        Some(reason) => reply::success(false, 1, Some(Reason { reason })),
+    })
+}
+
+pub(crate) const SET_SUPPORT: Doc =
+    Doc::new("Installs a subscription file.", &[value::<bool>(), Content::Other("text/xml")]).takes(&[&[
+        required("license", ParamType::Text, "the file, as text or as an upload"),
+        optional("format", ParamType::OneOf(&["xml"]), "form of the reply"),
+    ]]);
+
+/// Forms that show the reply in a frame send `format=xml`.
+pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {
+    let licence = licence_of(&call.params)?;
+    let as_xml = call.params.text("format").is_some_and(|format| format.eq_ignore_ascii_case("xml"));
+    match call.run(SetSupport { licence }).await {
+        Ok(()) if as_xml => Ok(xml_success("True", &[])),
+        Ok(()) => Ok(reply::value(true)),
+        Err(Failure::Refused { refusal, .. }) if as_xml => {
+            Ok(xml_failure(error::code(&refusal), &error::message(&refusal)))
+        }
+        Err(other) => Err(other),
+    }
+}

@@ -1,0 +1,73 @@
+//! The rows of token lists. Those of a long list are built while the reply is written, so it needs no more memory than a short
+//! one.
+
+use std::io;
+use std::sync::Arc;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::batches;
+use tessera_api_http::reply::{BatchSender, Each};
+use tessera_core::decide::tokens::show::{Listing, LongPage, NextRows, Rows, Show, TokenPage, TokenRow};
+use tessera_node::Pinned;
+use tessera_node::telemetry::request_span;
+use tracing::Instrument as _;
+
+/// The rows of a page, in order. Those of a long page can only be taken on a thread for blocking work.
+pub(crate) struct TokenRows {
+    pub(crate) is_long: bool,
+    rows: Box<dyn Iterator<Item = io::Result<TokenRow>> + Send>,
+}
+
+impl TokenRows {
+    /// The rows in another form.
+    pub(crate) fn each<T: 'static>(self, form: impl Fn(TokenRow) -> T + Send + 'static) -> Each<T> {
+        Each::new(self.map(move |row| row.map(&form)))
+    }
+}
+
+impl Iterator for TokenRows {
+    type Item = io::Result<TokenRow>;
+
+    fn next(&mut self) -> Option<io::Result<TokenRow>> {
+        self.rows.next()
+    }
+}
+
+impl From<Vec<TokenRow>> for TokenRows {
+    fn from(rows: Vec<TokenRow>) -> Self {
+        Self { is_long: false, rows: Box::new(rows.into_iter().map(Ok)) }
+    }
+}
+
+/// Lists tokens.
+pub(crate) async fn list_tokens(call: &Call, show: Show) -> Result<TokenPage<TokenRows>, Failure> {
+    let (page, pinned) = call.run_list(Listing(show)).await?;
+    Ok(page.map(|rows| match rows {
+        Rows::All(rows) => rows.into(),
+        Rows::Later(page) => {
+            let (sender, rows) = batches();
+            tokio::spawn(make(page, pinned.without_users(), sender).instrument(request_span()));
+            TokenRows { is_long: true, rows: Box::new(rows) }
+        }
+    }))
+}
+
+/// Builds the rows as they are taken. The list's turn ends with this.
+async fn make(page: Arc<LongPage>, pinned: Pinned, batches: BatchSender<TokenRow>) {
+    let mut from = 0;
+    while from < page.len() {
+        let rows = match pinned.reply(&NextRows { page: Arc::clone(&page), from }).await {
+            Ok(Ok((until, rows))) => {
+                from = until;
+                rows
+            }
+            Ok(Err(refusal)) => return tracing::warn!(%refusal, "the rows of a list could not be made"),
+            Err(error) => return tracing::warn!(%error, "the rows of a list could not be made"),
+        };
+        if !batches.send(rows).await {
+            return;
+        }
+    }
+    batches.finish().await;
+}

@@ -1,0 +1,151 @@
+//! `POST /tools/import_users`: users from a file into a managed resolver.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::settings::BODY_BYTES_MAX;
+use tessera_core::decide::users::resolver::ImportUsers;
+use tessera_core::decision::Refusal;
+use tessera_core::managed::{Differences, FileForm, ManagedUser, parse, stored_form};
+use tessera_core::text_file::decoded;
+use tessera_core::user::ResolverName;
+use tessera_node::{apart, check_passwords, has_password};
+
+/// Users by id. `updated` are those that stay as they are.
+#[derive(Serialize, JsonSchema)]
+struct ImportResponse {
+    created: BTreeMap<String, String>,
+    updated: BTreeMap<String, String>,
+    modified: BTreeMap<String, String>,
+    deleted: BTreeMap<String, String>,
+    /// The first users of the file as understood, if nothing is to be changed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    first: Vec<BTreeMap<String, String>>,
+}
+
+/// How many users to show to people who look before they import.
+const SHOWN: usize = 5;
+
+pub(crate) const IMPORT_USERS: Doc =
+    Doc::new("Makes the users of a managed resolver those of a file.", &[value::<ImportResponse>()]).takes(
+        &[&[
+            required("file", ParamType::File, "the users"),
+            required("resolver", ParamType::Text, "the resolver, which is made if it does not exist"),
+            optional("format", ParamType::OneOf(&["csv", "passwd", "password"]), "`csv` unless it is given"),
+            optional("dryrun", ParamType::Flag, "only says what would change"),
+            optional("encoding", ParamType::Text, "of a text that is not in Unicode, such as `windows-1252`"),
+            optional("passwords_in_plaintext", ParamType::Flag, "the passwords are no hashes yet"),
+            optional("skip_header", ParamType::Flag, "csv: the first line names the columns"),
+            optional("delimiter", ParamType::Text, "csv: between the columns; found out unless it is given"),
+            optional(
+                "quotechar",
+                ParamType::Text,
+                "csv: around a text with delimiters, a double quote unless it is given",
+            ),
+            optional(
+                "column_mapping",
+                ParamType::Text,
+                "csv: a JSON object of fields and their columns, counted from 0",
+            ),
+        ]],
+    );
+
+pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
+    let content = match call.params.take_file("file") {
+        Some((_, content)) => content,
+        None => match call.params.take_secret("file") {
+            Some(text) => text.expose().as_bytes().to_vec(),
+            None => return Err(Refusal::MissingParameter("file").into()),
+        },
+    };
+    let resolver = call.params.filled("resolver").ok_or(Refusal::MissingParameter("resolver"))?;
+    let resolver = ResolverName::from(resolver);
+    // Users take many times the memory of their file, so long ones are read in turns with files of tokens.
+    let turn = if content.len() > BODY_BYTES_MAX {
+        let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
+        Some(permit)
+    } else {
+        None
+    };
+    let is_plain = call.params.is_set("passwords_in_plaintext");
+    let mut users = apart(|| read(&call.params, content, is_plain))?;
+    drop(turn);
+    let dry_run = call.params.is_set("dryrun");
+    if is_plain {
+        let hashing = call.shared.node.hash_passwords(&resolver, users, dry_run).await;
+        users = hashing.map_err(|problem| Refusal::Other(problem.to_string()))?;
+    }
+    let first = users.iter().take(if dry_run { SHOWN } else { 0 }).map(shown).collect();
+    let differences = call.run(ImportUsers { resolver, users: users.into(), dry_run }).await?;
+    let Differences { created, updated, modified, deleted } = differences;
+    Ok(reply::value(ImportResponse { created, updated, modified, deleted, first }))
+}
+
+/// The users of a file, if there is room for them.
+fn read(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<Vec<ManagedUser>, Refusal> {
+    let refused = |problem: &dyn Display| Refusal::Other(problem.to_string());
+    let form = form(params)?;
+    let text =
+        decoded(content, params.text("encoding").unwrap_or_default()).map_err(|problem| refused(&problem))?;
+    let users = parse(&text, &form).map_err(|problem| refused(&problem))?;
+    if is_plain || matches!(form, FileForm::Csv { .. }) {
+        check_passwords(&users, is_plain).map_err(|problem| refused(&problem))?;
+    } else {
+        stored_form(&users).map_err(|problem| refused(&problem))?;
+    }
+    Ok(users)
+}
+
+/// A user without the password; only whether there is one.
+fn shown(user: &ManagedUser) -> BTreeMap<String, String> {
+    let mut attributes = user.attributes();
+    attributes.insert("has_password".to_owned(), has_password(user).to_string());
+    attributes
+}
+
+fn form(params: &Params) -> Result<FileForm, Refusal> {
+    match params.filled("format").unwrap_or("csv") {
+        "passwd" | "password" => return Ok(FileForm::Passwd),
+        "csv" => {}
+        _ => return Err(invalid("format", "one of csv, passwd is needed")),
+    }
+    let mut form = FileForm::default();
+    if let FileForm::Csv { delimiter, quote, skip_header, columns } = &mut form {
+        *delimiter = character(params, "delimiter")?;
+        *quote = character(params, "quotechar")?.unwrap_or(*quote);
+        *skip_header = params.is_set("skip_header");
+        if let Some(mapping) = params.filled("column_mapping") {
+            *columns = Some(mapped(mapping)?);
+        }
+    }
+    Ok(form)
+}
+
+fn character(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
+    let Some(text) = params.text(name).filter(|text| !text.is_empty()) else { return Ok(None) };
+    let mut characters = text.chars();
+    match (characters.next(), characters.next()) {
+        (Some(character), None) => Ok(Some(character)),
+        _ => Err(invalid(name, "one character is needed")),
+    }
+}
+
+/// The columns are numbers, or texts with numbers, as LinOTP's web interface sends them.
+fn mapped(text: &str) -> Result<BTreeMap<String, usize>, Refusal> {
+    let wrong =
+        || invalid("column_mapping", "a JSON object such as {\"username\": 0, \"userid\": 1} is needed");
+    let mapping: BTreeMap<String, Value> = serde_json::from_str(text).map_err(|_| wrong())?;
+    let column = |value: &Value| match value.as_str() {
+        Some(text) => text.trim().parse().ok(),
+        None => value.as_u64().and_then(|column| usize::try_from(column).ok()),
+    };
+    mapping.into_iter().map(|(field, value)| Ok((field, column(&value).ok_or_else(wrong)?))).collect()
+}

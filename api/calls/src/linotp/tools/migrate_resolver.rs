@@ -1,0 +1,35 @@
+//! `POST /tools/migrate_resolver`: tokens follow their users to another resolver.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::users::resolver::{MigrateResolver, Migrated};
+
+use crate::linotp::system::resolver::ResolverSummary;
+
+#[derive(Serialize, JsonSchema)]
+struct MigrationResponse {
+    src: ResolverSummary,
+    target: ResolverSummary,
+    value: bool,
+    message: String,
+}
+
+pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
+    "Gives the tokens of one resolver to the users of the same logins in another.",
+    &[value::<MigrationResponse>()],
+)
+.takes(&[&[
+    required("from", ParamType::Text, "the resolver whose users have the tokens"),
+    required("to", ParamType::Text, "the resolver whose users get them"),
+]]);
+
+pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {
+    let request = MigrateResolver { from: call.params.owned("from"), to: call.params.owned("to") };
+    let Migrated { from, to, tokens, of } = call.run(request).await?;
+    let message = format!("{tokens} tokens of {of} migrated");
+    Ok(reply::value(MigrationResponse { src: from.into(), target: to.into(), value: true, message }))
+}

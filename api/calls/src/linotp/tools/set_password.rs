@@ -1,0 +1,28 @@
+//! `POST /tools/setPassword`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, required, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::admins::own_password::ChangeOwnPassword;
+
+#[derive(Serialize, JsonSchema)]
+struct Text {
+    detail: &'static str,
+}
+
+pub(crate) const SET_PASSWORD: Doc =
+    Doc::new("Changes your own password, if you are a local administrator.", &[value_with::<bool, Text>()])
+        .notes("Your sessions end with it.")
+        .takes(&[&[
+            required("old_password", ParamType::Secret, "the password so far"),
+            required("new_password", ParamType::Secret, "at least 8 characters"),
+        ]]);
+
+pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
+    let (old, new) = (call.params.take_secret("old_password"), call.params.take_secret("new_password"));
+    call.run(ChangeOwnPassword { old, new }).await?;
+    Ok(reply::success(true, 1, Some(Text { detail: "password changed" })))
+}

@@ -1,0 +1,101 @@
+//! `ANY /ttype/push`: everything that the privacyIDEA Authenticator calls. One address serves all; what is sent says what is meant.
+
+use std::collections::BTreeMap;
+
+use http::StatusCode;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Content, Doc, Param, ParamType, optional, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, ReplyOutcome};
+use tessera_core::decide::login::phone::{DecideFreely, EnrolPhone, NewAddress, Poll};
+use tessera_core::decision::Refusal;
+
+const SENT: &[Param] = &[
+    optional("serial", ParamType::Text, "the token"),
+    optional("timestamp", ParamType::Text, "when the phone asks, in UTC"),
+    optional("signature", ParamType::Text, "the phone's signature"),
+    optional("enrollment_credential", ParamType::Secret, "pairing: the secret in the QR code"),
+    optional("pubkey", ParamType::Text, "pairing: the phone's key"),
+    optional("fbtoken", ParamType::Text, "pairing: the phone's address at a push service; not used"),
+    optional("capabilities", ParamType::Text, "what the app can do; not used"),
+    optional("nonce", ParamType::Text, "deciding: the request"),
+    optional("presence_answer", ParamType::Text, "deciding: the button that was pressed"),
+    optional("decline", ParamType::Text, "deciding: if present, it is declined"),
+    optional("decline_reason", ParamType::Text, "deciding: why"),
+    optional("new_fb_token", ParamType::Text, "a new address at a push service; not used"),
+];
+
+pub(crate) const PUSH: Doc = Doc::new(
+    "Serves the privacyIDEA Authenticator: pairing, open requests, decisions.",
+    &[value_with::<Anything, Members<Anything>>(), Content::Failure, Content::Other("text/html")],
+)
+.statuses(&[(400, "What was sent is not that of a phone.")])
+.notes(
+    "GET lists the open requests of a phone. Everything is signed by the phone, so no other login is needed.",
+)
+.takes(&[SENT]);
+
+#[derive(Serialize, JsonSchema)]
+struct Paired {
+    public_key: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Code {
+    display_code: String,
+    message: &'static str,
+}
+
+pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
+    let credential = call.params.take_secret("enrollment_credential");
+    let sent = |name: &str| call.params.text(name).unwrap_or_default().to_owned();
+    let refused = |failure: Failure| failure.with_status(StatusCode::BAD_REQUEST);
+    let has = |name: &str| call.params.has(name);
+    if credential.is_none() && has("timestamp") && !has("new_fb_token") {
+        let poll =
+            Poll { serial: sent("serial"), timestamp: sent("timestamp"), signature: sent("signature") };
+        let open: Vec<BTreeMap<&str, String>> = call.run(poll).await.map_err(refused)?;
+        return Ok(reply::value(open));
+    }
+    if let Some(credential) = credential {
+        let request = EnrolPhone { serial: sent("serial"), credential, public_key: sent("pubkey") };
+        let public_key = call.run(request).await.map_err(refused)?;
+        return Ok(reply::success(true, 1, Some(Paired { public_key })));
+    }
+    if has("new_fb_token") {
+        let request = NewAddress {
+            serial: sent("serial"),
+            address: sent("new_fb_token"),
+            timestamp: sent("timestamp"),
+            signature: sent("signature"),
+        };
+        call.run(request).await.map_err(refused)?;
+        return Ok(reply::value(true));
+    }
+    if !has("nonce") {
+        // An iPhone first sends nothing, to be allowed to use the network.
+        return Err(refused(Failure::Refused { refusal: Refusal::MissingParameter("nonce"), id: 0 }));
+    }
+    let decided = call
+        .run(DecideFreely {
+            serial: sent("serial"),
+            nonce: sent("nonce"),
+            signature: sent("signature"),
+            answer: call.params.owned("presence_answer"),
+            declines: has("decline"),
+            reason: call.params.owned("decline_reason"),
+        })
+        .await
+        .map_err(refused)?;
+    let ending = if decided.is_taken { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+    let reply = match decided.code {
+        Some(display_code) => {
+            let message = "Enter the code where you log in";
+            reply::success(decided.is_taken, 1, Some(Code { display_code, message }))
+        }
+        None => reply::success(decided.is_taken, 1, NO_DETAIL),
+    };
+    Ok(reply.ending(ending))
+}

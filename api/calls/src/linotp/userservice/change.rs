@@ -1,0 +1,151 @@
+//! The calls by which users change a token of theirs, or take one. The application compares the replies with `1` or `true`.
+
+use serde_json::{Value, json};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Content, Doc, ONE_SERIAL, ParamType, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::selfservice::stock::{FindInStock, TakeToken};
+use tessera_core::decision::Refusal;
+use tessera_core::user::Serial;
+
+use super::SESSION;
+
+const DONE: &[Content] = &[value::<Members<Anything>>()];
+
+const fn of_token(summary: &'static str) -> Doc {
+    Doc::new(summary, DONE)
+        .notes("The value is `{}` if the token is not the user's.")
+        .takes(&[SESSION, ONE_SERIAL])
+}
+
+async fn run(call: &Call, change: Change, word: &str) -> Result<Reply, Failure> {
+    let name = call.caller.action.trim_start_matches("userservice/");
+    let (is_flag, is_silent) =
+        (matches!(change, Change::Unassign(_) | Change::Resync(..)), !matches!(change, Change::Describe(_)));
+    match call.run_in_session(name, ChangeToken { serial: call.params.owned("serial"), change }).await {
+        Ok(done) => {
+            let told =
+                reply::value(json!({ word: if is_flag { Value::from(done) } else { Value::from(1) } }));
+            Ok(told.ending(if done { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
+        }
+        Err(Failure::Refused { refusal: Refusal::UnknownSerial(_), .. }) if is_silent => {
+            Ok(reply::value(json!({})).ending(ReplyOutcome::Rejected))
+        }
+        Err(other) => Err(other),
+    }
+}
+
+pub(crate) const ENABLE: Doc = of_token("Enables a token of the user.");
+
+pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
+    run(&call, Change::Enable, "enable token").await
+}
+
+pub(crate) const DISABLE: Doc = of_token("Disables a token of the user.");
+
+pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
+    run(&call, Change::Disable, "disable token").await
+}
+
+pub(crate) const DELETE: Doc = of_token("Deletes a token of the user.");
+
+pub(crate) async fn delete(call: Call) -> Result<Reply, Failure> {
+    run(&call, Change::Delete, "delete token").await
+}
+
+pub(crate) const RESET: Doc = of_token("Sets the fail counter of a token of the user to 0.");
+
+pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
+    run(&call, Change::Reset, "reset Failcounter").await
+}
+
+pub(crate) const UNASSIGN: Doc = of_token("Gives a token back.").takes(&[
+    SESSION,
+    ONE_SERIAL,
+    &[optional("pin", ParamType::Secret, "its PIN from then on; none if not given")],
+]);
+
+pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
+    let change = Change::Unassign(call.params.take_secret("pin"));
+    run(&call, change, "unassign token").await
+}
+
+pub(crate) const SET_PIN: Doc = of_token("Sets the PIN of a token of the user.").takes(&[
+    SESSION,
+    ONE_SERIAL,
+    &[required("userpin", ParamType::Secret, "the PIN")],
+]);
+
+pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
+    let change = Change::Pin(call.params.take_secret("userpin"));
+    run(&call, change, "set userpin").await
+}
+
+pub(crate) const SET_MPIN: Doc = of_token("Sets the PIN that the user types into an mOTP app.").takes(&[
+    SESSION,
+    ONE_SERIAL,
+    &[required("pin", ParamType::Secret, "the PIN")],
+]);
+
+pub(crate) async fn set_mpin(mut call: Call) -> Result<Reply, Failure> {
+    let change = Change::DevicePin(call.params.take_secret("pin"));
+    run(&call, change, "set userpin").await
+}
+
+pub(crate) const RESYNC: Doc = of_token("Puts a token of the user in step.").takes(&[
+    SESSION,
+    ONE_SERIAL,
+    &[required("otp1", ParamType::Secret, "an OTP"), required("otp2", ParamType::Secret, "the next one")],
+]);
+
+pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
+    let change = Change::Resync(call.params.take_secret("otp1"), call.params.take_secret("otp2"));
+    run(&call, change, "resync Token").await
+}
+
+pub(crate) const DESCRIBE: Doc = Doc::new("Describes a token of the user.", DONE).takes(&[
+    SESSION,
+    ONE_SERIAL,
+    &[required("description", ParamType::Text, "the description")],
+]);
+
+pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
+    run(&call, Change::Describe(call.params.text("description").map(str::to_owned)), "set description").await
+}
+
+pub(crate) const ASSIGN: Doc = Doc::new("Gives the user a token that has no owner.", DONE).takes(&[
+    SESSION,
+    ONE_SERIAL,
+    &[
+        optional("description", ParamType::Text, "its description"),
+        optional("pin", ParamType::Secret, "its PIN"),
+    ],
+]);
+
+pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
+    let params = &mut call.params;
+    let errand = TakeToken {
+        serial: params.owned("serial"),
+        description: params.owned("description"),
+        pin: params.take_secret("pin"),
+    };
+    call.run_in_session("assign", errand).await?;
+    Ok(reply::value(json!({ "assign token": true })))
+}
+
+pub(crate) const FIND: Doc = Doc::new("Finds the token without an owner that shows an OTP.", DONE).takes(&[
+    SESSION,
+    &[
+        required("otp", ParamType::Secret, "the OTP; it stays valid"),
+        optional("type", ParamType::Text, "only tokens of this type"),
+    ],
+]);
+
+pub(crate) async fn find(mut call: Call) -> Result<Reply, Failure> {
+    let errand = FindInStock { otp: call.params.take_secret("otp"), token_type: call.params.owned("type") };
+    let found = call.run_in_session("getSerialByOtp", errand).await?;
+    let ending = if found.is_some() { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+    Ok(reply::value(json!({ "serial": found.as_ref().map_or("", Serial::as_str) })).ending(ending))
+}

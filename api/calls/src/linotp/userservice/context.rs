@@ -1,0 +1,124 @@
+//! `/userservice/pre_context`, `context`, `userinfo` and `usertokenlist`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value, json};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Content, Doc, ParamType, optional, value, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, PRODUCT, Reply};
+use tessera_core::decide::directory::user::KnownUser;
+use tessera_core::decide::selfservice::account::{Account, ListTokens, ShowAccount};
+use tessera_core::decide::selfservice::entrance::{Entrance, ShowEntrance};
+use tessera_core::decision::Refusal;
+use tessera_core::record::Stage;
+use tessera_core::user::RealmName;
+
+use super::{SESSION, response};
+use crate::linotp::manage::context;
+
+pub(crate) const PRE_CONTEXT: Doc = Doc::new(
+    "Tells what the sign-in of the self-service has to show.",
+    &[value_with::<bool, Anything>(), Content::Failure],
+);
+
+pub(crate) async fn pre_context(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::success(true, 1, Some(public(&call.run(ShowEntrance).await?, Map::new()))))
+}
+
+fn members<const N: usize>(named: [(&str, Value); N]) -> Map<String, Value> {
+    named.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+/// What everybody is told, with these further settings.
+fn public(entrance: &Entrance, more: Map<String, Value>) -> Map<String, Value> {
+    let default = entrance.default_realm.as_ref();
+    let realm = |name: &RealmName| {
+        (name.to_string(), json!({ "realmname": name.as_str(), "default": Some(name) == default }))
+    };
+    let realms: Map<String, Value> =
+        entrance.realms.as_deref().unwrap_or(entrance.default_realm.as_slice()).iter().map(realm).collect();
+    let mut settings = members([
+        ("default_realm", default.map_or("", RealmName::as_str).into()),
+        ("realm_box", entrance.realms.is_some().into()),
+        ("mfa_login", entrance.wants_factor.into()),
+        ("mfa_3_fields", entrance.has_code_field.into()),
+        ("autoassign", entrance.assigns.into()),
+        ("autoenroll", entrance.enrolls.into()),
+        ("footer_text", entrance.footer.as_deref().into()),
+        ("imprint_url", entrance.imprint.as_deref().into()),
+        ("privacy_notice_url", entrance.privacy.as_deref().into()),
+    ]);
+    settings.extend(more);
+    members([
+        ("version", PRODUCT.into()),
+        ("copyright", context::COPYRIGHT.into()),
+        ("realms", realms.into()),
+        ("settings", settings.into()),
+    ])
+}
+
+pub(crate) const CONTEXT: Doc =
+    Doc::new("Tells users who they are and what they may do.", &[value_with::<bool, Anything>()])
+        .takes(&[SESSION]);
+
+pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
+    let account = signed_in(&call, "context").await?;
+    let of_types: Vec<Value> = account
+        .types_max
+        .iter()
+        .map(|(known, most)| json!({ "token_type": known.name(), "max_token": most }))
+        .collect();
+    let mut settings = members([
+        ("last_access", account.dates_logins.into()),
+        ("token_limits", json!({ "all_token": account.tokens_max, "token_types": of_types })),
+    ]);
+    settings.extend(account.values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
+    let mut detail = public(&account.entrance, settings);
+    detail.extend(members([
+        ("user", json!(person(&account.user))),
+        (
+            "tokenArray",
+            account.tokens.iter().filter(|token| token.is_finished()).map(response::token).collect(),
+        ),
+        ("actions", json!(account.listed)),
+    ]));
+    Ok(reply::success(true, 1, Some(detail)))
+}
+
+/// The account of a user who has signed in completely.
+async fn signed_in(call: &Call, name: &str) -> Result<Box<Account>, Failure> {
+    let account = call.run_in_session(name, ShowAccount).await?;
+    if account.stage == Stage::Complete { Ok(account) } else { Err(Refusal::NoSession.into()) }
+}
+
+fn person(user: &KnownUser) -> BTreeMap<&str, &str> {
+    let own = [
+        ("realm", user.realm.as_str()),
+        ("resolver", user.owner.resolver.as_str()),
+        ("userid", user.owner.user_id.as_str()),
+        ("username", user.login.as_str()),
+    ];
+    user.entry.attributes.iter().map(|(name, text)| (name.as_str(), text.as_str())).chain(own).collect()
+}
+
+pub(crate) const USERINFO: Doc =
+    Doc::new("Tells users what their user store knows of them.", &[value::<BTreeMap<String, String>>()])
+        .takes(&[SESSION]);
+
+pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(person(&signed_in(&call, "userinfo").await?.user)))
+}
+
+pub(crate) const TOKENS: Doc =
+    Doc::new("Lists the user's own tokens.", &[value::<Vec<Anything>>()]).takes(&[
+        SESSION,
+        &[optional("active", ParamType::Flag, "only those that are enabled, or only those that are not")],
+    ]);
+
+pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
+    let active = call.params.flag("active")?;
+    let mut tokens = call.run_in_session("usertokenlist", ListTokens).await?;
+    tokens.retain(|token| active.is_none_or(|active| token.row.active == active));
+    Ok(reply::value(tokens.iter().map(response::token).collect::<Vec<_>>()))
+}

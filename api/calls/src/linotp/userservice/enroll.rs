@@ -1,0 +1,91 @@
+//! `/userservice/enroll`, and the further steps of passkeys and OCRA2 apps.
+
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{
+    Anything, Doc, ONE_SERIAL, ParamType, QR, optional, required, value, value_with,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply, image_tag};
+use tessera_api_ops::enroll;
+use tessera_core::decide::selfservice::account::ShowAccount;
+use tessera_core::decide::selfservice::enroll::SetUp;
+use tessera_core::record::TokenType;
+
+use super::SESSION;
+use crate::linotp::admin::init::{self, ReplyForm};
+
+pub(crate) const ENROLL: Doc = Doc::new("Enrols a token for the user.", init::INIT.replies)
+    .takes(&[
+        SESSION,
+        &[
+            required("type", ParamType::Text, "token type"),
+            optional("pin", ParamType::Secret, "needed with the right `setOTPPIN`, refused without"),
+        ],
+        QR,
+    ])
+    .others("as for `/admin/init`; owner, realm, scope and state are ignored");
+
+pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
+    let (wish, form) = (Box::new(enroll::read(&mut call)?), ReplyForm::read(&call.params)?);
+    let is_password = wish.token_type.as_deref().and_then(TokenType::find) == Some(TokenType::Pw);
+    let mut enrolled = call.run_in_session("enroll", SetUp::Enroll(wish)).await?;
+    // The user has just typed it, and no device has to scan it.
+    enrolled.seed_text.take_if(|_| is_password);
+    Ok(form.reply(&enrolled))
+}
+
+pub(crate) const BEGIN: Doc = Doc::new(
+    "Tells anew what a browser needs to make the passkey of a token.",
+    &[value_with::<bool, Anything>()],
+)
+.takes(&[SESSION, ONE_SERIAL]);
+
+pub(crate) async fn begin(call: Call) -> Result<Reply, Failure> {
+    Ok(init::json(
+        &call.run_in_session("fido2_activate_begin", SetUp::Renew(call.params.owned("serial"))).await?,
+    ))
+}
+
+pub(crate) const FINISH: Doc =
+    Doc::new("Takes the passkey that a browser has made.", &[value_with::<bool, Anything>()]).takes(&[
+        SESSION,
+        ONE_SERIAL,
+        &[required("attestationResponse", ParamType::Text, "what the browser has returned, as JSON")],
+    ]);
+
+pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
+    let errand = SetUp::Register {
+        serial: call.params.owned("serial"),
+        made: call.params.owned("attestationResponse"),
+        pin: None,
+    };
+    Ok(init::json(&call.run_in_session("fido2_activate_finish", errand).await?))
+}
+
+pub(crate) const OCRA: Doc =
+    Doc::new("The second step of the roll-out of an OCRA2 token.", &[value::<Anything>()]).takes(&[
+        SESSION,
+        ONE_SERIAL,
+        &[required("activationcode", ParamType::Secret, "what the app shows")],
+    ]);
+
+pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {
+    let errand = SetUp::ActivateOcra {
+        serial: call.params.owned("serial"),
+        code: call.params.take_secret("activationcode"),
+    };
+    let user = call.run_in_session("activateocratoken", ShowAccount).await?.user;
+    let texts = enroll::texts(&call.run_in_session("activateocratoken", errand).await?);
+    let text = |name: &str| texts.iter().find(|(known, _)| known == name).map_or("", |(_, text)| text);
+    Ok(reply::value(json!({
+        "activate": true,
+        "ocratoken": {
+            "url": text("app_import"),
+            "img": image_tag(text("app_import"), Some(init::URL_WIDTH), None),
+            "label": format!("{}@{}", user.login, user.realm),
+            "serial": text("serial"),
+            "transaction": text("transactionid"),
+        },
+    })))
+}

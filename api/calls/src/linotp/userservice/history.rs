@@ -1,0 +1,63 @@
+//! `ANY /userservice/history`: the user's own rows of the audit trail.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, bare, optional};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_api_ops::audit::history::own_rows;
+use tessera_core::audit::search::timestamp;
+use tessera_node::audit::TrailRow;
+
+use super::SESSION;
+use crate::linotp::audit::search;
+
+#[derive(Serialize, JsonSchema)]
+struct Grid {
+    page: u64,
+    total: u64,
+    rows: Vec<Row>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Row {
+    id: u64,
+    /// Date in UTC, action, success, serial, token type, administrator, action detail, info.
+    cell: [String; 8],
+}
+
+pub(crate) const HISTORY: Doc = Doc::new(
+    "Lists the rows of the audit trail that are about the user, at most 500 at a time.",
+    &[bare::<Grid>()],
+)
+.takes(&[
+    SESSION,
+    &[optional("page", ParamType::Text, "page, from 1"), optional("rp", ParamType::Text, "rows per page")],
+])
+.others("as for `/audit/search`");
+
+pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
+    let (query, page) = search::read(&call.params)?;
+    let (rows, total) = own_rows(&call, query).await?;
+    let row = |TrailRow { number, row, .. }: TrailRow| {
+        let date = timestamp(row.at).replace('T', " ").replace("+00:00", "000");
+        let success = if row.success { "1" } else { "0" };
+        let cell = [
+            &*date,
+            &row.action,
+            success,
+            &row.serial,
+            &row.token_type,
+            &row.administrator,
+            &row.action_detail,
+            &row.info,
+        ];
+        Row { id: number, cell: cell.map(str::to_owned) }
+    };
+    Ok(Reply::bare_json(&Grid {
+        page: if total == 0 { 1 } else { page },
+        total,
+        rows: rows.into_iter().map(row).collect(),
+    }))
+}

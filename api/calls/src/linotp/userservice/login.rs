@@ -1,0 +1,149 @@
+//! `/userservice/login`, `auth` and `logout`.
+
+use data_encoding::BASE32;
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{
+    Anything, Content, Doc, ParamType, TRANSACTION, optional, value, value_with,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::Reply;
+use tessera_api_http::user_session::{AUTH_COOKIE, LOGIN_COOKIE};
+use tessera_core::decide::rejected::Rejected;
+use tessera_core::decide::selfservice::account::ShowAccount;
+use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Proven, Watch};
+use tessera_core::decide::selfservice::session::SignOut;
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
+use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decision::Refusal;
+use tessera_core::record::Stage;
+use tessera_core::secret::SecretText;
+
+use super::{SESSION, response};
+
+pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to the self-service, step by step.", &[value_with::<bool, Anything>()])
+    .notes("With `session` it goes on: `serial` poses a challenge, `otp` answers, `transactionid` asks whether a phone has.")
+    .takes(&[
+        SESSION,
+        TRANSACTION,
+        &[
+            optional("username", ParamType::Text, "the login, possibly with its realm"),
+            optional("login", ParamType::Text, "the same"),
+            optional("realm", ParamType::Text, "the user's realm"),
+            optional("password", ParamType::Secret, "the password in the user store"),
+            optional("otp", ParamType::Secret, "the second factor, without PIN"),
+            optional("serial", ParamType::Text, "only this token"),
+            optional("data", ParamType::Text, "ignored: the server words the challenge"),
+            optional("content_type", ParamType::Text, "ignored"),
+        ],
+    ]);
+
+pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
+    let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
+    if call.presented().is_none() {
+        return first_step(call, otp.unwrap_or_default()).await;
+    }
+    let no = response::verdict(false, 0, None);
+    match next_step(&call, otp).await {
+        Err(Failure::Refused { refusal: Refusal::NoSession, .. }) => {
+            Ok(call.with_linotps_cookie(no, LOGIN_COOKIE, None))
+        }
+        Err(Failure::Refused { .. }) => Ok(no),
+        done => done,
+    }
+}
+
+fn typed(call: &Call, password: SecretText, otp: SecretText) -> Typed {
+    let login = call.params.owned("username").or_else(|| call.params.owned("login")).unwrap_or_default();
+    Typed { login, realm: call.params.owned("realm"), password, otp }
+}
+
+async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
+    let password = call.params.take_secret("password").unwrap_or_default();
+    let credentials = Credentials::Password(typed(&call, password, otp));
+    let Some((issued, stage)) =
+        call.sign_in("login", SignIn { door: Door::Userservice, credentials }).await?
+    else {
+        return Ok(response::verdict(false, 0, None));
+    };
+    let mut detail = None;
+    if stage != Stage::Complete {
+        let account = call.run_in_session("login", ShowAccount).await?;
+        let tokens: Vec<_> =
+            account.tokens.iter().filter(|token| token.row.active).map(response::token).collect();
+        detail = Some(
+            json!({ "message": "credential verified - additional authentication parameter required", "tokenList": tokens }),
+        );
+    }
+    Ok(call.with_linotps_cookie(response::verdict(detail.is_none(), 0, detail), LOGIN_COOKIE, Some(&issued)))
+}
+
+async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failure> {
+    let prove =
+        |step| call.run_in_session("login", Prove::new(Aim::SignIn, step, call.params.owned("serial")));
+    let (proven, detail) = match (otp, call.params.transaction()) {
+        (Some(otp), _) => (prove(Move::Answer(otp)).await?, None),
+        (None, Some(id)) => {
+            let watched = call
+                .run_in_session(
+                    "login",
+                    Watch { transaction: Some(id.to_owned()), offline: false, signs_in: true },
+                )
+                .await?;
+            let proven = if watched.is_due { prove(Move::Collect).await? } else { Proven::default() };
+            (proven, watched.challenges.first().map(response::state))
+        }
+        (None, None) => (prove(Move::Ask).await?, None),
+    };
+    let detail = detail.or_else(|| proven.asked.as_ref().map(|asked| response::asked(asked).into()));
+    let reply = response::verdict(proven.accepted, 0, detail);
+    Ok(match &proven.issued {
+        Some(issued) => call.with_linotps_cookie(reply, LOGIN_COOKIE, Some(issued)),
+        None => reply,
+    })
+}
+
+pub(crate) const AUTH: Doc = Doc::new(
+    "Signs a user in to the self-service in one step, as older portals do.",
+    &[value::<bool>(), Content::Failure],
+)
+.takes(&[&[
+    optional("login", ParamType::Text, "the login, possibly with its realm"),
+    optional("username", ParamType::Text, "the same"),
+    optional("realm", ParamType::Text, "the user's realm"),
+    optional("password", ParamType::Secret, "OTP and password, each in base32, with a colon between them"),
+]]);
+
+pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
+    let both = call.params.take_secret("password").unwrap_or_else(|| SecretText::from(":"));
+    let decode =
+        |text: &str| String::from_utf8(BASE32.decode(text.as_bytes()).ok()?).ok().map(SecretText::new);
+    let parts = both.expose().split_once(':').and_then(|(otp, password)| decode(otp).zip(decode(password)));
+    let Some((otp, password)) = parts else {
+        match call
+            .run(Rejected::new(invalid("password", "expected two texts in base32 with a colon between them")))
+            .await? {}
+    };
+    let credentials = Credentials::AtOnce(typed(&call, password, otp));
+    Ok(match call.sign_in("auth", SignIn { door: Door::Userservice, credentials }).await? {
+        Some((issued, _)) => {
+            call.with_linotps_cookie(response::verdict(true, 0, None), AUTH_COOKIE, Some(&issued))
+        }
+        None => response::verdict(false, 0, None),
+    })
+}
+
+pub(crate) const LOGOUT: Doc = Doc::new("Ends the session of a user, at all nodes.", &[value::<bool>()]);
+
+pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
+    let secret = call.user_cookie.as_ref().map(|cookie| cookie.presented.secret.clone()).unwrap_or_default();
+    call.run(SignOut(tessera_core::decide::selfservice::session::Presented {
+        door: Door::Userservice,
+        secret,
+    }))
+    .await?;
+    Ok([LOGIN_COOKIE, AUTH_COOKIE]
+        .iter()
+        .fold(response::verdict(true, 0, None), |reply, name| call.with_linotps_cookie(reply, name, None)))
+}

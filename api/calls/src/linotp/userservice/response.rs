@@ -1,0 +1,76 @@
+//! Tokens, challenges and verdicts as LinOTP's application reads them.
+
+use serde_json::{Map, Value, json};
+use tessera_api_http::reply::{self, Reply, ReplyOutcome, png_uri};
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::challenge::ChallengeReply;
+use tessera_core::decide::login::transaction::ChallengeStatus;
+use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::selfservice::prove::{Asked, answers_online};
+use tessera_core::record::TokenType;
+use tessera_core::time::UnixMillis;
+
+use crate::linotp::admin::show;
+use crate::linotp::validate::response;
+
+/// A token.
+pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
+    let row = &own.row;
+    let date = |at: Option<UnixMillis>| json!(at.map(timestamp).unwrap_or_default());
+    let enrollment = match (&own.unfinished, own.token_type.name()) {
+        (None, _) => json!({ "status": "completed" }),
+        (Some(state), "fido2" | "u2f") => json!({ "status": state }),
+        (Some(state), "ocra2") => json!({ "status": "not completed", "rollout": state }),
+        (Some(state), _) => json!({ "status": "not completed", "detail": state }),
+    };
+    let different = [
+        ("LinOtp.TokenInfo", if row.info.0.is_empty() { json!("") } else { json!(row.info.object()) }),
+        ("LinOtp.CreationDate", date(Some(row.created_at))),
+        ("LinOtp.LastAuthSuccess", date(row.last_success_at)),
+        ("LinOtp.LastAuthMatch", date(row.last_match_at)),
+        ("Enrollment", enrollment),
+    ];
+    let listed = show::token_members(row.clone()).into_iter().map(|(name, cell)| (name, json!(cell)));
+    listed.chain(different.map(|(name, value)| (name.to_owned(), value))).collect()
+}
+
+/// What the user is asked.
+pub(super) fn asked(asked: &Asked) -> Map<String, Value> {
+    let offline = asked.types.iter().any(|known| *known != TokenType::Push).then_some("offline");
+    let online = asked.types.iter().copied().any(answers_online).then_some("online");
+    let mut detail = asked.challenge.as_ref().map(response::challenge_members).unwrap_or_default();
+    detail.remove("transaction_id");
+    if let Some(id) = detail.remove("transactionid") {
+        detail.insert("transactionId".to_owned(), id);
+    }
+    detail.insert("replyMode".to_owned(), offline.into_iter().chain(online).collect());
+    detail.entry("message").or_insert_with(|| asked.prompt.into());
+    if let (Some(ChallengeReply::One(token)), [TokenType::Qr]) = (&asked.challenge, asked.types.as_slice()) {
+        detail.insert("transactionData".to_owned(), token.message.as_str().into());
+        detail.insert("img_src".to_owned(), png_uri(&token.message).into());
+        detail.insert("message".to_owned(), "Please scan the provided qr code".into());
+    }
+    detail
+}
+
+/// How far a challenge is.
+pub(super) fn state(status: &ChallengeStatus) -> Value {
+    json!({
+        "received_count": status.received_count,
+        "received_tan": status.received,
+        "valid_tan": status.valid,
+        "message": status.message,
+        "status": if status.open { "open" } else { "closed" },
+        "accept": status.confirmed == Some(true),
+        "reject": status.confirmed == Some(false),
+    })
+}
+
+/// Yes or no. The application takes any `detail` for a further step, so a final answer has none, whatever policies say.
+pub(super) fn verdict(accepted: bool, id: u64, detail: Option<Value>) -> Reply {
+    reply::success(accepted, id, detail).ending(if accepted {
+        ReplyOutcome::Ok
+    } else {
+        ReplyOutcome::Rejected
+    })
+}

@@ -1,0 +1,110 @@
+//! `/userservice/verify`, and the first answers of phones: `activate_init`, `activate_check_status`, `finishocra2token`.
+
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{
+    Anything, Doc, ONE_SERIAL, ParamType, TRANSACTION, optional, required, value, value_with,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::login::transaction::TransactionStatus;
+use tessera_core::decide::selfservice::prove::{Aim, Move, Prove, Watch, Watched};
+use tessera_core::decision::Refusal;
+
+use super::{SESSION, response};
+use crate::linotp::validate::{self, check_status};
+
+pub(crate) const VERIFY: Doc = Doc::new("Tries a token of the user out.", &[value_with::<bool, Anything>()])
+    .notes("`serial` alone poses a challenge, a transaction alone tells how far it is. It counts as a login does.")
+    .takes(&[SESSION, TRANSACTION, &[optional("serial", ParamType::Text, "the token"), optional("otp", ParamType::Secret, "its answer")]]);
+
+pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
+    let (serial, transaction) = (call.params.owned("serial"), call.params.transaction().map(str::to_owned));
+    if let Some(otp) = call.params.take_secret("otp") {
+        let proven = call
+            .run_in_session(
+                "verify",
+                Prove { transaction, ..Prove::new(Aim::Try, Move::Answer(otp), serial) },
+            )
+            .await?;
+        return Ok(response::verdict(proven.accepted, 1, None));
+    }
+    if transaction.is_none() {
+        let asked = call.run_in_session("verify", Prove::new(Aim::Try, Move::Ask, serial)).await?.asked;
+        let refusal = Refusal::Other("the token cannot be challenged".to_owned());
+        return Ok(response::verdict(
+            false,
+            1,
+            Some(response::asked(&asked.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
+        ));
+    }
+    let watched = call.run_in_session("verify", Watch { transaction, ..Watch::default() }).await?;
+    let [status] = watched.challenges.as_slice() else {
+        return Err(Refusal::Other("no single open challenge has this transaction id".to_owned()).into());
+    };
+    if watched.is_due {
+        call.run_in_session("verify", Prove::new(Aim::Try, Move::Collect, None)).await?;
+    }
+    Ok(response::verdict(status.valid, 1, Some(response::state(status))))
+}
+
+/// These calls say no instead of naming a reason.
+fn or_no(done: Result<Reply, Failure>) -> Result<Reply, Failure> {
+    match done {
+        Err(Failure::Refused { refusal, .. }) if refusal != Refusal::NoSession => {
+            Ok(response::verdict(false, 0, None))
+        }
+        done => done,
+    }
+}
+
+pub(crate) const ACTIVATE: Doc =
+    Doc::new("Poses the first challenge to a phone that was paired.", &[value_with::<bool, Anything>()])
+        .takes(&[SESSION, ONE_SERIAL]);
+
+pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
+    let errand = Prove::new(Aim::Activate, Move::Ask, call.params.owned("serial"));
+    or_no(call.run_in_session("activate_init", errand).await.map(|proven| {
+        let detail = proven
+            .asked
+            .and_then(|asked| asked.challenge)
+            .map(|posed| validate::response::challenge_members(&posed).into());
+        response::verdict(detail.is_some(), 0, detail)
+    }))
+}
+
+pub(crate) const STATUS: Doc =
+    Doc::new("Tells whether a phone has answered its first challenge.", &[value_with::<bool, Anything>()])
+        .takes(&[
+            SESSION,
+            TRANSACTION,
+            &[optional("use_offline", ParamType::Text, "if present, with what is needed for offline logins")],
+        ]);
+
+pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
+    let transaction = Some(call.params.transaction().unwrap_or_default().to_owned());
+    let errand = Watch { transaction, offline: call.params.has("use_offline"), signs_in: false };
+    or_no(call.run_in_session("activate_check_status", errand).await.map(|Watched { challenges, .. }| {
+        check_status::render(&TransactionStatus { challenges, detail: None })
+    }))
+}
+
+pub(crate) const FINISH_OCRA: Doc =
+    Doc::new("The last step of the roll-out of an OCRA2 token.", &[value::<Anything>()]).takes(&[
+        SESSION,
+        TRANSACTION,
+        &[required("pass", ParamType::Secret, "the answer of the app")],
+    ]);
+
+pub(crate) async fn finish_ocra(mut call: Call) -> Result<Reply, Failure> {
+    let pass = call.params.take_secret("pass").ok_or(Refusal::MissingParameter("pass"))?;
+    let transaction =
+        Some(call.params.transaction().ok_or(Refusal::MissingParameter("transactionid"))?.to_owned());
+    let proven = call
+        .run_in_session(
+            "finishocra2token",
+            Prove { transaction, ..Prove::new(Aim::FinishOcra, Move::Answer(pass), None) },
+        )
+        .await?;
+    Ok(reply::value(json!({ "value": proven.accepted, "failcount": proven.fail_count })))
+}

@@ -1,0 +1,19 @@
+//! `/validate`: authentication of users. A refusal inside the node never surfaces here: it becomes a "no". A request that could
+//! not be decided gets a 503, which is not an answer.
+
+pub(crate) mod check;
+pub(crate) mod check_s;
+pub(crate) mod check_status;
+pub(crate) mod check_t;
+pub(crate) mod check_yubikey;
+mod detail;
+pub(crate) mod facets;
+mod idempotency;
+pub(crate) mod ok_and_fail;
+pub(crate) mod passkey;
+pub(crate) mod phone;
+pub(crate) mod response;
+pub(crate) mod samlcheck;
+pub(crate) mod simplecheck;
+pub(crate) mod smspin;
+pub(crate) mod wait;

@@ -1,0 +1,110 @@
+//! `ANY /validate/check`.
+
+use std::collections::BTreeMap;
+use std::convert::identity;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{
+    Anything, Content, Doc, Param, ParamType, QR, USER, optional, required, value_with,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Members, Reply};
+use tessera_core::decide::authentication::{Source, Station};
+use tessera_core::decide::login::validate::Check;
+
+use super::idempotency::{self, Checked};
+use super::passkey;
+use super::response::{QrOptions, no, render};
+
+/// Parameters with their own place in the request.
+const OWN: [&str; 10] = [
+    "user",
+    "pass",
+    "realm",
+    "resConf",
+    "serial",
+    "token_type",
+    "state",
+    "transactionid",
+    "transaction_id",
+    "auth_info",
+];
+
+/// The replies to a check.
+const CHECKED: &[Content] =
+    &[value_with::<bool, Members<Anything>>(), Content::Other("text/html"), Content::Other("image/png")];
+
+/// What every check takes besides the user.
+pub(super) const OPTIONS: &[Param] = &[
+    required("pass", ParamType::Secret, "PIN and OTP, the PIN alone for a challenge, or the answer to one"),
+    optional("serial", ParamType::Text, "only this token"),
+    optional("token_type", ParamType::Text, "only tokens of this type"),
+    optional("state", ParamType::Text, "transaction of the challenge that is answered"),
+    optional("transactionid", ParamType::Text, "the same"),
+    optional("transaction_id", ParamType::Text, "the same"),
+    optional("data", ParamType::Text, "text for the challenge"),
+    optional("message", ParamType::Text, "text for the challenge of an SMS token"),
+    optional("challenge", ParamType::Text, "if not empty, the only option that counts"),
+    optional("auth_info", ParamType::Flag, "tell the lengths of PIN and OTP"),
+    STATION,
+];
+
+/// Where the user comes from, if the client knows.
+pub(crate) const STATION: Param = optional(
+    "calling_station_id",
+    ParamType::Text,
+    "address of the user behind the client; the same in all requests of a login",
+);
+
+/// The caller behind the client.
+pub(crate) fn source(call: &Call) -> Source {
+    Source { station: call.params.text("calling_station_id").and_then(Station::new), ..Source::default() }
+}
+
+pub(crate) const CHECK: Doc = Doc::new("Checks the OTP of a user.", CHECKED)
+    .notes("`false` is the answer to every failure. With a `detail` a challenge was triggered.")
+    .takes(&[USER, OPTIONS, QR, passkey::ANSWER])
+    .others("an option of the token type")
+    .repeatable();
+
+pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
+    if call.params.filled("credential_id").is_some() {
+        return Box::pin(passkey::check(&call)).await;
+    }
+    let request = Check { repeat_key: call.idempotency_key.clone(), ..read(&mut call) };
+    let qr = QrOptions::read(&call.params);
+    Ok(match idempotency::run(&call, request, identity).await? {
+        Checked::Verdict(verdict) => render(&verdict, qr.as_ref()),
+        Checked::Refused => no(),
+        Checked::Reply(reply) => reply,
+    })
+}
+
+/// The request as `check` and `simplecheck` read it.
+pub(super) fn read(call: &mut Call) -> Check {
+    let pass = call.params.take_secret("pass");
+    let user = call.user();
+    if let Some(challenge) = call.params.owned("challenge") {
+        // A non-empty `challenge` drops every other option, `serial` and `state` among them.
+        let options = BTreeMap::from([("challenge".to_owned(), challenge)]);
+        return Check { user, pass, options, source: source(call), ..Check::default() };
+    }
+    let params = &call.params;
+    Check {
+        user,
+        pass,
+        serial: params.owned("serial"),
+        token_type: params.owned("token_type"),
+        transaction_id: params.transaction().map(str::to_owned),
+        auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        options: options(call),
+        repeat_key: None,
+        source: source(call),
+    }
+}
+
+/// All parameters that token types may want.
+pub(super) fn options(call: &Call) -> BTreeMap<String, String> {
+    let others = call.params.iter().filter(|(name, _)| !OWN.contains(name));
+    others.map(|(name, text)| (name.to_owned(), text.to_owned())).collect()
+}

@@ -1,0 +1,47 @@
+//! `ANY /validate/check_s`: check by serial.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Content, Doc, QR, USER, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Members, Reply, third_shape};
+use tessera_core::decide::login::validate::{Check, CheckSerial};
+
+use super::check::{OPTIONS, options, source};
+use super::idempotency::{self, Checked};
+use super::response::{QrOptions, render};
+
+pub(crate) const CHECK_S: Doc = Doc::new(
+    "Checks the OTP of a token.",
+    &[
+        value_with::<bool, Members<Anything>>(),
+        Content::Neither,
+        Content::Other("text/html"),
+        Content::Other("image/png"),
+    ],
+)
+.takes(&[USER, OPTIONS, QR])
+.others("an option of the token type")
+.repeatable();
+
+pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
+    let pass = call.params.take_secret("pass");
+    let idempotency_key = call.idempotency_key.clone();
+    let params = &call.params;
+    let request = CheckSerial(Check {
+        user: call.user(),
+        serial: params.owned("serial"),
+        pass,
+        token_type: params.owned("token_type"),
+        transaction_id: params.transaction().map(str::to_owned),
+        auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        options: options(&call),
+        repeat_key: idempotency_key,
+        source: source(&call),
+    });
+    let qr = QrOptions::read(&call.params);
+    Ok(match idempotency::run(&call, request, CheckSerial).await? {
+        Checked::Verdict(verdict) => render(&verdict, qr.as_ref()),
+        Checked::Refused => third_shape(),
+        Checked::Reply(reply) => reply,
+    })
+}

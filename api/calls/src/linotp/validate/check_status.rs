@@ -1,0 +1,97 @@
+//! `ANY /validate/check_status`: the state of a transaction's challenges.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Doc, ParamType, TRANSACTION, USER, optional, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
+
+use super::detail::{merged, named};
+use super::response::no;
+
+#[derive(Serialize)]
+struct Status<'a> {
+    received_count: u32,
+    received_tan: bool,
+    valid_tan: bool,
+    message: &'a str,
+    status: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accept: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reject: Option<bool>,
+    token: Token<'a>,
+}
+
+#[derive(Serialize)]
+struct Token<'a> {
+    serial: &'a str,
+    #[serde(rename = "type")]
+    token_type: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    offline_info: Option<&'a serde_json::Value>,
+}
+
+pub(crate) const CHECK_STATUS: Doc =
+    Doc::new("Tells how far challenges are.", &[value_with::<bool, Members<Anything>>()])
+        .notes("`true` means that there are some, `detail.transactions` has them by id. A login is complete when one is `closed` with `valid_tan`.")
+        .takes(&[
+            TRANSACTION,
+            USER,
+            &[
+                optional("pass", ParamType::Secret, "the PIN"),
+                optional("serial", ParamType::Text, "only this token"),
+                optional("use_offline", ParamType::Text, "if present, with what is needed for offline logins"),
+            ],
+        ]);
+
+pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
+    let pass = call.params.take_secret("pass");
+    let params = &call.params;
+    let request = CheckStatus {
+        transaction_id: params.transaction().map(str::to_owned),
+        pass,
+        user: call.user(),
+        serial: params.owned("serial"),
+        offline: params.has("use_offline"),
+    };
+    match call.run(request).await {
+        Ok(found) => Ok(render(&found)),
+        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(other) => Err(other),
+    }
+}
+
+pub(crate) fn render(found: &TransactionStatus) -> Reply {
+    if found.challenges.is_empty() {
+        let told = found.detail.as_ref().map(|told| merged(Vec::new(), Some(told)));
+        return reply::success(false, 0, told).ending(ReplyOutcome::Rejected);
+    }
+    let transactions: BTreeMap<&str, Status<'_>> = found
+        .challenges
+        .iter()
+        .map(|challenge| {
+            let shown = Status {
+                received_count: challenge.received_count,
+                received_tan: challenge.received,
+                valid_tan: challenge.valid,
+                message: &challenge.message,
+                status: if challenge.open { "open" } else { "closed" },
+                accept: challenge.confirmed.filter(|confirmed| *confirmed),
+                reject: challenge.confirmed.map(|confirmed| !confirmed).filter(|refused| *refused),
+                token: Token {
+                    serial: challenge.serial.as_str(),
+                    token_type: challenge.token_type,
+                    offline_info: challenge.offline.as_ref(),
+                },
+            };
+            (challenge.transaction_id.as_str(), shown)
+        })
+        .collect();
+    let own = named([("transactions", json!(transactions))]);
+    reply::success(true, 0, Some(merged(own, found.detail.as_ref())))
+}

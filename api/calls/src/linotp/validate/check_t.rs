@@ -1,0 +1,93 @@
+//! `ANY /validate/check_t`: the answer to a challenge.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{
+    Anything, Content, Doc, ParamType, QR, TRANSACTION, optional, required, value_with,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_core::decide::login::authorize::LoginDetail;
+use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
+
+use super::check::{STATION, options, source};
+use super::detail::{Member, merged, named, own_members};
+use super::response::{QrOptions, no, render};
+
+#[derive(Serialize, JsonSchema)]
+struct Value {
+    value: bool,
+    failcount: u32,
+}
+
+pub(crate) const CHECK_T: Doc = Doc::new(
+    "Checks the answer to a challenge.",
+    &[
+        value_with::<Value, Members<Anything>>(),
+        value_with::<bool, Members<Anything>>(),
+        Content::Other("text/html"),
+        Content::Other("image/png"),
+    ],
+)
+.takes(&[
+    TRANSACTION,
+    &[
+        required("pass", ParamType::Secret, "the answer"),
+        optional("token_type", ParamType::Text, "only challenges of tokens of this type"),
+        optional("auth_info", ParamType::Flag, "tell the lengths of PIN and OTP"),
+        STATION,
+    ],
+    QR,
+])
+.others("an option of the token type");
+
+pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
+    let pass = call.params.take_secret("pass");
+    let params = &call.params;
+    let request = CheckTransaction {
+        transaction_id: params.transaction().map(str::to_owned),
+        pass,
+        token_type: params.owned("token_type"),
+        auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        options: options(&call),
+        source: source(&call),
+    };
+    let transaction = request.transaction_id.clone().unwrap_or_default();
+    let qr = QrOptions::read(&call.params);
+    match call.run(request).await {
+        Ok(TransactionVerdict::Unknown(told)) => Ok(unknown(&transaction, told.as_ref())),
+        Ok(TransactionVerdict::Checked { verdict, .. }) if verdict.challenge.is_some() => {
+            Ok(render(&verdict, qr.as_ref()))
+        }
+        Ok(TransactionVerdict::OtherType(told)) => {
+            let own = [("value", json!(false)), ("failcount", json!(0)), ("token_type", json!(""))];
+            Ok(refused(merged(named(own), told.as_ref())))
+        }
+        Ok(TransactionVerdict::Checked { verdict, token: (serial, token_type), fail_count }) => {
+            let (value, failcount) = (verdict.accepted, fail_count);
+            let own = [
+                ("value", json!(value)),
+                ("failcount", json!(failcount)),
+                ("token_type", json!(token_type)),
+                ("serial", json!(serial.as_str())),
+            ];
+            let further = own_members(&verdict);
+            let detail = merged(named(own).into_iter().chain(further).collect(), verdict.detail.as_ref());
+            let reply = reply::success(Value { value, failcount }, 1, Some(detail));
+            Ok(reply.ending(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
+        }
+        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(other) => Err(other),
+    }
+}
+
+fn unknown(transaction: &str, told: Option<&LoginDetail>) -> Reply {
+    let failure = format!("No challenge for transaction '{transaction}' found");
+    refused(merged(named([("value", json!(false)), ("failure", json!(failure))]), told))
+}
+
+fn refused(detail: Members<Member>) -> Reply {
+    reply::success(Value { value: false, failcount: 0 }, 1, Some(detail)).ending(ReplyOutcome::Rejected)
+}

@@ -1,0 +1,38 @@
+//! `ANY /validate/check_yubikey`: the OTP names its token.
+
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Doc, ParamType, required, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_core::decide::login::transaction::CheckYubikey;
+
+use super::check::options;
+use super::detail::{merged, named};
+use super::response::no;
+
+pub(crate) const CHECK_YUBIKEY: Doc =
+    Doc::new("Checks what a Yubikey has typed.", &[value_with::<bool, Members<Anything>>()])
+        .takes(&[&[required(
+            "pass",
+            ParamType::Secret,
+            "PIN and output of the Yubikey, which names its token",
+        )]])
+        .others("an option of the token type");
+
+pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
+    let pass = call.params.take_secret("pass");
+    let request = CheckYubikey { pass, options: options(&call) };
+    match call.run(request).await {
+        Ok(verdict) => {
+            let owner = verdict.owner.as_ref();
+            let owner = owner.map(|(user, realm)| named([("user", json!(user)), ("realm", json!(realm))]));
+            let detail = merged(owner.unwrap_or_default(), verdict.detail.as_ref());
+            let detail = Some(detail).filter(|Members(members)| !members.is_empty());
+            let ending = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+            Ok(reply::success(verdict.accepted, 0, detail).ending(ending))
+        }
+        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(other) => Err(other),
+    }
+}

@@ -1,0 +1,137 @@
+//! What policies tell the client about a login besides the verdict.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde_json::{Value, json};
+use tessera_api_http::reply::Members;
+use tessera_core::decide::login::authorize::{LoginDetail, SuccessDetail};
+use tessera_core::decide::login::offline::Offline;
+use tessera_core::decide::login::validate::Verdict;
+
+/// What a member of `detail` holds.
+#[derive(Serialize)]
+#[serde(untagged)]
+pub(super) enum Member {
+    Json(Value),
+    /// What a user store says; a JSON value would not keep the order.
+    User(Members<Option<String>>),
+}
+
+/// What a successful login tells besides: data for offline use, and what the user should know.
+pub(super) fn own_members(verdict: &Verdict) -> Vec<(String, Value)> {
+    let mut own = Vec::new();
+    own.extend(verdict.offline.as_ref().map(|offline| {
+        let Offline { serial, token_type, info } = offline;
+        let data = json!({ "serial": serial.as_str(), "type": token_type, "offline_info": info });
+        ("offline".to_owned(), data)
+    }));
+    own.extend(verdict.warning.as_ref().map(|warning| ("warning".to_owned(), json!(warning))));
+    own
+}
+
+/// The members of `detail`, if there are any besides `auth_info`. What the verdict tells anyway comes first.
+pub(super) fn members(verdict: &Verdict) -> Option<Members<Member>> {
+    let mut own = own_members(verdict);
+    if verdict.detail.is_none() && own.is_empty() {
+        return None;
+    }
+    own.extend(verdict.auth_info.as_ref().map(|info| ("auth_info".to_owned(), json!(info))));
+    Some(merged(own, verdict.detail.as_ref()))
+}
+
+/// LinOTP's order of what a user store says; anything else follows.
+const USER: [&str; 8] =
+    ["username", "userid", "description", "email", "givenname", "surname", "phone", "mobile"];
+
+fn in_order(user: &BTreeMap<String, Option<String>>) -> Member {
+    let mut members: Vec<(String, Option<String>)> = user.clone().into_iter().collect();
+    members.sort_by_key(|(name, _)| USER.iter().position(|known| known == name).unwrap_or(USER.len()));
+    Member::User(Members(members))
+}
+
+/// The members that a call adds itself.
+pub(super) fn named<const N: usize>(members: [(&str, Value); N]) -> Vec<(String, Value)> {
+    members.map(|(name, value)| (name.to_owned(), value)).to_vec()
+}
+
+/// What a call tells, and what policies add; if both have a member, that of the policies stays.
+pub(super) fn merged(own: Vec<(String, Value)>, told: Option<&LoginDetail>) -> Members<Member> {
+    let added: Vec<(String, Member)> = match told {
+        None => Vec::new(),
+        Some(LoginDetail::Failure(reason)) => vec![("error".to_owned(), Member::Json(json!(reason)))],
+        Some(LoginDetail::Remote(text)) => match serde_json::from_str(text) {
+            Ok(Value::Object(told)) => {
+                told.into_iter().map(|(name, value)| (name, Member::Json(value))).collect()
+            }
+            Ok(_) | Err(_) => Vec::new(),
+        },
+        Some(LoginDetail::Success(SuccessDetail { realm, user, is_admin, token_type, serial })) => [
+            ("realm", Member::Json(json!(realm))),
+            ("user", user.as_ref().map_or(Member::Json(Value::Null), in_order)),
+            ("is_linotp_admin", Member::Json(json!(is_admin))),
+            ("tokentype", Member::Json(json!(token_type))),
+            ("serial", Member::Json(json!(serial))),
+        ]
+        .map(|(name, value)| (name.to_owned(), value))
+        .into(),
+    };
+    let stays = |name: &String| added.iter().all(|(other, _)| other != name);
+    let mut members: Vec<(String, Member)> = own
+        .into_iter()
+        .filter(|(name, _)| stays(name))
+        .map(|(name, value)| (name, Member::Json(value)))
+        .collect();
+    members.extend(added);
+    Members(members)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn value(verdict: &Verdict) -> Value {
+        members(verdict).map_or(Value::Null, |members| json!(members))
+    }
+
+    /// Both name a user.
+    #[test]
+    fn what_policies_tell_takes_the_place_of_what_a_call_tells() {
+        let own = || named([("user", json!("hans")), ("value", json!(true))]);
+        assert_eq!(json!(merged(own(), None)), json!({"user": "hans", "value": true}));
+        let told = LoginDetail::Remote("{\"user\":{\"username\":\"hans\"}}".to_owned());
+        assert_eq!(json!(merged(own(), Some(&told))), json!({"value": true, "user": {"username": "hans"}}));
+    }
+
+    #[test]
+    fn details_have_linotps_members() {
+        assert_eq!(value(&Verdict::default()), Value::Null);
+        let failure = Some(LoginDetail::Failure("wrong otp value".to_owned()));
+        assert_eq!(
+            value(&Verdict { detail: failure, ..Verdict::default() }),
+            json!({"error": "wrong otp value"})
+        );
+        let user =
+            BTreeMap::from([("username".to_owned(), Some("hans".to_owned())), ("email".to_owned(), None)]);
+        let success = SuccessDetail {
+            realm: Some("r1".to_owned()),
+            user: Some(user),
+            is_admin: Some(false),
+            token_type: None,
+            serial: None,
+        };
+        let verdict = Verdict {
+            accepted: true,
+            auth_info: Some(vec![("pin_length".to_owned(), 3)]),
+            detail: Some(LoginDetail::Success(success)),
+            ..Verdict::default()
+        };
+        assert_eq!(
+            value(&verdict),
+            json!({"auth_info": [["pin_length", 3]], "realm": "r1", "user": {"username": "hans", "email": null},
+                "is_linotp_admin": false, "tokentype": null, "serial": null})
+        );
+        let text = serde_json::to_string(&members(&verdict)).unwrap();
+        assert!(text.contains(r#""user":{"username":"hans","email":null}"#), "the order is LinOTP's: {text}");
+    }
+}

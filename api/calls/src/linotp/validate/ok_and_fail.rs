@@ -1,0 +1,21 @@
+//! `ANY /validate/ok` and `/validate/fail`: constant answers for probes.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::login::validate::Constant;
+
+use super::response::render;
+
+pub(crate) const OK: Doc = Doc::new("Answers yes, for probes.", &[value::<bool>()]);
+
+pub(crate) async fn ok(call: Call) -> Result<Reply, Failure> {
+    Ok(render(&call.run(Constant(true)).await?, None))
+}
+
+pub(crate) const FAIL: Doc = Doc::new("Answers no, for probes.", &[value::<bool>()]);
+
+pub(crate) async fn fail(call: Call) -> Result<Reply, Failure> {
+    Ok(render(&call.run(Constant(false)).await?, None))
+}

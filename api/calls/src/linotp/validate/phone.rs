@@ -1,0 +1,58 @@
+//! What the app of a `qr` or `push` token calls: `/validate/pair`, `accept_transaction` and `reject_transaction`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, Param, ParamType, TRANSACTION, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply, ReplyOutcome, third_shape};
+use tessera_core::decide::login::phone::{Decide, Pair};
+
+use super::response::no;
+
+pub(crate) const PAIR: Doc =
+    Doc::new("Pairs a token with the app that sends this.", &[value::<bool>(), Content::Neither])
+        .notes("`value` is `false` even if it works; then `status` is `true`.")
+        .takes(&[&[required("pairing_response", ParamType::Text, "the app's key, sealed for the server")]]);
+
+pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
+    match call.run(Pair { response: call.params.owned("pairing_response") }).await {
+        Ok(()) => Ok(reply::value(false)),
+        Err(Failure::Refused { .. }) => Ok(third_shape()),
+        Err(other) => Err(other),
+    }
+}
+
+const DECISION: &[Param] = &[required("signature", ParamType::Text, "the app's signature")];
+
+pub(crate) const ACCEPT: Doc =
+    Doc::new("Confirms a login with the app of a `push` token.", &[value::<bool>()])
+        .takes(&[TRANSACTION, DECISION]);
+
+pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
+    decide(&call, true).await
+}
+
+pub(crate) const REJECT: Doc =
+    Doc::new("Declines a login with the app of a `push` token.", &[value::<bool>()])
+        .notes("`true` means that the app was understood.")
+        .takes(&[TRANSACTION, DECISION]);
+
+pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {
+    decide(&call, false).await
+}
+
+async fn decide(call: &Call, accepts: bool) -> Result<Reply, Failure> {
+    let request = Decide {
+        transaction_id: call.params.transaction().map(str::to_owned),
+        signature: call.params.owned("signature"),
+        accepts,
+    };
+    match call.run(request).await {
+        Ok(is_taken) => Ok(reply::value(is_taken).ending(if is_taken {
+            ReplyOutcome::Ok
+        } else {
+            ReplyOutcome::Rejected
+        })),
+        Err(Failure::Refused { .. }) => Ok(no()),
+        Err(other) => Err(other),
+    }
+}

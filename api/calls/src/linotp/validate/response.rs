@@ -1,0 +1,330 @@
+//! The reply to a check: the verdict, and the details beside it.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde_json::Value;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{self, Members, NO_DETAIL, QrForm, Reply, ReplyOutcome, image_tag, qr_reply};
+use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
+use tessera_core::decide::login::authorize::LoginDetail;
+use tessera_core::decide::login::validate::Verdict;
+use tessera_core::token::challenge::Attribute;
+
+use super::detail;
+
+/// The message for several challenges; clients compare it.
+pub(super) const SEVERAL: &str = "Multiple challenges submitted.";
+
+/// A challenged token as clients know it.
+#[derive(Serialize)]
+struct Challenge<'a> {
+    transactionid: &'a str,
+    /// The same, for privacyIDEA's clients.
+    transaction_id: &'a str,
+    message: &'a str,
+    linotp_tokenserial: &'a str,
+    linotp_tokentype: &'a str,
+    linotp_tokendescription: &'a str,
+    #[serde(flatten)]
+    attributes: Members<Member<'a>>,
+}
+
+/// What a token type tells besides.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Member<'a> {
+    Text(&'a str),
+    Code { value: &'a str, img: String },
+    Json(Value),
+}
+
+/// Width of the image beside a URL, in pixels.
+const URL_WIDTH: u32 = 250;
+
+impl<'a> From<&'a Attribute> for Member<'a> {
+    fn from(attribute: &'a Attribute) -> Self {
+        match attribute {
+            Attribute::Text(text) => Self::Text(text),
+            Attribute::Code(url) => Self::Code { value: url, img: image_tag(url, Some(URL_WIDTH), None) },
+            Attribute::Seed(url) => {
+                Self::Code { value: url.expose(), img: image_tag(url.expose(), Some(URL_WIDTH), None) }
+            }
+            Attribute::Json(text) => Self::Json(serde_json::from_str(text).unwrap_or_default()),
+        }
+    }
+}
+
+impl<'a> From<&'a ChallengedToken> for Challenge<'a> {
+    fn from(token: &'a ChallengedToken) -> Self {
+        Self {
+            transactionid: token.transaction_id.as_str(),
+            transaction_id: token.transaction_id.as_str(),
+            message: &token.message,
+            linotp_tokenserial: token.serial.as_str(),
+            linotp_tokentype: token.token_type,
+            linotp_tokendescription: &token.description,
+            attributes: Members(
+                token.attributes.iter().map(|(name, shown)| (name.clone(), shown.into())).collect(),
+            ),
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Challenges<'a> {
+    challenges: BTreeMap<&'a str, Challenge<'a>>,
+    transactionid: &'a str,
+    transaction_id: &'a str,
+    message: &'static str,
+}
+
+/// What the client is told about a challenge, and the audit trail's words if a policy reveals them.
+#[derive(Serialize)]
+struct CheckDetail<'a, T> {
+    #[serde(flatten)]
+    challenge: T,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+struct AuthInfo<'a> {
+    auth_info: &'a [(String, u32)],
+}
+
+/// The transaction and prompt of a challenge reply.
+pub(super) fn prompt(challenge: &ChallengeReply) -> (&str, &str) {
+    match challenge {
+        ChallengeReply::One(token) => (token.transaction_id.as_str(), &token.message),
+        ChallengeReply::Several { transaction_id, .. } => (transaction_id.as_str(), SEVERAL),
+    }
+}
+
+/// The wish to get a challenge as a QR code.
+pub(super) struct QrOptions {
+    form: QrForm,
+    width: Option<u32>,
+    alt: Option<String>,
+}
+
+impl QrOptions {
+    /// Reads `qr`, `width` and `alt`; an empty `qr` counts as absent.
+    pub(super) fn read(params: &Params) -> Option<Self> {
+        let form = QrForm::parse(params.filled("qr")?);
+        Some(Self { form, width: params.number("width").unwrap_or(None), alt: params.owned("alt") })
+    }
+
+    fn reply(&self, challenge: &ChallengeReply) -> Option<Reply> {
+        let (transaction, message) = prompt(challenge);
+        if message.is_empty() {
+            return None;
+        }
+        let mut details = vec![
+            ("transactionid".to_owned(), transaction.to_owned()),
+            ("message".to_owned(), message.to_owned()),
+        ];
+        if let ChallengeReply::One(token) = challenge {
+            details.push(("linotp_tokenserial".to_owned(), token.serial.to_string()));
+            details.push(("linotp_tokentype".to_owned(), token.token_type.to_owned()));
+            details.push(("linotp_tokendescription".to_owned(), token.description.clone()));
+            details.extend(token.attributes.iter().map(|(name, attribute)| match attribute {
+                Attribute::Seed(url) => (name.clone(), url.expose().to_owned()),
+                Attribute::Text(text) | Attribute::Code(text) | Attribute::Json(text) => {
+                    (name.clone(), text.clone())
+                }
+            }));
+        }
+        let alt = self.alt.as_deref().or(Some(message));
+        Some(qr_reply(
+            self.form,
+            challenge.tokens().iter().find_map(ChallengedToken::seed).unwrap_or(message),
+            self.width,
+            alt,
+            &details,
+        ))
+    }
+}
+
+/// The answer "no", without a reason.
+pub(super) fn no() -> Reply {
+    reply::yes_or_no(false).ending(ReplyOutcome::Rejected)
+}
+
+/// The JSON (or QR) reply to a verdict.
+pub(super) fn render(verdict: &Verdict, qr: Option<&QrOptions>) -> Reply {
+    let reply = detailed(verdict.accepted, verdict, qr);
+    reply.unwrap_or_else(|| reply::yes_or_no(verdict.accepted)).ending(ending(verdict))
+}
+
+/// The reply to a verdict with a `result.value` that says more than yes or no.
+pub(super) fn render_as<V: Serialize>(value: &V, verdict: &Verdict) -> Reply {
+    let reply = detailed(value, verdict, None);
+    reply.unwrap_or_else(|| reply::success(value, 0, NO_DETAIL)).ending(ending(verdict))
+}
+
+const fn ending(verdict: &Verdict) -> ReplyOutcome {
+    if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }
+}
+
+/// The reply, if there is more to tell than the value.
+fn detailed<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrOptions>) -> Option<Reply> {
+    if let Some(challenge) = &verdict.challenge {
+        return Some(
+            qr.and_then(|qr| qr.reply(challenge)).unwrap_or_else(|| challenged(value, challenge, verdict)),
+        );
+    }
+    match detail::members(verdict) {
+        Some(members) => Some(reply::success(value, 0, Some(members))),
+        None => {
+            verdict.auth_info.as_ref().map(|auth_info| reply::success(value, 0, Some(AuthInfo { auth_info })))
+        }
+    }
+}
+
+fn challenged<V: Serialize>(value: V, challenge: &ChallengeReply, verdict: &Verdict) -> Reply {
+    let error = match &verdict.detail {
+        Some(LoginDetail::Failure(reason)) => Some(reason.as_str()),
+        Some(LoginDetail::Success(_) | LoginDetail::Remote(_)) | None => None,
+    };
+    reply::success(value, 0, Some(CheckDetail { challenge: IssuedChallenges::from(challenge), error }))
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum IssuedChallenges<'a> {
+    One(Challenge<'a>),
+    Several(Challenges<'a>),
+}
+
+impl<'a> From<&'a ChallengeReply> for IssuedChallenges<'a> {
+    fn from(challenge: &'a ChallengeReply) -> Self {
+        match challenge {
+            ChallengeReply::One(token) => Self::One(token.into()),
+            ChallengeReply::Several { transaction_id, challenges } => {
+                let challenges =
+                    challenges.iter().map(|token| (token.serial.as_str(), token.into())).collect();
+                let id = transaction_id.as_str();
+                Self::Several(Challenges {
+                    challenges,
+                    transactionid: id,
+                    transaction_id: id,
+                    message: SEVERAL,
+                })
+            }
+        }
+    }
+}
+
+/// The members of `detail` that tell a challenge.
+pub(crate) fn challenge_members(challenge: &ChallengeReply) -> serde_json::Map<String, Value> {
+    let Ok(Value::Object(members)) = serde_json::to_value(IssuedChallenges::from(challenge)) else {
+        return serde_json::Map::new();
+    };
+    members
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+    use tessera_core::user::{Serial, TransactionId};
+
+    use super::*;
+
+    fn token(serial: &str, transaction: &str) -> ChallengedToken {
+        ChallengedToken {
+            transaction_id: TransactionId::from(transaction),
+            message: "Please enter your otp value: ".to_owned(),
+            serial: Serial::from(serial),
+            token_type: "HMAC",
+            description: String::new(),
+            attributes: Vec::new(),
+        }
+    }
+
+    fn json_of(verdict: &Verdict) -> Value {
+        serde_json::from_slice(&render(verdict, None).body).unwrap()
+    }
+
+    #[test]
+    fn plain_verdicts_have_no_detail() {
+        for accepted in [true, false] {
+            let value = json_of(&Verdict { accepted, ..Verdict::default() });
+            assert_eq!(value["result"], json!({"status": true, "value": accepted}));
+            assert_eq!((&value["id"], value.get("detail")), (&json!(0), None));
+        }
+    }
+
+    #[test]
+    fn auth_info_is_a_list_of_pairs() {
+        let auth_info = Some(vec![("pin_length".to_owned(), 3), ("otp_length".to_owned(), 6)]);
+        let value = json_of(&Verdict { accepted: true, auth_info, ..Verdict::default() });
+        assert_eq!(value["detail"], json!({"auth_info": [["pin_length", 3], ["otp_length", 6]]}));
+    }
+
+    #[test]
+    fn challenge_objects_have_linotps_members() {
+        let challenge = Some(ChallengeReply::One(token("HA", "18318002572596029")));
+        let value = json_of(&Verdict { challenge, ..Verdict::default() });
+        assert_eq!(
+            value["detail"],
+            json!({"transactionid": "18318002572596029", "transaction_id": "18318002572596029",
+                "message": "Please enter your otp value: ",
+                "linotp_tokenserial": "HA", "linotp_tokentype": "HMAC", "linotp_tokendescription": ""})
+        );
+        let attributes = vec![
+            ("request".to_owned(), Attribute::Text("10 EUR".to_owned())),
+            ("ocraurl".to_owned(), Attribute::Code("lseqr://req?tr=1".to_owned())),
+        ];
+        let ocra2 = ChallengedToken { attributes, ..token("O", "1") };
+        let challenge = Some(ChallengeReply::One(ocra2));
+        let value = json_of(&Verdict { challenge, ..Verdict::default() });
+        assert_eq!(value["detail"]["request"], "10 EUR");
+        let img = image_tag("lseqr://req?tr=1", Some(250), None);
+        assert_eq!(value["detail"]["ocraurl"], json!({"value": "lseqr://req?tr=1", "img": img}));
+        let challenges = vec![token("HB", "72357964811218.01"), token("HA", "72357964811218.02")];
+        let transaction_id = TransactionId::from("72357964811218");
+        let challenge = Some(ChallengeReply::Several { transaction_id, challenges });
+        let value = json_of(&Verdict { challenge, ..Verdict::default() });
+        assert_eq!(value["detail"]["transactionid"], "72357964811218");
+        assert_eq!(value["detail"]["transaction_id"], "72357964811218");
+        assert_eq!(value["detail"]["message"], "Multiple challenges submitted.");
+        assert_eq!(value["detail"]["challenges"]["HB"]["transactionid"], "72357964811218.01");
+        assert_eq!(value["detail"]["challenges"]["HA"]["linotp_tokenserial"], "HA");
+    }
+
+    /// LinOTP's wording.
+    #[test]
+    fn policies_let_the_client_know_why_a_challenge_is_no_success() {
+        let detail = Some(LoginDetail::Failure("challenge created".to_owned()));
+        let one = ChallengeReply::One(token("HA", "1"));
+        let transaction_id = TransactionId::from("2");
+        let several = ChallengeReply::Several { transaction_id, challenges: vec![token("HB", "2.01")] };
+        for challenge in [one, several] {
+            let verdict =
+                Verdict { challenge: Some(challenge), detail: detail.clone(), ..Verdict::default() };
+            assert_eq!(json_of(&verdict)["detail"]["error"], "challenge created");
+            let silent = Verdict { detail: None, ..verdict };
+            assert_eq!(json_of(&silent)["detail"].get("error"), None);
+        }
+    }
+
+    #[test]
+    fn qr_form_needs_a_value_and_a_challenge() {
+        let params = |query: &str| decode(Some(query), BodyKind::None, b"").unwrap();
+        assert!(QrOptions::read(&params("qr=")).is_none());
+        let wish = QrOptions::read(&params("qr=img&width=99")).unwrap();
+        let plain = render(&Verdict::default(), Some(&wish));
+        assert!(plain.body.starts_with(b"{"));
+        let challenge = Some(ChallengeReply::One(token("HA", "1")));
+        let image = render(&Verdict { challenge, ..Verdict::default() }, Some(&wish));
+        let text = std::str::from_utf8(&image.body).unwrap();
+        assert!(
+            text.starts_with(
+                "<img id=\"challenge_qrcode\" alt=\"Please enter your otp value: \" width=99 src="
+            )
+        );
+    }
+}

@@ -1,0 +1,76 @@
+//! `ANY /validate/simplecheck`: the answer as a smiley, which PAM modules compare byte for byte.
+
+use std::convert::identity;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Content, Doc, USER};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_core::decide::login::validate::{Check, Verdict};
+
+use super::check::{self, OPTIONS};
+use super::idempotency::{self, Checked};
+use super::response::prompt;
+
+const ACCEPTED: &str = ":-)";
+const REJECTED: &str = ":-(";
+
+pub(crate) const SIMPLECHECK: Doc =
+    Doc::new("Checks the OTP of a user and answers `:-)` or `:-(`.", &[Content::Other("text/html")])
+        .notes("A challenge is answered with `:-(`, its transaction and its prompt.")
+        .takes(&[USER, OPTIONS])
+        .others("an option of the token type")
+        .repeatable();
+
+pub(crate) async fn simplecheck(mut call: Call) -> Result<Reply, Failure> {
+    let mut request = Check { repeat_key: call.idempotency_key.clone(), ..check::read(&mut call) };
+    request.source.is_text_only = true;
+    Ok(match idempotency::run(&call, request, identity).await? {
+        Checked::Verdict(verdict) => render(&verdict),
+        Checked::Refused => Reply::html(REJECTED).ending(ReplyOutcome::Rejected),
+        Checked::Reply(reply) => reply,
+    })
+}
+
+fn render(verdict: &Verdict) -> Reply {
+    if verdict.accepted {
+        return Reply::html(ACCEPTED);
+    }
+    let text = match &verdict.challenge {
+        None => REJECTED.to_owned(),
+        Some(challenge) => {
+            let (transaction, message) = prompt(challenge);
+            format!("{REJECTED} {transaction} {message}").trim_end().to_owned()
+        }
+    };
+    Reply::html(text).ending(ReplyOutcome::Rejected)
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
+    use tessera_core::user::{Serial, TransactionId};
+
+    use super::*;
+
+    #[test]
+    fn bodies_are_exact() {
+        assert_eq!(&render(&Verdict { accepted: true, ..Verdict::default() }).body[..], b":-)");
+        assert_eq!(&render(&Verdict::default()).body[..], b":-(");
+        let one = ChallengedToken {
+            transaction_id: TransactionId::from("18318002572596029"),
+            message: "Please enter your otp value: ".to_owned(),
+            serial: Serial::from("HA"),
+            token_type: "HMAC",
+            description: String::new(),
+            attributes: Vec::new(),
+        };
+        let challenge = Some(ChallengeReply::One(one.clone()));
+        let reply = render(&Verdict { challenge, ..Verdict::default() });
+        assert_eq!(&reply.body[..], b":-( 18318002572596029 Please enter your otp value:");
+        let transaction_id = TransactionId::from("72357964811218");
+        let challenge = Some(ChallengeReply::Several { transaction_id, challenges: vec![one.clone(), one] });
+        let reply = render(&Verdict { challenge, ..Verdict::default() });
+        assert_eq!(&reply.body[..], b":-( 72357964811218 Multiple challenges submitted.");
+    }
+}

@@ -1,0 +1,33 @@
+//! `ANY /validate/smspin`: sends an SMS to whoever knows the PIN.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Anything, Doc, USER, value_with};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Members, Reply};
+use tessera_core::decide::login::validate::{Check, Verdict};
+
+use super::check::{self, OPTIONS};
+use super::response::{no, render};
+
+/// Only tokens of this type are considered.
+const TOKEN_TYPE: &str = "sms";
+
+pub(crate) const SMSPIN: Doc = Doc::new(
+    "Sends an SMS with an OTP to whoever knows the PIN.",
+    &[value_with::<bool, Members<Anything>>()],
+)
+.notes("`true` means that the SMS is under way.")
+.takes(&[USER, OPTIONS])
+.others("an option of the token type");
+
+pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
+    let request = Check { token_type: Some(TOKEN_TYPE.to_owned()), ..check::read(&mut call) };
+    match call.run(request).await {
+        // "Yes" means that the message is on its way, not that the login succeeded.
+        Ok(Verdict { challenge: Some(challenge), .. }) => {
+            Ok(render(&Verdict { accepted: true, challenge: Some(challenge), ..Verdict::default() }, None))
+        }
+        Ok(_) | Err(Failure::Refused { .. }) => Ok(no()),
+        Err(other) => Err(other),
+    }
+}

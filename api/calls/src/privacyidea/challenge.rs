@@ -1,0 +1,95 @@
+//! Challenges as privacyIDEA tells them: `multi_challenge`.
+
+use serde_json::{Value, json};
+use tessera_api_http::reply::png_uri;
+use tessera_core::decide::challenge::ChallengedToken;
+use tessera_core::decide::login::validate::Verdict;
+use tessera_core::record::TokenType;
+use tessera_core::token::push_wish;
+
+use super::{merge, their_type};
+
+/// How a plug-in gets the answer, in the order in which they are offered first.
+const MODES: [&str; 3] = ["interactive", "webauthn", "poll"];
+
+/// One entry for each challenge that a plug-in can show.
+pub(super) fn entries(verdict: &Verdict) -> Vec<Value> {
+    if let Some(posed) = &verdict.challenge {
+        return posed
+            .tokens()
+            .iter()
+            .filter_map(|token| entry(token, posed.transaction_id().as_str()))
+            .collect();
+    }
+    let remote = verdict.detail.iter().filter_map(|detail| detail.remote_challenge());
+    remote.map(|(transaction, message)| typed(&transaction, "", "remote", &message)).collect()
+}
+
+/// The `detail` for such entries. The members of the last one stand in it once more.
+pub(super) fn detail(entries: &[Value]) -> Value {
+    let all = |name| entries.iter().filter_map(|entry| entry.get(name)?.as_str()).collect::<Vec<_>>();
+    let mut distinct = all("message");
+    distinct.sort_unstable();
+    distinct.dedup();
+    let mut detail = entries.last().cloned().unwrap_or_else(|| json!({}));
+    let summary = json!({
+        "multi_challenge": entries,
+        "transaction_ids": all("transaction_id"),
+        "messages": all("message"),
+        "message": distinct.join(", "),
+        "preferred_client_mode": MODES.into_iter().find(|mode| all("client_mode").contains(mode)).unwrap_or("interactive"),
+    });
+    merge(&mut detail, summary);
+    detail
+}
+
+fn typed(transaction: &str, serial: &str, token_type: &str, message: &str) -> Value {
+    json!({
+        "transaction_id": transaction,
+        "serial": serial,
+        "type": their_type(token_type),
+        "client_mode": "interactive",
+        "message": message,
+    })
+}
+
+fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
+    let object = |name| serde_json::from_str::<Value>(token.text(name)?).ok();
+    let more = match (token.answers_as()?, token.seed(), object("registerrequest")) {
+        (_, Some(link), _) => {
+            json!({ "enroll_via_multichallenge": true, "link": link, "image": png_uri(link)? })
+        }
+        (_, _, Some(options)) => json!({
+            "enroll_via_multichallenge": true,
+            "type": "passkey",
+            "client_mode": "webauthn",
+            "passkey_registration": options,
+        }),
+        (TokenType::Push, ..) if !push_wish(&token.message).1 => {
+            json!({ "client_mode": "poll", "attributes": { "hideResponseInput": true } })
+        }
+        (TokenType::Fido2, ..) => json!({
+            "client_mode": "webauthn",
+            "attributes": { "hideResponseInput": true, "webAuthnSignRequest": with_transports(object("signrequest")?) },
+        }),
+        (TokenType::Qr, ..) => {
+            json!({ "message": "Scan the code with your app, then enter what it shows", "image": png_uri(&token.message)? })
+        }
+        (TokenType::Ocra2, ..) => {
+            json!({ "message": format!("Your answer to {}", token.text("challenge")?) })
+        }
+        (TokenType::U2f, ..) => return None,
+        _ => json!({}),
+    };
+    let mut entry = typed(transaction, token.serial.as_str(), token.answers_as()?.name(), &token.message);
+    merge(&mut entry, more);
+    Some(entry)
+}
+
+/// privacyIDEA always names the ways to reach a key.
+fn with_transports(mut request: Value) -> Value {
+    if let Some(Value::Object(key)) = request.pointer_mut("/allowCredentials/0") {
+        key.entry("transports").or_insert_with(|| json!(["usb", "ble", "nfc", "internal"]));
+    }
+    request
+}

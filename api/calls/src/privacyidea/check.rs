@@ -1,0 +1,164 @@
+//! `/privacyidea/validate`: the steps of a login that anybody may take.
+
+use http::StatusCode;
+use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
+use serde_json::{Value, json};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, Param, ParamType, TRANSACTION, USER, optional};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_core::decide::login::authorize::LoginDetail;
+use tessera_core::decide::login::passkey::CheckPasskey;
+use tessera_core::decide::login::plugin::{Credential, PluginCheck, PluginVerdict, PollTransaction};
+use tessera_core::decide::login::validate::Check;
+use tessera_core::secret::SecretText;
+
+use super::{
+    ENVELOPE, answer, challenge, envelope, is_one_of, merge, offline, result, understood, wanted_type,
+};
+use crate::linotp::validate::check::{STATION, source};
+use crate::linotp::validate::passkey::{self, Detail};
+use crate::linotp::validate::wait::{self, Phone};
+
+/// The plug-ins that keep offline data. To others it would cost the token a hundred codes for nothing.
+const OFFLINE: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
+
+pub(super) const TOKEN: &[Param] = &[
+    optional("serial", ParamType::Text, "only this token"),
+    optional("type", ParamType::Text, "only tokens of this type"),
+    STATION,
+];
+
+pub(crate) const CHECK: Doc = Doc::new("Checks a login, and answers as privacyIDEA does.", ENVELOPE)
+    .takes(&[USER, TOKEN, TRANSACTION, &[optional("pass", ParamType::Secret, "what was typed")]])
+    .others("a part of the answer of a passkey");
+
+pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
+    let mut call = understood(call, "validate/check");
+    let request = PluginCheck { credential: read(&mut call), works_offline: is_one_of(&call, &OFFLINE) };
+    let is_passkey = matches!(request.credential, Credential::Passkey(_));
+    let PluginVerdict { verdict, accepted, supply } = run(&call, request).await?;
+    if !verdict.accepted {
+        let (word, detail) = match (challenge::entries(&verdict).as_slice(), &verdict.detail) {
+            ([], Some(LoginDetail::Failure(reason))) => ("REJECT", json!({ "message": reason })),
+            ([], _) => ("REJECT", json!({ "message": "Authentication failed." })),
+            (entries, _) => ("CHALLENGE", challenge::detail(entries)),
+        };
+        return Ok(answer(&call, false, word, &detail).ending(ReplyOutcome::Rejected));
+    }
+    let mut members = json!({ "result": result(true, "ACCEPT") });
+    let mut detail = json!({ "message": verdict.warning.as_deref().unwrap_or("matching 1 tokens") });
+    if let Some(LoginDetail::Success(told)) = verdict.detail {
+        let user: Value =
+            told.user.into_iter().flatten().map(|(name, value)| (name, value.unwrap_or_default())).collect();
+        merge(&mut detail, json!({ "user": user }));
+    }
+    if let Some((login, realm, serial)) = accepted {
+        merge(&mut detail, json!({ "username": login, "user-realm": realm, "serial": serial }));
+        if let Some(supply) = supply {
+            let owner = json!({ "user": login, "username": login, "serial": serial });
+            merge(&mut members, offline::items(supply, owner, is_passkey).await?);
+        }
+    }
+    merge(&mut members, json!({ "detail": detail }));
+    Ok(envelope(&call, members))
+}
+
+pub(crate) const RADIUSCHECK: Doc =
+    Doc { summary: "Checks a login, and answers by the status alone.", ..CHECK }
+        .statuses(&[(204, "Accepted."), (400, "Not accepted.")]);
+
+pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
+    // Its caller is the module `rest`, which encodes once although it calls itself FreeRADIUS too.
+    let mut call = call.audited_as("validate/check");
+    let request = PluginCheck { credential: read(&mut call), works_offline: false };
+    Ok(match run(&call, request).await?.verdict.accepted {
+        true => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
+        false => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
+    })
+}
+
+async fn run(call: &Call, request: PluginCheck) -> Result<PluginVerdict, Failure> {
+    let decide = async |request: PluginCheck| match call.run(request).await {
+        Err(Failure::Refused { .. }) => Ok(PluginVerdict::default()),
+        decided => decided,
+    };
+    let first = decide(request).await?;
+    match wait::for_phone(call, &first.verdict).await? {
+        Phone::Unasked => Ok(first),
+        Phone::Confirmed(check) => {
+            decide(PluginCheck { credential: Credential::Named(*check), works_offline: false }).await
+        }
+        Phone::Unconfirmed => Ok(PluginVerdict::default()),
+    }
+}
+
+/// The user and tokens that a request names.
+pub(super) fn named(call: &Call) -> Check {
+    Check {
+        user: call.user(),
+        serial: call.params.owned("serial"),
+        token_type: wanted_type(call),
+        source: source(call),
+        ..Check::default()
+    }
+}
+
+fn read(call: &mut Call) -> Credential {
+    let transaction_id = call.params.transaction().map(str::to_owned);
+    // The challenges of `initialize` are not stored, and no numbers.
+    let is_stored = transaction_id
+        .iter()
+        .flat_map(|id| id.chars())
+        .all(|letter| letter.is_ascii_digit() || letter == '.');
+    match signed(&call.params) {
+        Some(answer) if !is_stored => {
+            let Check { user, serial, .. } = named(call);
+            Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signs_text: true })
+        }
+        answer => {
+            let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();
+            Credential::Named(Check { pass: Some(pass), transaction_id, ..named(call) })
+        }
+    }
+}
+
+/// What a browser has returned, from either set of names. The user handle is left out: older plug-ins garble it, and the
+/// credential says whose it is.
+fn signed(params: &Params) -> Option<SecretText> {
+    let sent = |new, old| params.filled(new).or_else(|| params.filled(old));
+    let answer = json!({
+        "id": sent("credential_id", "credentialid")?,
+        "response": {
+            "clientDataJSON": sent("clientDataJSON", "clientdata"),
+            "authenticatorData": sent("authenticatorData", "authenticatordata"),
+            "signature": sent("signature", "signaturedata"),
+            "attestationObject": params.filled("attestationObject"),
+        },
+    });
+    Some(SecretText::new(answer.to_string()))
+}
+
+pub(crate) const INITIALIZE: Doc = Doc { replies: ENVELOPE, ..passkey::INITIALIZE };
+
+pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
+    let call = understood(call, "validate/initialize");
+    Ok(answer(&call, false, "CHALLENGE", &json!(Detail::of(&passkey::begin(&call).await?))))
+}
+
+pub(crate) const POLL: Doc =
+    Doc::new("Tells whether a phone has answered a challenge.", ENVELOPE).takes(&[TRANSACTION]);
+
+pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
+    let confirmed =
+        call.run(PollTransaction(call.params.transaction().unwrap_or_default().to_owned())).await?;
+    let (word, status) = match confirmed {
+        Some(true) => ("ACCEPT", "accept"),
+        Some(false) => ("DECLINED", "declined"),
+        None => ("REJECT", "pending"),
+    };
+    // Login pages on other sites may ask from the browser.
+    let reply = answer(&call, confirmed == Some(true), word, &json!({ "challenge_status": status }));
+    Ok(reply.header(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*")))
+}

@@ -1,0 +1,80 @@
+//! `auth_items` and `/privacyidea/validate/offlinerefill`: logins at laptops without a network.
+
+use data_encoding::{BASE64_NOPAD, HEXLOWER};
+use http::StatusCode;
+use serde_json::{Value, json};
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ONE_SERIAL, ParamType, optional, required};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::algo::pbkdf2;
+use tessera_core::base64url;
+use tessera_core::decide::login::plugin::refill::{Refill, Supply};
+use tessera_core::secret::SecretText;
+use tessera_node::RunError;
+use uuid::Uuid;
+
+use super::{ENVELOPE, envelope, error, merge, understood};
+
+/// As many as privacyIDEA has by default.
+const ROUNDS: u32 = 6549;
+
+pub(crate) const REFILL: Doc =
+    Doc::new("Replaces the codes that a laptop has used without the cluster.", ENVELOPE)
+        .takes(&[
+            ONE_SERIAL,
+            &[
+                required("refilltoken", ParamType::Secret, "from the last offline data"),
+                optional("pass", ParamType::Secret, "the last PIN and code that the laptop has accepted"),
+            ],
+        ])
+        .statuses(&[(400, "There are no new ones.")]);
+
+pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
+    let mut call = understood(call, "validate/offlinerefill");
+    let request = Refill {
+        serial: call.params.text("serial").unwrap_or_default().into(),
+        refill_token: call.params.take_secret("refilltoken").unwrap_or_default(),
+        pass: call.params.take_secret("pass").unwrap_or_default(),
+    };
+    let item = json!({ "serial": request.serial });
+    let refused = match call.run(request).await {
+        Ok(Some(supply)) => {
+            let mut members = items(supply, item, false).await?;
+            merge(&mut members, json!({ "result": { "status": true, "value": true } }));
+            return Ok(envelope(&call, members));
+        }
+        Ok(None) => error(&call, 905, "Token is not an offline token or refill token is incorrect"),
+        Err(Failure::Refused { refusal, .. }) => error(&call, 401, &refusal.to_string()),
+        Err(other) => return Err(other),
+    };
+    Ok(refused.status(StatusCode::BAD_REQUEST))
+}
+
+/// The member `auth_items`; `item` says whose they are.
+pub(super) async fn items(supply: Supply, mut item: Value, is_passkey: bool) -> Result<Value, RunError> {
+    let Supply { refill_token, codes, key } = supply;
+    let response = match key {
+        Some(key) => {
+            let told = |name| key.get(name).and_then(Value::as_str).unwrap_or_default();
+            let public = base64url::decode(told("public_key")).unwrap_or_default();
+            let public = if is_passkey { base64url::encode(&public) } else { HEXLOWER.encode(&public) };
+            json!({ "pubKey": public, "credentialId": told("credential_id"), "rpId": told("rp_id") })
+        }
+        None => {
+            let hashing =
+                move || codes.iter().map(|(counter, code)| (counter.to_string(), hash(code))).collect();
+            tokio::task::spawn_blocking(hashing).await.map_err(|_| RunError::OutcomeUnknown)?
+        }
+    };
+    merge(&mut item, json!({ "refilltoken": refill_token.expose(), "response": response }));
+    Ok(json!({ "auth_items": { "offline": [item] } }))
+}
+
+/// In the form of Python's passlib, with its ten bytes of salt.
+fn hash(code: &SecretText) -> String {
+    let [_, _, _, _, _, _, salt @ ..] = Uuid::new_v4().into_bytes();
+    let sum = pbkdf2::with_sha512(code.expose().as_bytes(), &salt, ROUNDS, 64);
+    format!("$pbkdf2-sha512${ROUNDS}${}${}", BASE64_NOPAD.encode(&salt), BASE64_NOPAD.encode(&sum))
+        .replace('+', ".")
+}

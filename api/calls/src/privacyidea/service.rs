@@ -1,0 +1,147 @@
+//! What plug-ins do under a service account, which is an administrator.
+
+use http::StatusCode;
+use serde_json::{Value, json};
+use tessera_api_http::auth::session::Proof;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, SERIAL, USER, optional, required};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, png_uri};
+use tessera_core::decide::login::plugin::TriggerChallenge;
+use tessera_core::decide::tokens::show::{Show, TokenRow};
+use tessera_core::token::init::{Init, SeedSource};
+
+use super::check::{TOKEN, named};
+use super::{ENVELOPE, answer, challenge, envelope, error, merge, their_type, understood, wanted_type};
+use crate::linotp::admin::init::url_of;
+use crate::linotp::admin::login::sign_in;
+use crate::linotp::token_rows::list_tokens;
+
+/// Plug-ins only list the tokens of one user.
+const PAGE_SIZE: u32 = 100;
+
+fn done(call: &Call, value: &Value, detail: &Value) -> Reply {
+    envelope(call, json!({ "result": { "status": true, "value": value }, "detail": detail }))
+}
+
+pub(crate) const AUTH: Doc =
+    Doc::new("Gives the service account of a plug-in a token for an hour.", ENVELOPE)
+        .notes("It is sent as `Authorization`, without a scheme, and is good only below `/privacyidea`.")
+        .takes(&[&[
+            required("username", ParamType::Text, "login of an administrator"),
+            required("password", ParamType::Secret, "password"),
+        ]])
+        .statuses(&[(401, "Name or password are wrong, or the account has a second factor.")]);
+
+pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
+    let mut call = understood(call, "admin/login");
+    let password = call.params.take_secret("password").unwrap_or_default();
+    let admitted =
+        match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await? {
+            Ok(admitted) => admitted,
+            Err(why) => return Ok(error(&call, 4031, why).status(StatusCode::UNAUTHORIZED)),
+        };
+    let node = &call.shared.node;
+    let Ok(token) =
+        Proof::PLUGIN.issue(&*node.store().view(), &node.keyring(), &admitted, node.store().now())
+    else {
+        return Ok(Reply::unavailable());
+    };
+    let account = &admitted.administrator;
+    let value = json!({ "token": token, "role": "admin", "username": account.login, "realm": account.realm, "auth": true });
+    Ok(done(&call, &value, &json!({})))
+}
+
+pub(crate) const TRIGGER: Doc =
+    Doc::new("Challenges the tokens of a user without their PIN; the value is their number.", ENVELOPE)
+        .takes(&[USER, TOKEN]);
+
+pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
+    let call = understood(call, "validate/triggerchallenge");
+    let entries = challenge::entries(&call.run(TriggerChallenge(named(&call))).await?);
+    let word = if entries.is_empty() { "REJECT" } else { "CHALLENGE" };
+    Ok(answer(&call, entries.len(), word, &challenge::detail(&entries)))
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE).takes(&[
+    USER,
+    SERIAL,
+    &[optional("page", ParamType::Number, "page of a hundred tokens, from 1")],
+]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let call = understood(call, "admin/show");
+    let page = call.params.number("page")?.unwrap_or(1_u32);
+    let show = Show {
+        user: call.user(),
+        serial: call.params.owned("serial"),
+        page: Some(page.to_string()),
+        page_size: Some(PAGE_SIZE.to_string()),
+        strict: true,
+        ..Show::default()
+    };
+    let found = list_tokens(&call, show).await?;
+    Ok(done(
+        &call,
+        &json!({ "count": found.tokens, "current": page, "tokens": found.rows.each(|row| listed(&row)) }),
+        &json!({}),
+    ))
+}
+
+fn listed(row: &TokenRow) -> Value {
+    json!({
+        "id": row.id,
+        "serial": row.serial,
+        "tokentype": their_type(row.token_type),
+        "description": row.description,
+        "active": row.active,
+        "failcount": row.fail_count,
+        "maxfail": row.fail_count_max,
+        "count": row.next_counter,
+        "otplen": row.digits,
+        "realms": row.realms,
+        "username": row.user.username,
+        "info": {},
+    })
+}
+
+pub(crate) const INIT: Doc = Doc::new("Enrols a token with a new seed.", ENVELOPE).takes(&[
+    USER,
+    &[
+        optional("type", ParamType::Text, "token type, `hotp` if not given"),
+        optional("description", ParamType::Text, "description"),
+        optional("pin", ParamType::Secret, "the PIN in front of the OTP"),
+        optional("otpkey", ParamType::Secret, "the seed in hexadecimal; made if not given"),
+    ],
+]);
+
+pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
+    let mut call = understood(call, "admin/init");
+    let given = call.params.take_secret("otpkey").filter(|seed| !seed.expose().is_empty());
+    let request = Init {
+        token_type: wanted_type(&call),
+        user: call.user(),
+        seed: SeedSource { generate: given.is_none(), given },
+        description: call.params.owned("description"),
+        pin: call.params.take_secret("pin"),
+        ..Init::default()
+    };
+    let enrolled = call.run(request).await?;
+    let code = |description: &str, text: &str| json!({ "description": description, "value": text, "img": png_uri(text).unwrap_or_default() });
+    let mut detail = json!({ "serial": enrolled.serial, "rollout_state": "" });
+    if let Some(url) = url_of(&enrolled).map(|url| url.expose()) {
+        let for_app = code("URL for an authenticator app", url);
+        merge(&mut detail, json!({ "googleurl": for_app, "oathurl": for_app }));
+        if let Some((seed, base32)) = enrolled
+            .seed_text
+            .as_ref()
+            .zip(url.split(['?', '&']).find_map(|pair| pair.strip_prefix("secret=")))
+        {
+            let mut key =
+                code("OTP seed", &format!("seed://{}", seed.expose().trim_start_matches("seed://")));
+            merge(&mut key, json!({ "value_b32": base32 }));
+            merge(&mut detail, json!({ "otpkey": key }));
+        }
+    }
+    Ok(done(&call, &json!(true), &detail))
+}

@@ -1,0 +1,59 @@
+//! `/admins`: the local administrators and the API keys. Ours; LinOTP has a command on the server for the former.
+//!
+//! For administrators with a session who may read, or write, the system configuration. API keys cannot call any of it.
+
+pub(crate) mod keys;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, Param, ParamType, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
+
+const LOGIN: Param = required("username", ParamType::Text, "login name");
+const PASSWORD: Param = required("password", ParamType::Secret, "at least 8 characters");
+
+#[derive(Serialize, JsonSchema)]
+struct Admin {
+    username: String,
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists the local administrators.", &[value::<Vec<Admin>>()]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let admins = call.run(ListAdmins).await?;
+    let admins: Vec<Admin> = admins.iter().map(|login| Admin { username: login.to_string() }).collect();
+    Ok(reply::value(admins))
+}
+
+pub(crate) const ADD: Doc =
+    Doc::new("Makes a local administrator.", &[value::<bool>()]).takes(&[&[LOGIN, PASSWORD]]);
+
+pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
+    let password = call.params.take_secret("password");
+    call.run(AddAdmin { login: call.params.owned("username"), password }).await?;
+    Ok(reply::value(true))
+}
+
+pub(crate) const SET_PASSWORD: Doc =
+    Doc::new("Gives a local administrator a new password and ends his sessions.", &[value::<bool>()])
+        .takes(&[&[LOGIN, PASSWORD]]);
+
+pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
+    let password = call.params.take_secret("password");
+    call.run(SetAdminPassword { login: call.params.owned("username"), password }).await?;
+    Ok(reply::value(true))
+}
+
+pub(crate) const REMOVE: Doc = Doc::new(
+    "Removes a local administrator, but not the last one, and ends his sessions.",
+    &[value::<bool>()],
+)
+.takes(&[&[LOGIN]]);
+
+pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
+    call.run(RemoveAdmin { login: call.params.owned("username") }).await?;
+    Ok(reply::value(true))
+}

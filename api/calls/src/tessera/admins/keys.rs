@@ -1,0 +1,70 @@
+//! `/admins/keys`: API keys.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, RevokeApiKey};
+use tessera_core::time::UnixMillis;
+
+#[derive(Serialize, JsonSchema)]
+struct Listed {
+    name: String,
+    scopes: Vec<String>,
+    /// Seconds since 1970.
+    created: u64,
+    created_by: String,
+    /// Seconds since 1970; `null` for never.
+    expires: Option<u64>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Created<'a> {
+    /// The key, which is shown this once.
+    key: &'a str,
+    /// Seconds since 1970; `null` for never.
+    expires: Option<u64>,
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists the API keys.", &[value::<Vec<Listed>>()]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let keys = call.run(ListApiKeys).await?;
+    let listed = keys.iter().map(|(name, key)| Listed {
+        name: name.to_string(),
+        scopes: key.scopes.iter().map(ToString::to_string).collect(),
+        created: key.created_at.seconds(),
+        created_by: key.created_by.to_string(),
+        expires: key.expires_at.map(UnixMillis::seconds),
+    });
+    Ok(reply::value(listed.collect::<Vec<_>>()))
+}
+
+pub(crate) const CREATE: Doc = Doc::new("Makes an API key.", &[value::<Created<'_>>()])
+    .notes("Programs send it as `Authorization: Bearer <key>` and need neither login nor CSRF value.")
+    .takes(&[&[
+        required("name", ParamType::Text, "its name, under which it stands in policies and in the audit trail"),
+        required(
+            "scope",
+            ParamType::List,
+            "what it is for: `admin`, `system`, …, with `:read` for reading only; one text with commas does as well",
+        ),
+        optional("lifetime", ParamType::Number, "seconds until it ends; never if not given"),
+    ]]);
+
+pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let lifetime = params.number("lifetime")?;
+    let request = CreateApiKey { name: params.owned("name"), scopes: params.list("scope"), lifetime };
+    let new = call.run(request).await?;
+    Ok(reply::value(Created { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
+}
+
+pub(crate) const REVOKE: Doc = Doc::new("Revokes an API key; `false` if there is none.", &[value::<bool>()])
+    .takes(&[&[required("name", ParamType::Text, "its name")]]);
+
+pub(crate) async fn revoke(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(call.run(RevokeApiKey { name: call.params.owned("name") }).await?))
+}

@@ -1,0 +1,94 @@
+//! `GET /cluster/keys` and `POST /cluster/keys/rotate`: the cluster keys, for administrators.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Members, Reply};
+use tessera_api_ops::cluster::rotate_key;
+use tessera_core::secret::KeyId;
+use tessera_node::KeyStatus;
+
+#[derive(Serialize, JsonSchema)]
+struct Status {
+    /// The key secrets are sealed under.
+    current: Option<u32>,
+    /// Secrets still sealed under another key.
+    stale: u64,
+    keys: Vec<Key>,
+    nodes: Vec<Holder>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Key {
+    id: u32,
+    /// Empty if no node that answered holds the key.
+    check: String,
+    sealed: u64,
+    pins: u64,
+    /// Whether the PIN hashes made under it need the key itself.
+    pin_key_stored: bool,
+    /// Whether it can be removed from the key files.
+    needed: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Holder {
+    id: u64,
+    reachable: bool,
+    keys: Vec<u32>,
+}
+
+pub(crate) const STATUS: Doc =
+    Doc::new("Shows the cluster keys and what is sealed under them.", &[value::<Status>()]);
+
+pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(rendered(&call.shared.node.key_status().await)))
+}
+
+pub(crate) const ROTATE: Doc = Doc::new("Makes a cluster key current.", &[value::<Members<u32>>()])
+    .takes(&[&[optional("key", ParamType::Number, "its number; the newest of the asked node if not given")]]);
+
+/// Makes a key current that all nodes hold: `key`, or the newest of the asked node. The leader then reseals what is sealed
+/// under others; [`status`] shows the progress. The call can be repeated.
+pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
+    let (from, to) = rotate_key(&call).await?;
+    let members = [("from".to_owned(), from.0), ("to".to_owned(), to.0)];
+    Ok(reply::value(Members(members.into())))
+}
+
+fn rendered(status: &KeyStatus) -> Status {
+    let held: BTreeMap<KeyId, &str> =
+        status.nodes.values().flatten().flatten().map(|(id, check)| (*id, check.as_str())).collect();
+    let found = &status.found;
+    let needed: BTreeSet<KeyId> = found.needed().chain(status.current).collect();
+    let ids: BTreeSet<KeyId> = held
+        .keys()
+        .chain(found.sealed.keys())
+        .chain(found.pins.keys())
+        .chain(&status.current)
+        .copied()
+        .collect();
+    let key = |id: &KeyId| Key {
+        id: id.0,
+        check: held.get(id).copied().unwrap_or_default().to_owned(),
+        sealed: found.sealed.get(id).copied().unwrap_or_default(),
+        pins: found.pins.get(id).copied().unwrap_or_default(),
+        pin_key_stored: found.pin_keys.contains(id),
+        needed: needed.contains(id),
+    };
+    let holder = |(id, keys): (&u64, &Option<Vec<(KeyId, String)>>)| Holder {
+        id: *id,
+        reachable: keys.is_some(),
+        keys: keys.iter().flatten().map(|(id, _)| id.0).collect(),
+    };
+    Status {
+        current: status.current.map(|id| id.0),
+        stale: status.stale(),
+        keys: ids.iter().map(key).collect(),
+        nodes: status.nodes.iter().map(holder).collect(),
+    }
+}

@@ -1,0 +1,37 @@
+//! `POST /cluster/snapshot`: makes the member `node`, or every member, take a snapshot. For administrators.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decide::cluster::membership::Ordered;
+
+#[derive(Serialize, JsonSchema)]
+struct SnapshotStarted {
+    node: u64,
+    /// `null` if the member has started.
+    problem: Option<String>,
+}
+
+pub(crate) const SNAPSHOT: Doc = Doc::new(
+    "Lets members make a snapshot.",
+    &[value::<Vec<SnapshotStarted>>()],
+)
+.takes(&[&[optional("node", ParamType::Number, "only this one")]]);
+
+pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
+    let store = call.shared.node.store();
+    let nodes: Vec<u64> = match call.params.number("node")? {
+        Some(node) => vec![node],
+        None => store.status().members.into_keys().collect(),
+    };
+    call.run(Ordered { what: "snapshot ordered".to_owned() }).await?;
+    let mut begun = Vec::with_capacity(nodes.len());
+    for node in nodes {
+        let problem = store.snapshot_of(node).await.err().map(|error| error.to_string());
+        begun.push(SnapshotStarted { node, problem });
+    }
+    Ok(reply::value(begun))
+}

@@ -1,0 +1,28 @@
+//! `POST /cluster/transfer`: hands leadership over to the member `node`. For administrators.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::cluster::{node_param, transfer_leadership};
+
+use super::NODE;
+
+#[derive(Serialize, JsonSchema)]
+struct Leader {
+    leader: u64,
+    /// How long it took, without the checks before.
+    milliseconds: u64,
+}
+
+pub(crate) const TRANSFER: Doc =
+    Doc::new("Hands leadership over to a member.", &[value::<Leader>()]).takes(&[&[NODE]]);
+
+pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
+    let node = node_param(&call)?;
+    let took = transfer_leadership(&call, node).await?;
+    let milliseconds = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
+    Ok(reply::value(Leader { leader: node, milliseconds }))
+}

@@ -1,0 +1,220 @@
+//! Checks for administrators: that all nodes hold the same state (`/cluster/states`, `/cluster/compare`), and that this node's
+//! audit trail is complete and unchanged (`/cluster/history`).
+
+use std::time::Duration;
+
+use data_encoding::HEXLOWER;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::describe::{Doc, ParamType, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::{self, Reply};
+use tessera_core::decision::Refusal;
+use tessera_node::RunError;
+use tessera_node::audit::seal::NotSealed;
+
+/// How long a comparison waits for the digests of large states, in seconds; shorter than the request timeout.
+const LIMIT_SECONDS: std::ops::RangeInclusive<u64> = 1..=15;
+/// The wait if the caller does not specify one.
+const LIMIT_DEFAULT: u64 = 8;
+/// Audit trail rows verified per request.
+const ROWS_AT_ONCE: usize = 20_000;
+
+#[derive(Serialize, JsonSchema)]
+struct Checkpoint {
+    index: u64,
+    digest: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct States {
+    node: u64,
+    /// Index of the last entry applied.
+    applied: u64,
+    /// The oldest first.
+    checkpoints: Vec<Checkpoint>,
+    diverged_from: Vec<u64>,
+}
+
+pub(crate) const STATES: Doc = Doc::new("Shows the digests of this node's state.", &[value::<States>()]);
+
+/// `GET /cluster/states`: the digests of this node's state at its last checkpoints. For administrators; local.
+pub(crate) async fn states(call: Call) -> Result<Reply, Failure> {
+    let store = call.shared.node.store();
+    let status = store.status();
+    let checkpoints = store.checkpoints().into_iter().map(|checkpoint| Checkpoint {
+        index: checkpoint.index,
+        digest: HEXLOWER.encode(&checkpoint.digest),
+    });
+    Ok(reply::value(States {
+        node: status.node_id,
+        applied: status.applied_index,
+        checkpoints: checkpoints.collect(),
+        diverged_from: status.diverged_from,
+    }))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Compared {
+    id: u64,
+    /// `null` when the node did not answer in time.
+    index: Option<u64>,
+    digest: Option<String>,
+    equal: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Comparison {
+    node: u64,
+    /// Whether all nodes that answered hold the same state as this one.
+    equal: bool,
+    /// Whether all nodes answered.
+    complete: bool,
+    nodes: Vec<Compared>,
+}
+
+pub(crate) const COMPARE: Doc = Doc::new("Compares the states of all nodes.", &[value::<Comparison>()])
+    .takes(&[&[optional("limit", ParamType::Number, "seconds to wait for slow nodes")]]);
+
+/// `POST /cluster/compare`: makes a checkpoint and compares all nodes' states there, within `limit` seconds. For
+/// administrators.
+pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
+    let store = call.shared.node.store();
+    let limit = number(&call, "limit")?.unwrap_or(LIMIT_DEFAULT);
+    let limit = Duration::from_secs(limit.clamp(*LIMIT_SECONDS.start(), *LIMIT_SECONDS.end()));
+    let states = store.compare_states(limit).await.map_err(RunError::from)?;
+    let nodes: Vec<Compared> = states
+        .into_iter()
+        .map(|state| Compared {
+            id: state.node,
+            index: state.checkpoint.map(|checkpoint| checkpoint.index),
+            digest: state.checkpoint.map(|checkpoint| HEXLOWER.encode(&checkpoint.digest)),
+            equal: state.equal,
+        })
+        .collect();
+    Ok(reply::value(Comparison {
+        node: store.status().node_id,
+        equal: nodes.iter().all(|node| node.equal || node.index.is_none()),
+        complete: nodes.iter().all(|node| node.index.is_some()),
+        nodes,
+    }))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ChainPosition {
+    row: u64,
+    hash: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Fault {
+    row: u64,
+    text: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct History {
+    node: u64,
+    /// The last row removed by the retention.
+    anchor: ChainPosition,
+    /// The newest row according to the replicated state.
+    head: ChainPosition,
+    /// The last row verified.
+    verified: ChainPosition,
+    /// Valid signatures among the rows verified now.
+    signatures: u64,
+    /// The last row covered by a signature; 0 if there is none.
+    signed: u64,
+    fault: Option<Fault>,
+    /// Whether everything is verified; if not, ask again from the row after `verified`.
+    complete: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Row {
+    node: u64,
+    row: u64,
+    hash: Option<String>,
+}
+
+pub(crate) const HISTORY: Doc =
+    Doc::new("Verifies a part of this node's audit trail.", &[value::<History>(), value::<Row>()]).takes(&[
+        &[
+            optional("from", ParamType::Number, "first row to verify"),
+            optional("row", ParamType::Number, "only tell the hash of this row"),
+        ],
+    ]);
+
+/// `GET /cluster/history`: recomputes the hash chain of this node's audit trail in batches, starting at row `from`; with `row`,
+/// returns that row's hash instead. For administrators; local.
+pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
+    let store = call.shared.node.store();
+    let node = store.status().node_id;
+    if let Some(row) = number(&call, "row")? {
+        let hash = store.history().hash(row).map_err(|error| unreadable(&error))?;
+        return Ok(reply::value(Row { node, row, hash: hash.map(|hash| HEXLOWER.encode(&hash)) }));
+    }
+    let from = number(&call, "from")?.unwrap_or(1);
+    let audit =
+        call.shared.node.verify_audit(from, ROWS_AT_ONCE).await.map_err(|error| unreadable(&error))?;
+    let check = audit.chain;
+    let broken = check.fault.map(|fault| Fault { row: fault.row(), text: fault.to_string() });
+    let forged = audit.fault.map(|fault| Fault { row: fault.row(), text: fault.to_string() });
+    let complete = check.is_complete() || forged.is_some();
+    Ok(reply::value(History {
+        node,
+        anchor: place(check.anchor.number, &check.anchor.hash),
+        head: place(check.head.number, &check.head.hash),
+        verified: place(check.verified.number, &check.verified.hash),
+        signatures: audit.seals,
+        signed: audit.signed,
+        // Signatures come after the rows they cover, so the first bad row is the chain's.
+        fault: broken.or(forged),
+        complete,
+    }))
+}
+
+pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit trail.", &[value::<bool>()]);
+
+/// `POST /cluster/history/sign`: signs now what the leader would sign within a minute, and returns once this node has the
+/// signature. The right to verify is enough, because nothing is written unless there are unsigned rows.
+pub(crate) async fn sign(call: Call) -> Result<Reply, Failure> {
+    let node = &call.shared.node;
+    match node.seal_audit().await {
+        Ok(_) => {}
+        Err(NotSealed::Run(error)) => return Err(error.into()),
+        Err(error @ (NotSealed::Key | NotSealed::History(_) | NotSealed::Refused(_))) => {
+            return Err(Refusal::Other(format!("failed to sign the audit trail: {error}")).into());
+        }
+    }
+    node.trail().await?;
+    Ok(reply::value(true))
+}
+
+fn place(row: u64, hash: &[u8]) -> ChainPosition {
+    ChainPosition { row, hash: HEXLOWER.encode(hash) }
+}
+
+fn unreadable(error: &dyn std::error::Error) -> Failure {
+    Failure::Refused { refusal: Refusal::Other(format!("the audit trail cannot be read: {error}")), id: 1 }
+}
+
+fn number(call: &Call, name: &str) -> Result<Option<u64>, Failure> {
+    let Some(text) = call.params.text(name) else { return Ok(None) };
+    match text.parse() {
+        Ok(number) if number > 0 => Ok(Some(number)),
+        _ => Err(invalid(name, "a whole number from 1 is expected").into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bytes_are_shown_in_hexadecimal() {
+        assert_eq!(HEXLOWER.encode(&[0, 0x0a, 0xff]), "000aff");
+    }
+}

@@ -1,0 +1,182 @@
+//! The cookies of an administrator's session.
+//!
+//! A session has cookies under two pairs of names. The common names are LinOTP's, which clients look for. Browsers send cookies
+//! to every port of a host, so two clusters on one host would overwrite each other's; each cluster therefore also has names of
+//! its own, and reads those first.
+
+use http::HeaderMap;
+use http::header::{COOKIE, HeaderValue, SET_COOKIE};
+use tessera_core::secret::hmac_sha256;
+
+use crate::reply::Reply;
+
+/// Carries the session token.
+const ACCESS: &str = "access_token_cookie";
+/// Carries the CSRF value, readable by scripts of the page.
+const CSRF: &str = "csrf_access_token";
+/// Also cleared at logout: names that older clients may still hold.
+const FORMER: [&str; 2] = ["refresh_token_cookie", "csrf_refresh_token"];
+/// Life time of persistent cookies in seconds.
+const MAX_AGE: u32 = 31_540_000;
+
+/// How cookies are set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CookieRules {
+    /// Only sent over HTTPS.
+    pub(crate) secure: bool,
+    /// Forgotten when the browser is closed.
+    pub session: bool,
+}
+
+/// The names under which a session is stored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Names {
+    /// Distinguishes this cluster's cookies from those of others.
+    cluster: String,
+    /// Whether to write the common names too; not if they hold another cluster's session.
+    pub(crate) common: bool,
+}
+
+impl Names {
+    /// The names of the cluster that signs its sessions with this key.
+    pub fn new(key: &[u8]) -> Self {
+        let [a, b, c, d, ..] = hmac_sha256(key, &[b"cookies"]);
+        Self { cluster: format!("{:08x}", u32::from_be_bytes([a, b, c, d])), common: true }
+    }
+
+    /// The cluster's own names for the token and the CSRF value.
+    pub(super) fn own(&self) -> [String; 2] {
+        [ACCESS, CSRF].map(|name| format!("{name}_{}", self.cluster))
+    }
+
+    /// Both pairs of names.
+    fn pairs(&self) -> Vec<[String; 2]> {
+        let common = self.common.then(|| [ACCESS, CSRF].map(str::to_owned));
+        common.into_iter().chain([self.own()]).collect()
+    }
+
+    /// The session tokens in a request: under the cluster's own name, and under the common one.
+    pub fn tokens<'a>(&self, headers: &'a HeaderMap) -> [Option<&'a str>; 2] {
+        let [own, _] = self.own();
+        [read(headers, &own), read(headers, ACCESS)]
+    }
+}
+
+/// The CSRF value that a page finds under the common name.
+pub(crate) fn common_csrf(headers: &HeaderMap) -> Option<&str> {
+    read(headers, CSRF)
+}
+
+/// The value of a cookie in a request.
+pub(crate) fn read<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get_all(COOKIE).iter().filter_map(|header| header.to_str().ok()).find_map(|header| {
+        header.split(';').find_map(|pair| {
+            let (key, value) = pair.trim().split_once('=')?;
+            (key == name).then_some(value)
+        })
+    })
+}
+
+impl CookieRules {
+    /// Other sites can link to a page with the session, but cannot send requests with it (`SameSite=Lax`).
+    fn line(self, name: &str, value: &str, http_only: bool) -> String {
+        let age = if self.session { String::new() } else { format!(" Max-Age={MAX_AGE};") };
+        let secure = if self.secure { " Secure;" } else { "" };
+        let http_only = if http_only { " HttpOnly;" } else { "" };
+        format!("{name}={value};{age}{secure}{http_only} Path=/; SameSite=Lax")
+    }
+
+    /// Adds the cookie that clients of `/admin/getsession` repeat in their calls.
+    pub fn set_legacy(self, reply: Reply, id: &str) -> Reply {
+        with_cookie(reply, &self.line("admin_session", id, true))
+    }
+
+    /// Puts the cookies of a session into a reply.
+    pub fn set(self, reply: Reply, names: &Names, token: &str, csrf: &str) -> Reply {
+        names.pairs().iter().fold(reply, |reply, [access, readable]| {
+            let reply = with_cookie(reply, &self.line(access, token, true));
+            with_cookie(reply, &self.line(readable, csrf, false))
+        })
+    }
+}
+
+/// Clears all cookies of a session.
+pub fn clear(reply: Reply, names: &Names) -> Reply {
+    let former = FORMER.iter().filter(|_| names.common).map(|name| (*name).to_owned());
+    names.pairs().into_iter().flatten().chain(former).fold(reply, |reply, name| {
+        let ended = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/; SameSite=Lax";
+        with_cookie(reply, &format!("{name}=; {ended}"))
+    })
+}
+
+pub(crate) fn with_cookie(reply: Reply, line: &str) -> Reply {
+    // Tokens are base64url and UUIDs, so the line is always a legal header value.
+    match HeaderValue::from_str(line) {
+        Ok(value) => reply.header(SET_COOKIE, value),
+        Err(_) => reply,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::reply;
+
+    fn lines(reply: &Reply) -> Vec<&str> {
+        reply.headers.get_all(SET_COOKIE).iter().map(|value| value.to_str().unwrap()).collect()
+    }
+
+    fn names(common: bool) -> Names {
+        Names { cluster: "00c0ffee".to_owned(), common }
+    }
+
+    #[test]
+    fn only_the_token_is_hidden_from_scripts() {
+        let rules = CookieRules { secure: true, session: false };
+        let reply = rules.set(reply::value(true), &names(true), "TOKEN", "CSRF");
+        assert_eq!(
+            lines(&reply),
+            [
+                "access_token_cookie=TOKEN; Max-Age=31540000; Secure; HttpOnly; Path=/; SameSite=Lax",
+                "csrf_access_token=CSRF; Max-Age=31540000; Secure; Path=/; SameSite=Lax",
+                "access_token_cookie_00c0ffee=TOKEN; Max-Age=31540000; Secure; HttpOnly; Path=/; SameSite=Lax",
+                "csrf_access_token_00c0ffee=CSRF; Max-Age=31540000; Secure; Path=/; SameSite=Lax",
+            ]
+        );
+        let rules = CookieRules { secure: false, session: true };
+        let reply = rules.set(reply::value(true), &names(false), "TOKEN", "CSRF");
+        assert_eq!(
+            lines(&reply),
+            [
+                "access_token_cookie_00c0ffee=TOKEN; HttpOnly; Path=/; SameSite=Lax",
+                "csrf_access_token_00c0ffee=CSRF; Path=/; SameSite=Lax"
+            ]
+        );
+    }
+
+    #[test]
+    fn logout_clears_the_own_names_and_the_common_ones_unless_another_cluster_holds_them() {
+        for (common, count) in [(true, 6), (false, 2)] {
+            let reply = clear(reply::value(true), &names(common));
+            assert_eq!(lines(&reply).len(), count);
+            assert!(lines(&reply).iter().all(|line| line.contains("Thu, 01 Jan 1970 00:00:00 GMT")));
+        }
+    }
+
+    #[test]
+    fn cookies_are_found_in_any_header_and_position() {
+        let mut headers = HeaderMap::new();
+        headers.append(COOKIE, HeaderValue::from_static("a=1; access_token_cookie_2=no"));
+        headers.append(COOKIE, HeaderValue::from_static("b=2;access_token_cookie=x.y.z=; c=3"));
+        assert_eq!(names(true).tokens(&headers), [None, Some("x.y.z=")]);
+        headers.append(COOKIE, HeaderValue::from_static("access_token_cookie_00c0ffee=own"));
+        assert_eq!(names(true).tokens(&headers), [Some("own"), Some("x.y.z=")]);
+        assert_eq!(common_csrf(&headers), None);
+    }
+
+    #[test]
+    fn clusters_with_different_keys_have_different_names() {
+        assert_eq!(Names::new(&[1; 32]), Names::new(&[1; 32]));
+        assert_ne!(Names::new(&[1; 32]), Names::new(&[2; 32]));
+    }
+}

@@ -1,0 +1,366 @@
+//! An administrator's session: created at login, checked on every call, renewed near its end.
+//!
+//! The signing key and revocations are replicated, so a session is valid on every node and ends on every node.
+
+use http::{HeaderMap, Method};
+use subtle::ConstantTimeEq as _;
+use tessera_core::decide::admins::session::{Admitted, is_revoked, signing_key, standing};
+use tessera_core::decide::admins::sign_out::is_signed_out;
+use tessera_core::facts::{AdminSession, Administrator};
+use tessera_core::resolver_name::is_local_admins;
+use tessera_core::secret::{Keyring, SecretText, equal, hmac_sha256};
+use tessera_core::state::StateRead;
+use tessera_core::time::UnixMillis;
+use tessera_core::user::{Owner, ResolverSpec};
+use uuid::Uuid;
+use zeroize::Zeroizing;
+
+use super::cookie::{self, Names};
+use super::jwt::{self, Claims, Refused, Subject};
+use super::lifetime::Lifetime;
+
+/// Header with the CSRF value.
+const CSRF_HEADER: &str = "x-csrf-token";
+
+/// A new pair of cookie values.
+pub struct Issued {
+    /// The session token.
+    pub token: String,
+    /// The CSRF value.
+    pub csrf: String,
+    /// Stays the same when the session is renewed.
+    pub id: String,
+}
+
+/// The key that signs sessions; `None` until the cluster's first start is complete.
+fn key(state: &dyn StateRead, keyring: &Keyring) -> Option<Zeroizing<Vec<u8>>> {
+    match signing_key(state, keyring) {
+        Ok(key) => key,
+        Err(error) => {
+            tracing::error!(%error, "the key that signs administrators' sessions cannot be opened");
+            None
+        }
+    }
+}
+
+/// An administrator's session, as a request presents it.
+#[derive(Clone, Debug)]
+pub struct Session {
+    /// The claims of its token.
+    pub claims: Claims,
+    /// The cookies that hold it.
+    pub names: Names,
+    /// Whether the cookies say less than a user store has told us since.
+    pub(crate) is_outdated: bool,
+    /// Whether the call may extend it: only if the administrator is known to still exist.
+    pub(crate) renews: bool,
+}
+
+/// The session a request presents, on a state that contains every logout so far.
+///
+/// It has ended if its administrator was removed or signed out, or has a new password; for those from user stores,
+/// [`super::membership`] finds out.
+pub(crate) fn resume(
+    state: &dyn StateRead,
+    keyring: &Keyring,
+    presented: Presented<'_>,
+    now: UnixMillis,
+    lifetime: Lifetime,
+) -> Result<Session, Refused> {
+    let key = key(state, keyring).ok_or(Refused)?;
+    let session = presented.check(state, &key, now)?;
+    if session.claims.is_too_old(now, lifetime) || session.claims.is_signed_out(state) {
+        return Err(Refused);
+    }
+    let standing = standing(state, keyring, &key, &session.claims.administrator()).ok_or(Refused)?;
+    if equal(standing.as_bytes(), session.claims.standing.as_bytes()) { Ok(session) } else { Err(Refused) }
+}
+
+/// Starts the session of an administrator who was admitted.
+pub fn begin(
+    state: &dyn StateRead,
+    keyring: &Keyring,
+    admitted: &Admitted,
+    now: UnixMillis,
+    lifetime: Lifetime,
+) -> Result<(Issued, Names), Refused> {
+    let key = key(state, keyring).ok_or(Refused)?;
+    let basis = basis(state, keyring, &key, admitted)?;
+    Ok((issue(&admitted.administrator, basis, &key, now, lifetime)?, Names::new(&key)))
+}
+
+/// What a new session rests on.
+fn basis(
+    state: &dyn StateRead,
+    keyring: &Keyring,
+    key: &[u8],
+    admitted: &Admitted,
+) -> Result<Basis, Refused> {
+    let standing = standing(state, keyring, key, &admitted.administrator).ok_or(Refused)?;
+    let credential = admitted.credential.as_ref().map(|text| sealed_credential(key, text));
+    Ok(Basis {
+        jti: Uuid::new_v4().to_string(),
+        standing,
+        credential: credential.unwrap_or_default(),
+        user_id: claimed_id(admitted),
+        began_at: admitted.at,
+    })
+}
+
+/// The value of [`Subject::user_id`].
+fn claimed_id(admitted: &Admitted) -> String {
+    if is_local_admins(&admitted.administrator.resolver) {
+        String::new()
+    } else {
+        admitted.user_id.to_string()
+    }
+}
+
+/// A token that proves a sign-in for one purpose, without a session and without keeping anything here.
+#[derive(Clone, Copy, Debug)]
+pub struct Proof {
+    kind: &'static str,
+    seconds: u64,
+}
+
+impl Proof {
+    /// To the second step of a sign-in, that the password was right.
+    pub const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: 300 };
+    /// To the calls for privacyIDEA's plug-ins.
+    pub const PLUGIN: Self = Self { kind: jwt::PLUGIN, seconds: 3600 };
+
+    pub fn issue(
+        self,
+        state: &dyn StateRead,
+        keyring: &Keyring,
+        admitted: &Admitted,
+        now: UnixMillis,
+    ) -> Result<String, Refused> {
+        let key = key(state, keyring).ok_or(Refused)?;
+        let basis = basis(state, keyring, &key, admitted)?;
+        let lifetime = Lifetime { expires: self.seconds, refresh: 0, max: self.seconds };
+        let claims =
+            Claims { kind: self.kind.to_owned(), ..claims(&admitted.administrator, basis, now, lifetime) };
+        jwt::sign(&claims, &key)
+    }
+
+    /// Who has shown the right password, and still has it.
+    pub fn check(
+        self,
+        state: &dyn StateRead,
+        keyring: &Keyring,
+        proof: &str,
+        now: UnixMillis,
+    ) -> Result<Claims, Refused> {
+        let key = key(state, keyring).ok_or(Refused)?;
+        let claims = jwt::verify_kind(proof, &key, now.seconds(), self.kind)?;
+        if claims.is_signed_out(state) {
+            return Err(Refused);
+        }
+        let standing = standing(state, keyring, &key, &claims.administrator()).ok_or(Refused)?;
+        if equal(standing.as_bytes(), claims.standing.as_bytes()) { Ok(claims) } else { Err(Refused) }
+    }
+}
+
+/// The names of this cluster's cookies.
+pub fn names(state: &dyn StateRead, keyring: &Keyring) -> Result<Names, Refused> {
+    Ok(Names::new(&key(state, keyring).ok_or(Refused)?))
+}
+
+/// Extends a session, which stays the same one.
+pub fn renew(
+    state: &dyn StateRead,
+    keyring: &Keyring,
+    claims: &Claims,
+    now: UnixMillis,
+    lifetime: Lifetime,
+) -> Result<Issued, Refused> {
+    let key = key(state, keyring).ok_or(Refused)?;
+    let Claims { jti, standing, credential, sub, .. } = claims.clone();
+    let basis = Basis { jti, standing, credential, user_id: sub.user_id, began_at: claims.began_at() };
+    issue(&claims.administrator(), basis, &key, now, lifetime)
+}
+
+/// The token of a session with its current claims. It expires when the previous one would have, and pages keep their CSRF
+/// value.
+pub(crate) fn rewrite(state: &dyn StateRead, keyring: &Keyring, claims: &Claims) -> Result<Issued, Refused> {
+    let key = key(state, keyring).ok_or(Refused)?;
+    Ok(Issued { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone(), id: claims.jti.clone() })
+}
+
+/// What a session keeps of a user store's answer: enough to compare it, without revealing anything.
+fn sealed_credential(key: &[u8], text: &SecretText) -> String {
+    let [a, b, c, d, e, f, g, h, ..] = hmac_sha256(key, &[b"credential", text.expose().as_bytes()]);
+    format!("{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h]))
+}
+
+/// Whether the user store's current answer fits a session. The session adopts what it was started without.
+pub(crate) fn still_fits(
+    state: &dyn StateRead,
+    keyring: &Keyring,
+    claims: &mut Claims,
+    now: &Admitted,
+) -> bool {
+    key(state, keyring).is_some_and(|key| claims.take_over(&key, now)) && !claims.is_signed_out(state)
+}
+
+/// What all tokens of a session have in common, besides the administrator.
+struct Basis {
+    jti: String,
+    standing: String,
+    credential: String,
+    user_id: String,
+    began_at: UnixMillis,
+}
+
+/// A new token.
+fn issue(
+    admin: &Administrator,
+    basis: Basis,
+    key: &[u8],
+    now: UnixMillis,
+    lifetime: Lifetime,
+) -> Result<Issued, Refused> {
+    let claims = claims(admin, basis, now, lifetime);
+    Ok(Issued { token: jwt::sign(&claims, key)?, csrf: claims.csrf, id: claims.jti })
+}
+
+fn claims(admin: &Administrator, basis: Basis, now: UnixMillis, lifetime: Lifetime) -> Claims {
+    Claims {
+        fresh: false,
+        iat: now.seconds(),
+        began_at: Some(basis.began_at.0),
+        jti: basis.jti,
+        kind: jwt::ACCESS.to_owned(),
+        sub: Subject {
+            username: admin.login.clone(),
+            realm: admin.realm.clone(),
+            resolver: admin.resolver.as_str().to_owned(),
+            ignores_case: admin.folded.is_some(),
+            user_id: basis.user_id,
+        },
+        nbf: now.seconds(),
+        csrf: Uuid::new_v4().to_string(),
+        standing: basis.standing,
+        credential: basis.credential,
+        exp: lifetime.expiry(basis.began_at, now),
+    }
+}
+
+/// What a request presents.
+#[derive(Clone, Copy, Debug)]
+pub struct Presented<'a> {
+    /// The request's method: all but GET and HEAD need the CSRF value.
+    pub method: &'a Method,
+    /// The request's headers.
+    pub headers: &'a HeaderMap,
+    /// The form field with the CSRF value, if forms may carry it.
+    pub(crate) form_csrf: Option<&'a str>,
+    /// What clients of `/admin/getsession` send instead: the session's id, because they miss renewals of the CSRF value.
+    pub(crate) legacy: Option<&'a str>,
+}
+
+impl Presented<'_> {
+    /// Checks the session on a state that contains every logout so far.
+    ///
+    /// Of two valid sessions the newest counts. A node that knows only the common names leaves the other cookies as they are,
+    /// and a page finds the newest CSRF value; otherwise reading calls would run as somebody else than writing ones.
+    pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, Refused> {
+        let mut names = Names::new(key);
+        let tokens = names.tokens(self.headers);
+        let [_, common] = tokens;
+        names.common = common.is_none_or(|token| token.is_empty() || jwt::is_signed(token, key));
+        let good = tokens
+            .into_iter()
+            .flatten()
+            .filter_map(|token| self.check_token(token, &names, state, key, now).ok());
+        let newest = good.max_by_key(|claims| claims.iat).ok_or(Refused)?;
+        Ok(Session { claims: newest, names, is_outdated: false, renews: true })
+    }
+
+    fn check_token(
+        self,
+        token: &str,
+        names: &Names,
+        state: &dyn StateRead,
+        key: &[u8],
+        now: UnixMillis,
+    ) -> Result<Claims, Refused> {
+        let claims = jwt::verify(token, key, now.seconds())?;
+        let is_meant = matches!(*self.method, Method::GET | Method::HEAD)
+            || self.csrf_matches(&claims.csrf, names)
+            || self.legacy.is_some_and(|id| equal(id.as_bytes(), claims.jti.as_bytes()));
+        if !is_meant {
+            return Err(Refused);
+        }
+        if is_revoked(state, &claims.jti) {
+            tracing::warn!(
+                session.login = claims.sub.username,
+                "a session that was logged out is still in use"
+            );
+            return Err(Refused);
+        }
+        Ok(claims)
+    }
+
+    /// Whether one of our pages made the request.
+    ///
+    /// If another cluster on this host holds the common cookies, a page finds that cluster's value. Having read it and set a
+    /// header is then the proof, which a form cannot give.
+    fn csrf_matches(self, expected: &str, names: &Names) -> bool {
+        let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
+        match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {
+            Some(header) => {
+                let read =
+                    cookie::common_csrf(self.headers).filter(|value| !names.common && !value.is_empty());
+                same(header, expected) || read.is_some_and(|read| same(header, read))
+            }
+            None => self.form_csrf.is_some_and(|form| same(form.as_bytes(), expected)),
+        }
+    }
+}
+
+impl Claims {
+    /// Adopts what a user store now says about the administrator; `false` if they are somebody else or have a new password.
+    ///
+    /// Sessions of version 0.1.0 hold the login as typed instead of the one that rights apply to.
+    fn take_over(&mut self, key: &[u8], now: &Admitted) -> bool {
+        if let Some(text) = &now.credential {
+            let credential = sealed_credential(key, text);
+            if self.credential.is_empty() {
+                self.credential = credential;
+            } else if !equal(credential.as_bytes(), self.credential.as_bytes()) {
+                return false;
+            }
+        }
+        self.sub.username.clone_from(&now.administrator.login);
+        self.sub.ignores_case = now.administrator.folded.is_some();
+        self.sub.user_id = claimed_id(now);
+        true
+    }
+
+    /// The session as decisions see it. The owner's id is empty until a token of an earlier version has adopted it.
+    pub fn session(&self) -> AdminSession {
+        let resolver = ResolverSpec::from(self.sub.resolver.as_str());
+        let user_id = if is_local_admins(&resolver) { &self.sub.username } else { &self.sub.user_id };
+        let owner = Owner { resolver, user_id: user_id.as_str().into() };
+        AdminSession { id: self.jti.clone(), owner, began_at: self.began_at() }
+    }
+
+    fn is_signed_out(&self, state: &dyn StateRead) -> bool {
+        is_signed_out(state, &self.session())
+    }
+
+    /// The administrator the session belongs to.
+    pub fn administrator(&self) -> Administrator {
+        Administrator {
+            login: self.sub.username.clone(),
+            folded: self.sub.ignores_case.then(|| self.sub.username.to_lowercase()),
+            realm: self.sub.realm.clone(),
+            resolver: ResolverSpec::from(self.sub.resolver.as_str()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

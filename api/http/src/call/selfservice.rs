@@ -1,0 +1,84 @@
+//! Runs requests in a self-service session, and sets its cookies.
+
+use std::time::Duration;
+
+use tessera_core::decide::selfservice::session::{Errand, InSession, Presented};
+use tessera_core::decide::selfservice::sign_in::SignIn;
+use tessera_core::decide::stored::sessions::{Door, Issued};
+use tessera_core::decision::Refusal;
+
+use super::Call;
+use crate::auth::cookie;
+use crate::error::Failure;
+use crate::reply::{Reply, date};
+use crate::user_session::{UserCookie, portal_cookie_name};
+
+/// A refused password is answered no sooner than this, so that the time does not tell whether there was a user to check it for.
+const REFUSAL_TIME: Duration = Duration::from_millis(500);
+
+impl Call {
+    /// The session that the request has come with.
+    pub fn presented(&self) -> Option<Presented> {
+        self.user_cookie.as_ref().filter(|cookie| cookie.is_repeated).map(|cookie| cookie.presented.clone())
+    }
+
+    /// Runs an errand in that session, under the name that its call has below `/userservice`.
+    pub async fn run_in_session<E: Errand + 'static>(
+        &self,
+        name: &str,
+        errand: E,
+    ) -> Result<E::Reply, Failure> {
+        let presented = self.presented().ok_or(Refusal::NoSession)?;
+        self.run_as(&format!("userservice/{name}"), InSession(presented, errand)).await
+    }
+
+    /// Goes on in a session that has just begun.
+    pub fn enter(&mut self, door: Door, issued: &Issued) {
+        self.user_cookie = Some(UserCookie {
+            presented: Presented { door, secret: issued.secret.clone() },
+            is_repeated: true,
+        });
+    }
+
+    /// Begins a session; `None` whatever was wrong.
+    pub async fn sign_in(
+        &mut self,
+        name: &str,
+        request: SignIn,
+    ) -> Result<Option<(Issued, tessera_core::record::Stage)>, Failure> {
+        let (door, earliest) = (request.door, tokio::time::Instant::now() + REFUSAL_TIME);
+        match self.run_as(&format!("userservice/{name}"), request).await {
+            Ok(Some((issued, stage))) => {
+                self.enter(door, &issued);
+                Ok(Some((issued, stage)))
+            }
+            Ok(None) | Err(Failure::Refused { .. }) => {
+                tokio::time::sleep_until(earliest).await;
+                Ok(None)
+            }
+            Err(other) => Err(other),
+        }
+    }
+
+    /// Sets one of LinOTP's cookies, or clears it. Its application reads them.
+    pub fn with_linotps_cookie(&self, reply: Reply, name: &str, issued: Option<&Issued>) -> Reply {
+        let expires = issued.map(|issued| format!("Expires={}; ", date::http_date(issued.expires_at)));
+        self.with_user_cookie(reply, name, issued, &format!("{}SameSite=Strict", expires.unwrap_or_default()))
+    }
+
+    /// Sets the portal's cookie, or clears it. It ends with the browser, which may be a shared one.
+    pub fn with_portal_cookie(&self, reply: Reply, issued: Option<&Issued>) -> Reply {
+        self.with_user_cookie(
+            reply,
+            portal_cookie_name(&self.shared.settings),
+            issued,
+            "HttpOnly; SameSite=Lax",
+        )
+    }
+
+    fn with_user_cookie(&self, reply: Reply, name: &str, issued: Option<&Issued>, rules: &str) -> Reply {
+        let value = issued.map_or("; Max-Age=0", |issued| issued.secret.expose());
+        let secure = if self.shared.settings.cookie_secure { "; Secure" } else { "" };
+        cookie::with_cookie(reply, &format!("{name}={value}; Path=/; {rules}{secure}"))
+    }
+}

@@ -1,0 +1,306 @@
+//! The client's address: the socket's, unless a trusted proxy says otherwise.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::str::FromStr;
+
+use http::HeaderMap;
+use http::header::{FORWARDED, HeaderName};
+use ipnet::IpNet;
+use tessera_core::settings::Settings;
+
+static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+
+/// An address or a network in CIDR form.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Network(IpNet);
+
+/// Text that is neither an address nor a network.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("'{0}' is neither an address nor a network in CIDR form")]
+pub struct InvalidNetwork(String);
+
+impl FromStr for Network {
+    type Err = InvalidNetwork;
+
+    fn from_str(text: &str) -> Result<Self, InvalidNetwork> {
+        let text = text.trim();
+        let network = || match text.split_once('/') {
+            Some((address, prefix)) => IpNet::new(address.parse().ok()?, prefix.parse().ok()?).ok(),
+            None => text.parse::<IpAddr>().ok().map(IpNet::from),
+        };
+        network().map(Self).ok_or_else(|| InvalidNetwork(text.to_owned()))
+    }
+}
+
+impl Network {
+    /// The networks of the proxies trusted at these addresses. A local proxy that connects to `localhost` comes from 127.0.0.1
+    /// or `::1`, depending on its system, so trusting the first trusts the second.
+    #[must_use]
+    pub fn of_proxies(mut trusted: Vec<Self>) -> Vec<Self> {
+        if trusted.iter().any(|network| network.contains(Ipv4Addr::LOCALHOST.into())) {
+            trusted.push(Self(IpAddr::from(Ipv6Addr::LOCALHOST).into()));
+        }
+        trusted
+    }
+
+    /// Whether an address lies in the network. IPv4 addresses mapped into IPv6 count as IPv4.
+    #[must_use]
+    pub fn contains(&self, address: IpAddr) -> bool {
+        self.0.contains(&address.to_canonical())
+    }
+}
+
+/// The evidence for the client's address.
+#[derive(Clone, Copy, Debug)]
+pub struct AddressSources<'a> {
+    /// The other end of the connection.
+    pub peer: IpAddr,
+    /// The request's headers.
+    pub headers: &'a HeaderMap,
+    /// Parameter `client`, if the node honours it.
+    pub parameter: Option<&'a str>,
+    /// The node's trusted proxies.
+    pub trusted: &'a [Network],
+    /// The system configuration.
+    pub settings: &'a Settings,
+}
+
+impl<'a> AddressSources<'a> {
+    /// The client's address. Anything that is not an address is skipped.
+    pub fn address(self) -> IpAddr {
+        let mut address = self.peer.to_canonical();
+        if self.trusted.iter().any(|network| network.contains(address)) {
+            address = self.forwarded_for(self.trusted).unwrap_or(address);
+        } else if let Some(networks) = self.settings.text("client.FORWARDED_PROXY") {
+            address = self.by_configuration(networks).unwrap_or(address);
+        }
+        if let Some(parameter) = self.parameter
+            && self.may_overwrite(address)
+        {
+            address = parse_address(parameter).unwrap_or(address);
+        }
+        address
+    }
+
+    fn by_configuration(self, networks: &str) -> Option<IpAddr> {
+        let proxies = Network::of_proxies(networks.split(',').filter_map(|text| text.parse().ok()).collect());
+        if !proxies.iter().any(|network| network.contains(self.peer)) {
+            return None;
+        }
+        let x_forwarded_for = self.settings.switch("client.X_FORWARDED_FOR", false);
+        let forwarded = self.settings.switch("client.FORWARDED", false);
+        let standard = if forwarded { self.forwarded(&proxies) } else { None };
+        standard.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
+    }
+
+    /// All lines of a header.
+    fn lines(self, name: &HeaderName) -> Vec<&'a str> {
+        self.headers.get_all(name).iter().filter_map(|line| line.to_str().ok()).collect()
+    }
+
+    /// The client in `X-Forwarded-For`.
+    fn forwarded_for(self, proxies: &[Network]) -> Option<IpAddr> {
+        let lines = self.lines(&X_FORWARDED_FOR);
+        client_of(lines.iter().flat_map(|line| line.split(',')).map(parse_address).collect(), proxies)
+    }
+
+    /// The client in the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
+    fn forwarded(self, proxies: &[Network]) -> Option<IpAddr> {
+        let lines = self.lines(&FORWARDED);
+        let pairs = lines.iter().flat_map(|line| line.split([',', ';'])).filter_map(|pair| {
+            let (name, value) = pair.split_once('=')?;
+            name.trim().eq_ignore_ascii_case("for").then(|| parse_address(value))
+        });
+        client_of(pairs.collect(), proxies)
+    }
+
+    fn may_overwrite(self, address: IpAddr) -> bool {
+        let Some(list) = self.settings.text("mayOverwriteClient") else { return false };
+        let allowed =
+            list.split(',').filter_map(parse_address).map(|address| Network(address.into())).collect();
+        Network::of_proxies(allowed).iter().any(|network| network.contains(address))
+    }
+}
+
+/// An address as `Display` writes it, which takes a thousand instructions for four numbers.
+pub(crate) fn format_address(address: IpAddr) -> String {
+    let IpAddr::V4(address) = address else { return address.to_string() };
+    let mut text = String::with_capacity(16);
+    for octet in address.octets() {
+        for unit in [100, 10, 1].into_iter().filter(|unit| octet >= *unit || *unit == 1) {
+            text.push(char::from(b'0' + octet / unit % 10));
+        }
+        text.push('.');
+    }
+    text.pop();
+    text
+}
+
+/// An address with or without port, quotes and brackets.
+fn parse_address(text: &str) -> Option<IpAddr> {
+    let text = text.trim().trim_matches('"');
+    let bare = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
+    let address = bare.parse().ok().or_else(|| text.parse::<SocketAddr>().ok().map(|socket| socket.ip()))?;
+    Some(IpAddr::to_canonical(&address))
+}
+
+/// The client in a chain of hops, to which each proxy appended the one it saw: the last hop that is not a trusted proxy.
+///
+/// The client may have forged anything before it. If all hops are trusted it is the first one; `None` if that hop is not an
+/// address.
+fn client_of(hops: Vec<Option<IpAddr>>, proxies: &[Network]) -> Option<IpAddr> {
+    let is_proxy = |hop: &IpAddr| proxies.iter().any(|network| network.contains(*hop));
+    let first = hops.first().copied().flatten();
+    hops.into_iter().rev().find(|hop| !hop.as_ref().is_some_and(is_proxy)).unwrap_or(first)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use tessera_core::record::{SettingV1, SettingValue};
+    use tessera_core::user::SettingKey;
+
+    use super::*;
+
+    #[derive(Default)]
+    struct Case {
+        peer: &'static str,
+        headers: &'static [(&'static str, &'static str)],
+        parameter: Option<&'static str>,
+        trusted: &'static [&'static str],
+        settings: &'static [(&'static str, &'static str)],
+    }
+
+    #[track_caller]
+    fn check(case: &Case, expected: &str) {
+        let mut settings = Settings::default();
+        for (key, value) in case.settings {
+            let value = SettingValue::Plain((*value).into());
+            let entry = SettingV1 { value, kind: "".into(), description: "".into() };
+            settings.insert(SettingKey::from(*key), Arc::new(entry));
+        }
+        let mut headers = HeaderMap::new();
+        for (name, value) in case.headers {
+            headers.insert(*name, http::HeaderValue::from_static(value));
+        }
+        let trusted: Vec<Network> = case.trusted.iter().map(|text| text.parse().unwrap()).collect();
+        let evidence = AddressSources {
+            peer: case.peer.parse().unwrap(),
+            headers: &headers,
+            parameter: case.parameter,
+            trusted: &trusted,
+            settings: &settings,
+        };
+        assert_eq!(evidence.address().to_string(), expected);
+    }
+
+    #[test]
+    fn addresses_are_written_as_the_standard_library_does() {
+        let all = (0..=u8::MAX).map(|octet| IpAddr::from([octet, !octet, 0, octet]));
+        for address in all.chain([IpAddr::from([0x2001, 0xdb8, 0, 0, 0, 0, 0, 1])]) {
+            assert_eq!(format_address(address), address.to_string());
+        }
+    }
+
+    #[test]
+    fn the_socket_counts_when_nobody_is_trusted() {
+        let headers: &[_] = &[("x-forwarded-for", "1.2.3.4"), ("forwarded", "for=5.6.7.8")];
+        check(&Case { peer: "10.0.0.1", headers, parameter: Some("9.9.9.9"), ..Case::default() }, "10.0.0.1");
+        check(&Case { peer: "::ffff:10.0.0.1", ..Case::default() }, "10.0.0.1");
+        check(&Case { peer: "2001:db8::1", ..Case::default() }, "2001:db8::1");
+    }
+
+    #[test]
+    fn trusted_proxies_of_the_node_come_first() {
+        let settings: &[_] = &[("client.FORWARDED_PROXY", "10.0.0.0/8"), ("client.FORWARDED", "true")];
+        let headers: &[_] = &[("x-forwarded-for", "1.2.3.4, 10.0.0.9"), ("forwarded", "for=5.6.7.8")];
+        let trusted: &[_] = &["10.0.0.0/24"];
+        check(&Case { peer: "10.0.0.1", headers, trusted, settings, ..Case::default() }, "1.2.3.4");
+        check(&Case { peer: "10.0.1.1", headers, trusted, settings, ..Case::default() }, "5.6.7.8");
+        check(&Case { peer: "11.0.0.1", headers, trusted, settings, ..Case::default() }, "11.0.0.1");
+    }
+
+    /// What a client writes into the header itself is to the left of what proxies append.
+    #[test]
+    fn a_client_cannot_choose_its_address() {
+        let trusted: &[_] = &["10.0.0.0/24"];
+        let case = |headers| Case { peer: "10.0.0.1", headers, trusted, ..Case::default() };
+        for (header, expected) in [
+            ("127.0.0.1, 198.51.100.7", "198.51.100.7"),
+            ("127.0.0.1, 198.51.100.7, 10.0.0.2", "198.51.100.7"),
+            ("10.0.0.3, 10.0.0.2", "10.0.0.3"),
+            ("127.0.0.1, unknown", "10.0.0.1"),
+            ("198.51.100.7", "198.51.100.7"),
+        ] {
+            let headers: &'static [(&str, &str)] = Box::leak(Box::new([("x-forwarded-for", header)]));
+            check(&case(headers), expected);
+        }
+        let settings: &[_] = &[("client.FORWARDED_PROXY", "10.0.0.0/24"), ("client.FORWARDED", "true")];
+        let headers: &[_] = &[("forwarded", "for=127.0.0.1, for=198.51.100.7;proto=http, for=10.0.0.2")];
+        check(&Case { peer: "10.0.0.1", headers, settings, ..Case::default() }, "198.51.100.7");
+    }
+
+    #[test]
+    fn configured_proxies_need_the_switch_of_the_header() {
+        let headers: &[_] =
+            &[("x-forwarded-for", "1.2.3.4"), ("forwarded", "proto=http;for=\"[2001:db8::7]:4711\"")];
+        let case = |settings| Case { peer: "10.0.0.1", headers, settings, ..Case::default() };
+        check(&case(&[("client.FORWARDED_PROXY", "10.0.0.1")]), "10.0.0.1");
+        check(
+            &case(&[("client.FORWARDED_PROXY", "10.0.0.1"), ("client.X_FORWARDED_FOR", "True")]),
+            "1.2.3.4",
+        );
+        check(
+            &case(&[
+                ("client.FORWARDED_PROXY", "192.168.0.0/16, 10.0.0.1"),
+                ("client.X_FORWARDED_FOR", "True"),
+                ("client.FORWARDED", "True"),
+            ]),
+            "2001:db8::7",
+        );
+    }
+
+    #[test]
+    fn a_proxy_on_this_machine_may_come_from_either_of_its_addresses() {
+        let headers: &[_] = &[("x-forwarded-for", "1.2.3.4")];
+        for (proxy, expected) in [
+            (
+                [("client.FORWARDED_PROXY", "10.0.0.1,127.0.0.1"), ("client.X_FORWARDED_FOR", "True")],
+                "1.2.3.4",
+            ),
+            ([("client.FORWARDED_PROXY", "10.0.0.1"), ("client.X_FORWARDED_FOR", "True")], "::1"),
+        ] {
+            let settings: &'static [(&str, &str)] = Box::leak(Box::new(proxy));
+            check(&Case { peer: "::1", headers, settings, ..Case::default() }, expected);
+        }
+    }
+
+    #[test]
+    fn the_parameter_needs_permission() {
+        let settings: &[_] = &[("mayOverwriteClient", "10.0.0.1, 2001:db8::1")];
+        let case = |peer, parameter| Case { peer, parameter: Some(parameter), settings, ..Case::default() };
+        check(&case("10.0.0.1", "192.0.2.7"), "192.0.2.7");
+        check(&case("2001:db8::1", "2001:db8::2"), "2001:db8::2");
+        check(&case("10.0.0.2", "192.0.2.7"), "10.0.0.2");
+        check(&case("::1", "192.0.2.7"), "::1");
+        let settings: &[_] = &[("mayOverwriteClient", "127.0.0.1")];
+        check(&Case { peer: "::1", parameter: Some("192.0.2.7"), settings, ..Case::default() }, "192.0.2.7");
+        check(&case("10.0.0.1", "not an address"), "10.0.0.1");
+        check(&case("10.0.0.1", ""), "10.0.0.1");
+    }
+
+    #[test]
+    fn networks_are_checked() {
+        for wrong in ["", "10.0.0.0/33", "10.0.0/8", "2001:db8::/129", "10.0.0.0/-1", "host"] {
+            assert!(wrong.parse::<Network>().is_err(), "{wrong}");
+        }
+        let everything: Network = "0.0.0.0/0".parse().unwrap();
+        assert!(everything.contains("255.1.2.3".parse().unwrap()));
+        assert!(!everything.contains("2001:db8::1".parse().unwrap()));
+        let v6: Network = "2001:db8::/32".parse().unwrap();
+        assert!(
+            v6.contains("2001:db8:ffff::1".parse().unwrap()) && !v6.contains("2001:db9::1".parse().unwrap())
+        );
+    }
+}

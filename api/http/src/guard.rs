@@ -1,0 +1,237 @@
+//! Applies the limits to a request: first by what it says, before it is decided, and again once deciding it has shown whom it is
+//! about and what it writes ([`guarded`]).
+
+pub mod guarded;
+
+use std::net::IpAddr;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use http::Method;
+use http::request::Parts;
+use tessera_core::configuration::Configuration;
+use tessera_core::decision::LoginSubject;
+use tessera_core::facts::Caller;
+use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::user::{Owner, RealmName, UserId};
+use tokio::time::Instant;
+
+use crate::client_address::AddressSources;
+use crate::endpoint::Endpoint;
+use crate::metrics::Limit;
+use crate::params::{Params, user_params};
+use crate::rate_limit::{self, LimitKey, writes};
+use crate::reply::{Reply, ReplyOutcome};
+use crate::state::Shared;
+
+/// The least time that a refused login takes where passwords are checked.
+const REFUSAL_TIME: Duration = Duration::from_millis(100);
+/// What each byte of the password adds to that: the cost of the SHA-2 schemes of `crypt(3)` grows with the length.
+const REFUSAL_TIME_PER_BYTE: Duration = Duration::from_micros(400);
+/// Longer passwords are not checked.
+const PASSWORD_BYTES_MAX: u32 = 512;
+
+/// Whom the limits count a request against, and what deciding it has shown.
+#[derive(Debug)]
+pub struct LimitState {
+    /// The client's address and networks; empty if it is trusted.
+    client: Vec<LimitKey>,
+    /// Whether the request allows guessing and its client is not trusted.
+    is_guarded: bool,
+    found: Mutex<Observed>,
+}
+
+#[derive(Debug, Default)]
+struct Observed {
+    /// The users and tokens that it was about.
+    about: Vec<LimitKey>,
+    /// Whose credential was verified.
+    verified: Option<LimitKey>,
+    has_issued_challenge: bool,
+    /// Why it was not decided.
+    stopped: Option<Stopped>,
+}
+
+/// A limit that has stopped a decision, and the time to wait.
+#[derive(Clone, Copy, Debug)]
+enum Stopped {
+    Refusals(LimitKey, Duration),
+    Writes(Duration),
+}
+
+impl LimitState {
+    pub fn new(client: Vec<LimitKey>, concerned: &[LimitKey]) -> Self {
+        Self { client, is_guarded: !concerned.is_empty(), found: Mutex::default() }
+    }
+
+    fn found(&self) -> MutexGuard<'_, Observed> {
+        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Begins the findings of a request, and says whose refusals it may add to: none unless it allows guessing.
+pub(crate) fn begin(
+    shared: &Shared,
+    configuration: &Configuration,
+    endpoint: &Endpoint,
+    (peer, parts): (IpAddr, &Parts),
+    caller: &Caller,
+    params: &Params,
+) -> (LimitState, Vec<LimitKey>) {
+    let mut networks = shared.refusals.client(&caller.client);
+    if networks.is_empty() && params.control().client.is_some() {
+        // An address named in a parameter exempts nobody from the limits.
+        networks =
+            shared.refusals.client(&client_address(shared, configuration, (peer, parts), None).to_string());
+    }
+    let path = endpoint.metrics.path;
+    let has_guess = || ["password", "otp", "otp1"].iter().any(|name| params.filled(name).is_some());
+    let is_guess = endpoint.guarded
+        && (!endpoint.is_page || parts.method == Method::POST)
+        && (!rate_limit::is_guessed_by_users(path) || has_guess());
+    let concerned = match is_guess {
+        true => {
+            shared.refusals.concerned(&networks, path, params, &user_params(params), &configuration.settings)
+        }
+        false => Vec::new(),
+    };
+    (LimitState::new(networks, &concerned), concerned)
+}
+
+/// The reply if any of these was refused too often.
+pub fn rate_limited(shared: &Shared, all: &[LimitKey]) -> Option<Reply> {
+    let (who, time) = shared.refusals.waiting(all)?;
+    shared.metrics.rate_limited(who.into());
+    Some(rate_limit::wait(who, time))
+}
+
+/// The same for an administrator whose call allows guessing: it concerns their own password.
+pub(crate) fn caller_rate_limited(
+    shared: &Shared,
+    caller: &Caller,
+    concerned: &mut Vec<LimitKey>,
+) -> Option<Reply> {
+    let administrator = caller.administrator.as_ref().filter(|_| !concerned.is_empty())?;
+    let user_id = UserId::from(administrator.login.as_str());
+    let own =
+        rate_limit::decided(&LoginSubject::User(Owner { resolver: administrator.resolver.clone(), user_id }));
+    concerned.push(own);
+    rate_limited(shared, &[own])
+}
+
+/// Counts how a request ended; returns the reply that takes the place of its own if it was not decided.
+///
+/// If it was not decided, the first time counts as the client's refusal; from then on the name is known, and stopped before any
+/// look-up. So a server is not held up by those who guess at one of its users, but clients that keep inventing spellings are.
+pub fn settle(
+    shared: &Shared,
+    mut concerned: Vec<LimitKey>,
+    limit_state: &LimitState,
+    ending: ReplyOutcome,
+) -> Option<Reply> {
+    let mut found = limit_state.found();
+    match found.stopped {
+        Some(Stopped::Refusals(who, time)) => {
+            shared.refusals.recognise(&concerned, who);
+            concerned.retain(|who| matches!(who, LimitKey::Client(..)));
+            shared.refusals.count(&concerned, &[]);
+            shared.metrics.rate_limited(who.into());
+            return Some(rate_limit::wait(who, time));
+        }
+        Some(Stopped::Writes(time)) => {
+            shared.metrics.rate_limited(Limit::Writes);
+            return Some(writes::wait(time));
+        }
+        None if concerned.is_empty() => return None,
+        None => {}
+    }
+    let mut subjects = std::mem::take(&mut found.about);
+    for who in &subjects {
+        if !concerned.contains(who) {
+            concerned.push(*who);
+        }
+    }
+    match (ending, found.verified) {
+        (ReplyOutcome::Ok, Some(owner)) => shared.refusals.refund(&concerned, owner),
+        // An empty form, a poll or a login that a policy waives proves nothing.
+        (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
+        (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
+            // The PIN was right. A login server that polls for the answer never sends a credential that would take this back.
+            if found.has_issued_challenge && !subjects.is_empty() {
+                concerned.retain(|who| !matches!(who, LimitKey::Client(..)));
+            }
+            subjects.extend(verified.filter(|owner| !subjects.contains(owner)));
+            shared.refusals.count(&concerned, &subjects);
+        }
+    }
+    None
+}
+
+/// Gives refused logins the same duration whether or not a resolver has checked a password, which it does only for users who
+/// exist. The self-service has a delay of its own.
+pub struct RejectionDelay {
+    earliest: Instant,
+    is_administrator: bool,
+}
+
+impl RejectionDelay {
+    /// For a login of a user that begins now.
+    pub fn of_user(password_bytes: usize) -> Self {
+        let bytes = u32::try_from(password_bytes).unwrap_or(u32::MAX).min(PASSWORD_BYTES_MAX);
+        Self {
+            earliest: Instant::now() + REFUSAL_TIME + REFUSAL_TIME_PER_BYTE * bytes,
+            is_administrator: false,
+        }
+    }
+
+    /// For a request that begins now; `None` if it is no login.
+    pub fn of(endpoint: &Endpoint, params: &Params) -> Option<Self> {
+        let path = endpoint.metrics.path;
+        if !endpoint.guarded || rate_limit::is_guessed_by_users(path) {
+            return None;
+        }
+        let is_administrator = rate_limit::is_admin_login(path);
+        let password = params.text(if is_administrator { "password" } else { "pass" });
+        Some(Self { is_administrator, ..Self::of_user(password.map_or(0, str::len)) })
+    }
+
+    /// Waits if the login was refused. Successes and challenges are never delayed.
+    pub async fn wait(self, shared: &Shared, limit_state: &LimitState, ending: ReplyOutcome) {
+        if !matches!(ending, ReplyOutcome::Rejected | ReplyOutcome::Refused)
+            || limit_state.found().has_issued_challenge
+        {
+            return;
+        }
+        let configuration = shared.node.configuration();
+        // For local administrators a hash is computed whether they exist or not.
+        let checks_passwords = match self.is_administrator {
+            true => configuration
+                .realms
+                .get(&RealmName::from(ADMIN_REALM))
+                .is_some_and(|realm| realm.resolvers.len() > 1),
+            false => configuration.policies.checks_passwords(),
+        };
+        if checks_passwords {
+            // On the heap, so that other logins do not carry room for a timer.
+            Box::pin(tokio::time::sleep_until(self.earliest)).await;
+        }
+    }
+}
+
+/// The address a request comes from. Callers who may name another one in a parameter do so for a user of theirs; where the
+/// address itself grants access, the parameter is ignored.
+pub(crate) fn client_address(
+    shared: &Shared,
+    configuration: &Configuration,
+    (peer, parts): (IpAddr, &Parts),
+    parameter: Option<&str>,
+) -> IpAddr {
+    let evidence = AddressSources {
+        peer,
+        headers: &parts.headers,
+        parameter,
+        trusted: &shared.settings.trusted_proxies,
+        settings: &configuration.settings,
+    };
+    evidence.address()
+}

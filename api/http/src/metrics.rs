@@ -1,0 +1,188 @@
+//! The metrics of the front ends: requests, their duration, limits and dropped RADIUS packets.
+
+pub mod drop_reason;
+mod load;
+mod radius_drops;
+
+use std::time::Duration;
+
+use prometheus::{
+    Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
+};
+
+use self::load::Readings;
+use self::radius_drops::Drops;
+use crate::rate_limit::LimitKey;
+use crate::reply::ReplyOutcome;
+
+/// Bucket bounds of the request duration in seconds.
+const BUCKETS: [f64; 14] =
+    [0.000_5, 0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
+
+/// The metrics of the API.
+pub struct Metrics {
+    pub registry: Registry,
+    requests: IntCounterVec,
+    duration: HistogramVec,
+    in_flight: IntGauge,
+    rate_limited: [IntCounter; 6],
+    readings: Readings,
+    pub drops: Drops,
+}
+
+/// Which limit turned a request away. A closed set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Limit {
+    /// Refusals of the client's address.
+    Client,
+    /// Refusals of the user.
+    User,
+    /// Size of the request.
+    Size,
+    /// Time to answer.
+    Time,
+    /// Changes of the state without a verified credential.
+    Writes,
+    /// Audit rows of such requests. The request was answered, and its row left out.
+    Audit,
+}
+
+impl From<LimitKey> for Limit {
+    fn from(who: LimitKey) -> Self {
+        match who {
+            LimitKey::Client(..) => Self::Client,
+            LimitKey::Name(_) | LimitKey::User(_) => Self::User,
+        }
+    }
+}
+
+/// A request that is being answered.
+pub struct InFlight(IntGauge);
+
+impl Drop for InFlight {
+    fn drop(&mut self) {
+        self.0.dec();
+    }
+}
+
+/// The metrics of one endpoint, looked up once.
+pub struct EndpointMetrics {
+    /// The endpoint's path.
+    pub path: &'static str,
+    ok: IntCounter,
+    rejected: IntCounter,
+    refused: IntCounter,
+    unavailable: IntCounter,
+    duration: Histogram,
+}
+
+impl Metrics {
+    /// New metrics, registered in a registry of their own.
+    ///
+    /// # Errors
+    /// When two metrics have the same name.
+    pub fn new() -> Result<Self, prometheus::Error> {
+        let requests = IntCounterVec::new(
+            Opts::new("tessera_api_requests_total", "Requests answered, by endpoint and result."),
+            &["endpoint", "result"],
+        )?;
+        let duration = HistogramVec::new(
+            HistogramOpts::new(
+                "tessera_api_request_duration_seconds",
+                "Time to answer a request, by endpoint.",
+            )
+            .buckets(BUCKETS.to_vec()),
+            &["endpoint"],
+        )?;
+        let registry = Registry::new();
+        registry.register(Box::new(requests.clone()))?;
+        registry.register(Box::new(duration.clone()))?;
+        let in_flight = IntGauge::new("tessera_api_requests_in_flight", "Requests being answered now.")?;
+        registry.register(Box::new(in_flight.clone()))?;
+        let rate_limited = IntCounterVec::new(
+            Opts::new("tessera_api_turned_away_total", "Requests beyond a limit, by limit."),
+            &["limit"],
+        )?;
+        registry.register(Box::new(rate_limited.clone()))?;
+        let rate_limited = ["client", "user", "size", "time", "writes", "audit"]
+            .map(|limit| rate_limited.with_label_values(&[limit]));
+        Ok(Self {
+            drops: Drops::new(&registry)?,
+            registry,
+            requests,
+            duration,
+            in_flight,
+            rate_limited,
+            readings: Readings::default(),
+        })
+    }
+
+    /// Counts a request as being answered until the result is dropped.
+    pub fn open(&self) -> InFlight {
+        self.in_flight.inc();
+        InFlight(self.in_flight.clone())
+    }
+
+    pub fn rate_limited(&self, limit: Limit) {
+        let [client, user, size, time, writes, audit] = &self.rate_limited;
+        match limit {
+            Limit::Client => client,
+            Limit::User => user,
+            Limit::Writes => writes,
+            Limit::Audit => audit,
+            Limit::Size => size,
+            Limit::Time => time,
+        }
+        .inc();
+    }
+
+    pub fn endpoint(&self, path: &'static str) -> EndpointMetrics {
+        let counter = |result| self.requests.with_label_values(&[path, result]);
+        EndpointMetrics {
+            path,
+            ok: counter("ok"),
+            rejected: counter("rejected"),
+            refused: counter("refused"),
+            unavailable: counter("unavailable"),
+            duration: self.duration.with_label_values(&[path]),
+        }
+    }
+}
+
+impl EndpointMetrics {
+    pub fn observe(&self, ending: ReplyOutcome, duration: Duration) {
+        match ending {
+            ReplyOutcome::Ok => &self.ok,
+            ReplyOutcome::Rejected => &self.rejected,
+            ReplyOutcome::Refused => &self.refused,
+            ReplyOutcome::Unavailable => &self.unavailable,
+        }
+        .inc();
+        self.duration.observe(duration.as_secs_f64());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use prometheus::TextEncoder;
+
+    use super::*;
+
+    #[test]
+    fn requests_are_counted_by_endpoint_and_result() {
+        let metrics = Metrics::new().unwrap();
+        let endpoint = metrics.endpoint("/validate/check");
+        endpoint.observe(ReplyOutcome::Rejected, Duration::from_millis(1));
+        endpoint.observe(ReplyOutcome::Ok, Duration::from_millis(1));
+        endpoint.observe(ReplyOutcome::Ok, Duration::from_millis(1));
+        let mut text = String::new();
+        TextEncoder::new().encode_utf8(&metrics.registry.gather(), &mut text).unwrap();
+        for line in [
+            "tessera_api_requests_total{endpoint=\"/validate/check\",result=\"ok\"} 2",
+            "tessera_api_requests_total{endpoint=\"/validate/check\",result=\"rejected\"} 1",
+            "tessera_api_request_duration_seconds_count{endpoint=\"/validate/check\"} 3",
+        ] {
+            assert!(text.contains(line), "{line} not in\n{text}");
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Packets that get no answer. The gateway only sees silence, so the reason has to be found here.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::{Mutex, PoisonError};
+
+use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
+use tessera_core::time::UnixMillis;
+
+use super::drop_reason::DropReason;
+use crate::language::Language;
+
+/// Each reason is logged at most once in so many seconds: anybody can send packets.
+const LOG_SECONDS: u64 = 10;
+/// For how long administrators are told about a packet.
+const TOLD_SECONDS: u64 = 600;
+
+/// The packets that this node has dropped.
+pub struct Drops {
+    counters: BTreeMap<DropReason, IntCounter>,
+    last: Mutex<BTreeMap<DropReason, Last>>,
+}
+
+struct Last {
+    from: IpAddr,
+    at: UnixMillis,
+    logged_at: UnixMillis,
+}
+
+impl Drops {
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let about = Opts::new(
+            "tessera_radius_dropped_total",
+            "RADIUS packets that were dropped undecided, by reason.",
+        );
+        let all = IntCounterVec::new(about, &["reason"])?;
+        registry.register(Box::new(all.clone()))?;
+        let counters =
+            DropReason::ALL.map(|reason| (reason, all.with_label_values(&[reason.label()]))).into();
+        Ok(Self { counters, last: Mutex::default() })
+    }
+
+    pub fn count(&self, reason: DropReason, from: IpAddr, now: UnixMillis) {
+        if let Some(counter) = self.counters.get(&reason) {
+            counter.inc();
+        }
+        if reason == DropReason::Duplicate {
+            return;
+        }
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let logged_at =
+            last.get(&reason).map(|last| last.logged_at).filter(|at| now < at.plus_seconds(LOG_SECONDS));
+        last.insert(reason, Last { from, at: now, logged_at: logged_at.unwrap_or(now) });
+        drop(last);
+        if logged_at.is_none() {
+            tracing::warn!(%from, "a RADIUS packet was dropped: {}", reason.words(Language::English));
+        }
+    }
+
+    /// The last packet for each reason, if it is recent.
+    pub fn recent(&self, now: UnixMillis) -> Vec<(DropReason, IpAddr, UnixMillis)> {
+        let last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let recent = last.iter().filter(|(_, last)| now < last.at.plus_seconds(TOLD_SECONDS));
+        recent.map(|(reason, last)| (*reason, last.from, last.at)).collect()
+    }
+}

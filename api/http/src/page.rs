@@ -1,0 +1,143 @@
+//! What a browser's request says beyond its parameters: language, origin and the address to return to.
+
+use axum::body::Body;
+use http::header::{ACCEPT_ENCODING, ACCEPT_LANGUAGE, REFERER};
+use http::{HeaderMap, Method, Request, Uri};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use tessera_core::decision::Refusal;
+
+use crate::auth::cookie;
+use crate::language::Language;
+use crate::reply::{Reply, see_other};
+use crate::request_id::RequestId;
+
+/// The home page of the self-service portal.
+pub(crate) const PORTAL: &str = "/selfservice/";
+
+/// The cookie with the chosen language.
+pub const LANGUAGE_COOKIE: &str = "tessera_language";
+
+/// Renders the failures of pages. The web UI supplies the functions, because this crate has no templates.
+pub struct ErrorPages {
+    /// Renders a refusal.
+    pub refused: fn(&PageRequest, &Refusal) -> Reply,
+    /// Replaces a bare 500 or 503 with a page, and returns any other reply unchanged.
+    pub failed: fn(&PageRequest, Reply) -> Reply,
+}
+
+/// A request for a page.
+#[derive(Clone, Debug, Default)]
+pub struct PageRequest {
+    pub language: Language,
+    /// The page that was asked for, or the one that a form is on: path and query.
+    pub address: String,
+    /// Finds the request in the logs.
+    pub request: String,
+    /// Whether the browser says that a form on another site sent the request.
+    pub(crate) is_cross_site: bool,
+    pub accepts_gzip: bool,
+    /// Whether the browser has signed in before.
+    pub was_signed_in: bool,
+    /// Whether a script asks for a part of the page, as it does while somebody types.
+    pub is_part: bool,
+    /// Whether a form was sent.
+    pub posts: bool,
+    /// Whether the page is one for users.
+    pub is_in_portal: bool,
+}
+
+impl PageRequest {
+    pub fn of(request: &Request<Body>, id: &RequestId) -> Self {
+        let (headers, posts) = (request.headers(), *request.method() == Method::POST);
+        let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+        let chosen = cookie::read(headers, LANGUAGE_COOKIE).and_then(Language::of);
+        let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::accepted);
+        Self {
+            language: chosen.or_else(accepted).unwrap_or_default(),
+            address: if posts { page_of_form(headers) } else { path_and_query(request.uri()) },
+            request: id.0.clone(),
+            is_cross_site: posts && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
+            accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
+            was_signed_in: cookie::common_csrf(headers).is_some(),
+            is_part: headers.contains_key("tessera-part"),
+            posts,
+            is_in_portal: request.uri().path().starts_with(PORTAL),
+        }
+    }
+
+    /// Sends the browser to the sign-in, which leads back.
+    pub fn to_login(&self) -> Reply {
+        self.redirect_via("login")
+    }
+
+    /// Where this part of the site begins.
+    pub const fn home(&self) -> &'static str {
+        if self.is_in_portal { PORTAL } else { "/manage/" }
+    }
+
+    /// An address to go on to if it is in this part of the site, else its home.
+    pub fn own_or_home<'a>(&self, address: &'a str) -> &'a str {
+        below(self.home(), address).unwrap_or(self.home())
+    }
+
+    /// Sends the browser to a page that leads back.
+    pub fn redirect_via(&self, page: &str) -> Reply {
+        let next = utf8_percent_encode(&self.address, NON_ALPHANUMERIC);
+        see_other(&format!("{}{page}?next={next}", self.home()))
+    }
+}
+
+fn path_and_query(uri: &Uri) -> String {
+    uri.path_and_query().map(ToString::to_string).unwrap_or_default()
+}
+
+fn page_of_form(headers: &HeaderMap) -> String {
+    let referrer = headers.get(REFERER).and_then(|value| value.to_str().ok());
+    referrer.and_then(|text| text.parse().ok()).map(|uri| path_and_query(&uri)).unwrap_or_default()
+}
+
+/// An address to go on to, if it is a page of this server: anything else could be a trap that looks like us.
+pub fn own_page(address: &str) -> Option<&str> {
+    below("/manage/", address)
+}
+
+fn below<'a>(home: &str, address: &'a str) -> Option<&'a str> {
+    let is_own = address.starts_with(home) && address.bytes().all(|byte| byte.is_ascii_graphic());
+    (is_own && !address.contains('\\')).then_some(address)
+}
+
+/// A text as a part of an address.
+#[must_use]
+pub fn encoded(text: &str) -> String {
+    let mut safe = String::with_capacity(text.len());
+    for byte in text.bytes() {
+        match byte {
+            b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' | b'-' | b'.' | b'_' | b'~' => {
+                safe.push(char::from(byte));
+            }
+            other => safe.push_str(&format!("%{other:02X}")),
+        }
+    }
+    safe
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_own_pages_are_gone_on_to() {
+        for (address, expected) in [
+            ("/manage/tokens?q=a%20b", true),
+            ("/manage/", true),
+            ("//evil.example/manage/", false),
+            ("https://evil.example/manage/", false),
+            ("/admin/remove?serial=A1", false),
+            ("/manage/\\evil.example", false),
+            ("/manage/\r\nSet-Cookie: a=b", false),
+            ("", false),
+        ] {
+            assert_eq!(own_page(address).is_some(), expected, "{address}");
+        }
+    }
+}

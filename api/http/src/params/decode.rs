@@ -1,0 +1,475 @@
+//! From the bytes of a request to its parameters.
+
+use std::borrow::Cow;
+
+use percent_encoding::percent_decode;
+use tessera_core::typed::is_garbled;
+use zeroize::Zeroizing;
+
+use super::{Control, MAX_PARAMETERS, Params, Value};
+
+/// What the request's body is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BodyKind {
+    /// Nothing that carries parameters.
+    None,
+    /// `application/x-www-form-urlencoded`.
+    Form,
+    /// `application/json`; the query string is then ignored.
+    Json,
+    /// `multipart/form-data` with this boundary.
+    Multipart(String),
+}
+
+/// Why a request's parameters cannot be read at all.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Malformed {
+    /// The body is not a JSON object.
+    #[error("the body is not a JSON object")]
+    Json,
+    /// The body is not a multipart form.
+    #[error("the body is not a multipart form")]
+    Multipart,
+    /// More than [`MAX_PARAMETERS`] parameters.
+    #[error("too many parameters")]
+    TooMany,
+}
+
+impl BodyKind {
+    /// The kind that a `Content-Type` header announces.
+    #[must_use]
+    pub fn of(content_type: Option<&str>) -> Self {
+        let Some(header) = content_type else { return Self::None };
+        let (mime, attributes) = header.split_once(';').unwrap_or((header, ""));
+        let mime = mime.trim();
+        if mime.eq_ignore_ascii_case("application/x-www-form-urlencoded") {
+            return Self::Form;
+        }
+        match mime.to_ascii_lowercase().as_str() {
+            "application/json" => Self::Json,
+            "multipart/form-data" => boundary(attributes).map_or(Self::None, Self::Multipart),
+            other if other.starts_with("application/") && other.ends_with("+json") => Self::Json,
+            _ => Self::None,
+        }
+    }
+}
+
+fn boundary(attributes: &str) -> Option<String> {
+    attributes.split(';').find_map(|attribute| {
+        let (name, value) = attribute.split_once('=')?;
+        let value = value.trim().trim_matches('"');
+        let fits = !value.is_empty() && value.len() <= 70;
+        (name.trim().eq_ignore_ascii_case("boundary") && fits).then(|| value.to_owned())
+    })
+}
+
+/// Reads the parameters of a request.
+///
+/// # Errors
+/// If the body does not match its type, or there are too many parameters.
+pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, Malformed> {
+    let mut collected = Collector::default();
+    match kind {
+        BodyKind::Json => collected.json(body)?,
+        BodyKind::None => collected.urlencoded(query.unwrap_or_default().as_bytes())?,
+        BodyKind::Form => {
+            collected.urlencoded(query.unwrap_or_default().as_bytes())?;
+            collected.urlencoded(body)?;
+        }
+        BodyKind::Multipart(boundary) => {
+            collected.urlencoded(query.unwrap_or_default().as_bytes())?;
+            collected.multipart(body, &boundary)?;
+        }
+    }
+    Ok(collected.finish())
+}
+
+#[derive(Default)]
+struct Collector {
+    entries: Vec<(String, Value)>,
+    files: Vec<(String, String, Vec<u8>)>,
+    control: Control,
+    last_httperror: Option<String>,
+    latin1: bool,
+    garbled: bool,
+}
+
+impl Collector {
+    fn urlencoded(&mut self, text: &[u8]) -> Result<(), Malformed> {
+        if text.is_empty() {
+            return Ok(());
+        }
+        for pair in text.split(|byte| *byte == b'&').filter(|pair| !pair.is_empty()) {
+            let at = pair.iter().position(|byte| *byte == b'=').unwrap_or(pair.len());
+            let (name, value) = pair.split_at_checked(at).unwrap_or((pair, b""));
+            let (name, value) = (self.form_text(name), self.form_text(value.get(1..).unwrap_or_default()));
+            self.add(&name, value.into_owned())?;
+        }
+        Ok(())
+    }
+
+    /// A name or value of a form. Most have nothing to decode.
+    fn form_text<'a>(&mut self, bytes: &'a [u8]) -> Cow<'a, str> {
+        if bytes.iter().any(|byte| matches!(byte, b'+' | b'%')) {
+            return self.text(&form_decoded(bytes)).into();
+        }
+        std::str::from_utf8(bytes).map_or_else(|_| self.text(bytes).into(), Cow::Borrowed)
+    }
+
+    /// Text of the request. If it is not UTF-8, that is noted, and it is read as old programs mean it.
+    fn text(&mut self, bytes: &[u8]) -> String {
+        let (text, is_utf8) = readable(bytes);
+        self.latin1 |= !is_utf8;
+        text
+    }
+
+    /// Adds a named value. U+FFFD in it comes from a program that could not read its own text.
+    fn add(&mut self, name: &str, value: String) -> Result<(), Malformed> {
+        self.garbled |= is_garbled(name) || is_garbled(&value);
+        match name.strip_suffix("[]") {
+            Some(list) => self.append(list, value),
+            None => self.insert(name, Value::Text(value)),
+        }
+    }
+
+    fn append(&mut self, name: &str, element: String) -> Result<(), Malformed> {
+        if let Some((_, Value::List(list))) =
+            self.entries.iter_mut().find(|(known, value)| known == name && matches!(value, Value::List(_)))
+        {
+            list.push(element);
+            return if list.len() > MAX_PARAMETERS { Err(Malformed::TooMany) } else { Ok(()) };
+        }
+        self.entries.retain(|(known, _)| known != name);
+        self.insert(name, Value::List(vec![element]))
+    }
+
+    fn insert(&mut self, name: &str, value: Value) -> Result<(), Malformed> {
+        if let Some(slot) = self.control_slot(name) {
+            if let Value::Text(text) = value {
+                slot.get_or_insert_with(|| text.clone());
+                if name == "httperror" {
+                    self.last_httperror = Some(text);
+                }
+            }
+            return Ok(());
+        }
+        if self.entries.iter().any(|(known, _)| known == name) {
+            return Ok(());
+        }
+        if self.entries.len() >= MAX_PARAMETERS {
+            return Err(Malformed::TooMany);
+        }
+        self.entries.push((name.to_owned(), value));
+        Ok(())
+    }
+
+    fn control_slot(&mut self, name: &str) -> Option<&mut Option<String>> {
+        match name {
+            "httperror" => Some(&mut self.control.httperror),
+            "client" => Some(&mut self.control.client),
+            "session" => Some(&mut self.control.session),
+            "csrf_token" => Some(&mut self.control.csrf_token),
+            _ => None,
+        }
+    }
+
+    fn json(&mut self, body: &[u8]) -> Result<(), Malformed> {
+        let body = Zeroizing::new(self.text(body));
+        let object: serde_json::Map<String, serde_json::Value> =
+            serde_json::from_str(&body).map_err(|_| Malformed::Json)?;
+        for (name, value) in object {
+            if let serde_json::Value::Array(elements) = value {
+                let elements: Vec<String> = elements.into_iter().map(json_text).collect();
+                self.insert(name.strip_suffix("[]").unwrap_or(&name), Value::List(elements))?;
+            } else if !value.is_null() {
+                self.insert(&name, Value::Text(json_text(value)))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn multipart(&mut self, body: &[u8], boundary: &str) -> Result<(), Malformed> {
+        let delimiter = format!("--{boundary}");
+        let (_, mut rest) = split_once(body, delimiter.as_bytes()).ok_or(Malformed::Multipart)?;
+        let separator = format!("\r\n{delimiter}");
+        while !rest.starts_with(b"--") {
+            let (_, part) = split_once(rest, b"\r\n").ok_or(Malformed::Multipart)?;
+            let (part, next) = split_once(part, separator.as_bytes()).ok_or(Malformed::Multipart)?;
+            // Without the empty line there is no body: RFC 2046 section 5.1.1 lets both be left out together.
+            let (head, content) = split_once(part, b"\r\n\r\n").unwrap_or((part, b""));
+            // Only the content of a file matters, so its name may have any encoding.
+            let (head, is_utf8) = readable(head);
+            match field_of(&head) {
+                Some((name, None)) => {
+                    self.latin1 |= !is_utf8;
+                    let value = self.text(content);
+                    self.add(&name, value)?;
+                }
+                Some((name, Some(_))) if self.files.iter().any(|(known, _, _)| *known == name) => {}
+                Some((_, Some(_))) if self.files.len() >= MAX_PARAMETERS => return Err(Malformed::TooMany),
+                Some((name, Some(file))) => self.files.push((name, file, content.to_vec())),
+                None => {}
+            }
+            rest = next;
+        }
+        Ok(())
+    }
+
+    fn finish(self) -> Params {
+        let Self { entries, files, mut control, last_httperror, latin1, garbled } = self;
+        if latin1 || garbled {
+            // As LinOTP does: it then reads the query string in another way, in which the last value counts.
+            control.httperror = last_httperror;
+        }
+        Params { entries, files, control, latin1, garbled, doc: None }
+    }
+}
+
+/// The bytes of a name or value in a form, where `+` is a blank and `%` with two digits is any byte.
+fn form_decoded(text: &[u8]) -> Zeroizing<Vec<u8>> {
+    let text: Zeroizing<Vec<u8>> =
+        Zeroizing::new(text.iter().map(|byte| if *byte == b'+' { b' ' } else { *byte }).collect());
+    // As long as the text, because growing would leave copies of a password behind.
+    let mut decoded = Zeroizing::new(Vec::with_capacity(text.len()));
+    decoded.extend(percent_decode(&text));
+    decoded
+}
+
+/// The text as it is meant, and whether it is UTF-8. Old programs send Latin-1.
+fn readable(bytes: &[u8]) -> (String, bool) {
+    match std::str::from_utf8(bytes) {
+        Ok(text) => (text.to_owned(), true),
+        Err(_) => (latin1(bytes), false),
+    }
+}
+
+/// The characters 0x80 to 0x9f of Windows-1252, which browsers and programs mean by Latin-1 (WHATWG Encoding Standard).
+const WINDOWS_1252: [char; 32] = [
+    '\u{20ac}', '\u{81}', '\u{201a}', '\u{192}', '\u{201e}', '\u{2026}', '\u{2020}', '\u{2021}', '\u{2c6}',
+    '\u{2030}', '\u{160}', '\u{2039}', '\u{152}', '\u{8d}', '\u{17d}', '\u{8f}', '\u{90}', '\u{2018}',
+    '\u{2019}', '\u{201c}', '\u{201d}', '\u{2022}', '\u{2013}', '\u{2014}', '\u{2dc}', '\u{2122}', '\u{161}',
+    '\u{203a}', '\u{153}', '\u{9d}', '\u{17e}', '\u{178}',
+];
+
+fn latin1(bytes: &[u8]) -> String {
+    // One byte becomes three at most; a text that grew would leave copies behind.
+    let mut text = String::with_capacity(bytes.len().saturating_mul(3));
+    text.extend(bytes.iter().map(|byte| {
+        let place = byte.checked_sub(0x80).and_then(|place| WINDOWS_1252.get(usize::from(place)));
+        place.copied().unwrap_or(char::from(*byte))
+    }));
+    text
+}
+
+/// The text of a JSON value as LinOTP's string conversion gives it.
+fn json_text(value: serde_json::Value) -> String {
+    match value {
+        serde_json::Value::String(text) => text,
+        serde_json::Value::Bool(true) => "True".to_owned(),
+        serde_json::Value::Bool(false) => "False".to_owned(),
+        serde_json::Value::Null => String::new(),
+        other @ (serde_json::Value::Number(_)
+        | serde_json::Value::Array(_)
+        | serde_json::Value::Object(_)) => other.to_string(),
+    }
+}
+
+fn split_once<'a>(bytes: &'a [u8], separator: &[u8]) -> Option<(&'a [u8], &'a [u8])> {
+    let at = bytes.windows(separator.len()).position(|window| window == separator)?;
+    let (before, rest) = bytes.split_at_checked(at)?;
+    rest.split_at_checked(separator.len()).map(|(_, after)| (before, after))
+}
+
+/// The field name of a part, and the name of the file if it is one. Files are not parameters (RFC 7578 section 4.2).
+fn field_of(head: &str) -> Option<(String, Option<String>)> {
+    let disposition = head.lines().find_map(|line| {
+        let (name, value) = line.split_once(':')?;
+        name.trim().eq_ignore_ascii_case("content-disposition").then_some(value)
+    })?;
+    let (mut name, mut file) = (None, None);
+    for attribute in disposition.split(';') {
+        let Some((key, value)) = attribute.split_once('=') else { continue };
+        let value = || value.trim().trim_matches('"').to_owned();
+        match key.trim().to_ascii_lowercase().as_str() {
+            "name" => name = Some(value()),
+            "filename" | "filename*" => file = Some(value()),
+            _ => {}
+        }
+    }
+    name.map(|name| (name, file))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn form(query: &str, body: &str) -> Params {
+        decode(Some(query), BodyKind::Form, body.as_bytes()).unwrap()
+    }
+
+    #[test]
+    fn query_string_wins_and_the_first_value_counts() {
+        let params = form("user=query&user=second", "user=form&pass=1%2B2+3");
+        assert_eq!(params.text("user"), Some("query"));
+        assert_eq!(params.text("pass"), Some("1+2 3"));
+    }
+
+    #[test]
+    fn json_stands_alone() {
+        let body = br#"{"user": "alice", "otplen": 8, "enable": true, "serial": ["A", "B"], "x": null, "o": {"a": 1}}"#;
+        let params = decode(Some("user=query&pass=1"), BodyKind::Json, body).unwrap();
+        assert_eq!(params.text("user"), Some("alice"));
+        assert_eq!(params.text("pass"), None);
+        assert_eq!(params.text("otplen"), Some("8"));
+        assert_eq!(params.flag("enable"), Ok(Some(true)));
+        assert_eq!(params.list("serial"), ["A", "B"]);
+        assert!(!params.has("x"));
+        assert_eq!(params.text("o"), Some(r#"{"a":1}"#));
+    }
+
+    #[test]
+    fn malformed_json_is_refused() {
+        for body in ["", "{", "[]", "\"text\"", "{\"a\":1} x", "nul"] {
+            assert_eq!(decode(None, BodyKind::Json, body.as_bytes()).err(), Some(Malformed::Json), "{body}");
+        }
+    }
+
+    #[test]
+    fn brackets_make_a_list() {
+        let params = form("serial[]=A", "serial[]=B&serial%5B%5D=C&realm=r");
+        assert_eq!(params.list("serial"), ["A", "B", "C"]);
+        assert_eq!(params.list("realm"), ["r"]);
+        assert_eq!(params.list("missing"), Vec::<String>::new());
+    }
+
+    #[test]
+    fn session_is_ignored_and_control_parameters_are_kept_apart() {
+        let params = form("session=x&httperror=403&client=10.0.0.1&csrf_token=t", "key=v");
+        assert_eq!(params.iter().collect::<Vec<_>>(), [("key", "v")]);
+        assert_eq!(params.control().httperror.as_deref(), Some("403"));
+        assert_eq!(params.control().client.as_deref(), Some("10.0.0.1"));
+        assert_eq!(params.control().csrf_token.as_deref(), Some("t"));
+    }
+
+    #[test]
+    fn the_last_httperror_counts_where_text_is_not_utf8() {
+        let params = form("httperror=400&httperror=404&user=%ff", "pass=1");
+        assert!(params.has_invalid_utf8());
+        assert_eq!(params.control().httperror.as_deref(), Some("404"));
+        let whole = form("httperror=400&httperror=404&user=%c3%bc", "pass=1");
+        assert!(!whole.has_invalid_utf8());
+        assert_eq!(whole.text("user"), Some("ü"));
+        assert_eq!(whole.control().httperror.as_deref(), Some("400"));
+    }
+
+    /// `ü` is 0xfc in ISO 8859-1 and `€` 0x80 in Windows-1252.
+    #[test]
+    fn latin1_is_read_wherever_it_comes_from() {
+        let multipart = b"--x\r\nContent-Disposition: form-data; name=pass\r\n\r\nh\xfch\xfc\x80\r\n--x--";
+        let cases: [(Option<&str>, BodyKind, &[u8]); 4] = [
+            (Some("pass=h%FCh%fc%80"), BodyKind::None, b""),
+            (None, BodyKind::Form, b"pass=h\xfch%fc\x80"),
+            (None, BodyKind::Json, b"{\"pass\": \"h\xfch\xfc\x80\"}"),
+            (None, BodyKind::Multipart("x".to_owned()), multipart),
+        ];
+        for (query, kind, body) in cases {
+            let params = decode(query, kind, body).unwrap();
+            assert_eq!(
+                (params.text("pass"), params.has_invalid_utf8()),
+                (Some("h\u{fc}h\u{fc}\u{20ac}"), true)
+            );
+        }
+        let mixed = form("user=m%C3%BCller&pass=h%FC", "");
+        assert_eq!((mixed.text("user"), mixed.text("pass")), (Some("m\u{fc}ller"), Some("h\u{fc}")));
+    }
+
+    /// Old browsers and Windows send file names unencoded. The content is not text to us.
+    #[test]
+    fn names_of_files_may_be_written_in_any_way() {
+        let part = |head: &[u8], content: &[u8]| {
+            [b"--x\r\nContent-Disposition: form-data; ", head, b"\r\n\r\n", content, b"\r\n"].concat()
+        };
+        let file = part(b"name=\"file\"; filename=\"schl\xfcssel.csv\"", b"\xfc");
+        let lost = part(b"name=\"file\"; filename=\"schl\xef\xbf\xbdssel.csv\"", b"\xef\xbf\xbd");
+        let field = part(b"name=\"realm\"", b"b\xfcro");
+        let name = part(b"name=\"b\xfcro\"", b"1");
+        for (parts, damaged) in [(&file, false), (&lost, false), (&field, true), (&name, true)] {
+            let body = [parts.as_slice(), b"--x--"].concat();
+            let params = decode(None, BodyKind::Multipart("x".to_owned()), &body).unwrap();
+            assert_eq!(params.has_invalid_utf8(), damaged, "{}", String::from_utf8_lossy(parts));
+        }
+        let body = [file, b"--x--".to_vec()].concat();
+        let mut params = decode(None, BodyKind::Multipart("x".to_owned()), &body).unwrap();
+        assert_eq!(params.take_file("file"), Some(("schl\u{fc}ssel.csv".to_owned(), vec![0xfc])));
+    }
+
+    /// A buffer that grows leaves a copy of its contents behind.
+    #[test]
+    fn decoded_text_has_room_from_the_beginning() {
+        for text in ["secret+password".to_owned(), "%41".repeat(100), "a%fc".repeat(1000)] {
+            assert_eq!(form_decoded(text.as_bytes()).capacity(), text.len());
+        }
+    }
+
+    #[test]
+    fn text_that_was_lost_before_is_not_taken_for_latin1() {
+        let lost = form("", "pass=h%EF%BF%BD");
+        assert_eq!((lost.has_invalid_utf8(), lost.is_latin1()), (true, false));
+        let old = form("", "pass=h%FC");
+        assert_eq!((old.has_invalid_utf8(), old.is_latin1()), (true, true));
+    }
+
+    /// RFC 2046 section 5.1.1: `body-part := MIME-part-headers [CRLF *OCTET]`. Werkzeug writes empty fields this way.
+    #[test]
+    fn multipart_fields_need_no_body() {
+        let head = "Content-Disposition: form-data; name";
+        let body = format!(
+            "--x\r\n{head}=\"realm\"\r\n\r\n--x\r\n{head}=\"a\"\r\n--x\r\n{head}=\"user\"\r\n\r\nalice\r\n--x--"
+        );
+        let params = decode(None, BodyKind::Multipart("x".to_owned()), body.as_bytes()).unwrap();
+        assert_eq!(params.iter().collect::<Vec<_>>(), [("realm", ""), ("a", ""), ("user", "alice")]);
+    }
+
+    #[test]
+    fn multipart_fields_are_parameters_and_files_are_not() {
+        let body = "preamble\r\n--xyz\r\nContent-Disposition: form-data; name=\"type\"\r\n\r\npskc\r\n\
+            --xyz\r\ncontent-disposition: form-data; name=\"file\"; filename=\"a.xml\"\r\n\
+            Content-Type: text/xml\r\n\r\n<a/>\r\n--xyz--\r\n";
+        let kind = BodyKind::of(Some("multipart/form-data; boundary=xyz"));
+        let mut params = decode(Some("realm=r"), kind.clone(), body.as_bytes()).unwrap();
+        assert_eq!(params.iter().collect::<Vec<_>>(), [("realm", "r"), ("type", "pskc")]);
+        assert_eq!(params.take_file("type"), None);
+        assert_eq!(params.take_file("file"), Some(("a.xml".to_owned(), b"<a/>".to_vec())));
+        assert_eq!(params.take_file("file"), None);
+        for broken in ["", "--xyz", "--xyz\r\n", "--xyz\r\nContent-Disposition: form-data; name=a\r\n\r\nb"] {
+            assert_eq!(
+                decode(None, kind.clone(), broken.as_bytes()).err(),
+                Some(Malformed::Multipart),
+                "{broken}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_number_of_parameters_is_bounded() {
+        let many: String = (0..=MAX_PARAMETERS).map(|i| format!("p{i}=&")).collect();
+        assert_eq!(decode(Some(&many), BodyKind::None, b"").err(), Some(Malformed::TooMany));
+        let list: String = (0..=MAX_PARAMETERS).map(|_| "p[]=&").collect();
+        assert_eq!(decode(Some(&list), BodyKind::None, b"").err(), Some(Malformed::TooMany));
+    }
+
+    #[test]
+    fn body_kinds() {
+        for (header, kind) in [
+            (None, BodyKind::None),
+            (Some("application/x-www-form-urlencoded; charset=utf-8"), BodyKind::Form),
+            (Some("Application/JSON"), BodyKind::Json),
+            (Some("application/vnd.api+json"), BodyKind::Json),
+            (Some("multipart/form-data; boundary=\"a b\""), BodyKind::Multipart("a b".to_owned())),
+            (Some("multipart/form-data"), BodyKind::None),
+            (Some("text/plain"), BodyKind::None),
+        ] {
+            assert_eq!(BodyKind::of(header), kind, "{header:?}");
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! The request pipeline: read the request, identify the caller, apply the limits, run the handler, render the result.
+
+mod body;
+mod failure;
+
+use std::future::Future;
+use std::net::IpAddr;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::body::Body;
+use axum::response::IntoResponse as _;
+use axum::response::Response;
+use http::header::{ALLOW, HeaderMap, HeaderName};
+use http::request::Parts;
+use http::{Method, Request, StatusCode};
+use tessera_core::configuration::Configuration;
+use tessera_core::facts::Caller;
+use tessera_node::telemetry::Served;
+
+use self::body::read;
+use self::failure::FailureContext;
+use crate::access_control::{self, Denied};
+use crate::call::Call;
+use crate::client_address::format_address;
+use crate::endpoint::{Endpoint, Methods};
+use crate::error::{Failure, HttpErrors};
+use crate::guard::{self, RejectionDelay, client_address};
+use crate::metrics::Limit;
+use crate::page::PageRequest;
+use crate::params::{Params, invalid};
+use crate::reply::{Reply, ReplyOutcome, plain_page};
+use crate::request_id::{self, RequestId};
+use crate::state::Shared;
+use crate::timeout::RequestTimeout;
+use crate::user_session::UserCookie;
+
+/// The target of the request log, which operators name in filters. The span of a request has the same target.
+const LOG_TARGET: &str = "tessera_api::call";
+
+static IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+
+/// Longest `Idempotency-Key` in bytes.
+const IDEMPOTENCY_KEY_MAX: usize = 128;
+
+const INVALID_IDEMPOTENCY_KEY: &str = "The Idempotency-Key header must be 1 to 128 visible ASCII characters.";
+
+/// What an endpoint does with a call.
+pub type Handler =
+    Box<dyn Fn(Call) -> Pin<Box<dyn Future<Output = Result<Reply, Failure>> + Send>> + Send + Sync>;
+
+/// All that it takes to serve an endpoint.
+pub struct Route {
+    pub shared: Arc<Shared>,
+    pub endpoint: Endpoint,
+    pub handler: Handler,
+}
+
+/// Serves one request, which came over a connection from `peer`.
+pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body>) -> Response {
+    let Route { shared, endpoint, .. } = &*route;
+    let id = RequestId::of(request.headers());
+    let header = id.header();
+    let reply = if endpoint.methods.allow(request.method()) {
+        let served = Served { id: id.0.clone(), endpoint: endpoint.metrics.path };
+        served.by(pin!(answer_in_time(&route, peer, request, id))).await
+    } else {
+        other_method(endpoint.methods, request.method())
+    };
+    reply.secured(shared.settings.https).header(request_id::HEADER, header).into_response()
+}
+
+async fn answer_in_time(route: &Route, peer: IpAddr, request: Request<Body>, id: RequestId) -> Reply {
+    let Route { shared, endpoint, .. } = route;
+    let page_request = endpoint.is_page.then(|| PageRequest::of(&request, &id));
+    let (begin, _open) = (Instant::now(), shared.metrics.open());
+    let limit = endpoint.takes.time_max(shared.settings.request_timeout);
+    let timeout = Arc::<RequestTimeout>::default();
+    let arrived = (request, peer, id, page_request.clone().unwrap_or_default());
+    let answered = pin!(answer(route, arrived, &timeout));
+    let reply = timeout.wait(begin.into(), limit, answered).await.unwrap_or_else(|limit| {
+        tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "the request took too long");
+        shared.metrics.rate_limited(Limit::Time);
+        Reply::unavailable()
+    });
+    let reply = match &page_request {
+        Some(page_request) => (shared.error_pages.failed)(page_request, reply),
+        None => reply,
+    };
+    let duration = begin.elapsed();
+    endpoint.metrics.observe(reply.ending, duration);
+    tracing::debug!(
+        target: LOG_TARGET,
+        status = reply.status.as_u16(),
+        duration_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX),
+        "request answered"
+    );
+    reply
+}
+
+/// The reply to a method the endpoint does not support.
+fn other_method(methods: Methods, method: &Method) -> Reply {
+    let reply = if *method == Method::OPTIONS {
+        Reply::empty(StatusCode::OK, ReplyOutcome::Ok)
+    } else {
+        plain_page(StatusCode::METHOD_NOT_ALLOWED, "The method is not allowed for this URL.")
+    };
+    reply.header(ALLOW, methods.header())
+}
+
+async fn answer(
+    Route { shared, endpoint, handler }: &Route,
+    (request, peer, id, page_request): (Request<Body>, IpAddr, RequestId, PageRequest),
+    timeout: &Arc<RequestTimeout>,
+) -> Reply {
+    let access = endpoint.access;
+    if page_request.is_cross_site {
+        return plain_page(StatusCode::FORBIDDEN, "The form was sent by another site.");
+    }
+    let (mut parts, body) = request.into_parts();
+    let (path, params, _room) = match read(shared, endpoint, &mut parts, body).await {
+        Ok(read) => read,
+        Err(page) => return page,
+    };
+    let configuration = shared.node.configuration();
+    let caller = caller(shared, &configuration, (peer, &parts), &params, id);
+    let httperror = params.control().httperror.clone();
+    let Ok(idempotency_key) = idempotency_key(&parts) else {
+        return plain_page(StatusCode::BAD_REQUEST, INVALID_IDEMPOTENCY_KEY);
+    };
+    let (limit_state, mut concerned) =
+        guard::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
+    if let Some(page) = guard::rate_limited(shared, &concerned) {
+        return page;
+    }
+    let (limit_state, refusal_time) = (Arc::new(limit_state), RejectionDelay::of(endpoint, &params));
+    let mut call = Call {
+        shared: shared.clone(),
+        user_cookie: UserCookie::read(&shared.settings, &parts, &params),
+        params,
+        peer,
+        caller,
+        headers: HeaderMap::new(),
+        session: None,
+        access,
+        path,
+        idempotency_key,
+        limit_state: Arc::clone(&limit_state),
+        page_request: page_request.clone(),
+        timeout: Arc::clone(timeout),
+    };
+    let admitted = access_control::admit(&mut call, endpoint, &parts).await;
+    // Again after the barrier, so that a change made on another node counts.
+    let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
+    let errors =
+        HttpErrors { wanted: httperror.as_deref(), limited_to: configuration.settings.text("errors") };
+    if let Err(denied) = admitted {
+        if endpoint.is_page && matches!(denied, Denied::NotAuthenticated) {
+            return page_request.to_login();
+        }
+        return Box::pin(access_control::deny(&call, denied, errors)).await;
+    }
+    if let Some(page) = guard::caller_rate_limited(shared, &call.caller, &mut concerned) {
+        return page;
+    }
+    call.headers = parts.headers;
+    let session = call.session.clone();
+    let audit = FailureContext::of(&call, endpoint);
+    let handled = match permit(&mut call, endpoint).await {
+        Ok(()) => handler(call).await,
+        Err(failure) => Err(failure),
+    };
+    let reply = match handled {
+        Ok(reply) => reply,
+        Err(failure) if endpoint.is_page => Box::pin(audit.failed_page(shared, failure, &page_request)).await,
+        Err(failure) => Box::pin(audit.failed(shared, failure, errors)).await,
+    };
+    let reply = guard::settle(shared, concerned, &limit_state, reply.ending).unwrap_or(reply);
+    if let Some(time) = refusal_time {
+        time.wait(shared, &limit_state, reply.ending).await;
+    }
+    access_control::refresh(shared, session.as_ref(), reply)
+}
+
+/// Makes a call ready for its handler, if the caller may use that.
+async fn permit(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
+    access_control::permit(call, call.access).await?;
+    if call.access.needs_session() && call.params.has_invalid_utf8() {
+        return Err(Failure::Unread(invalid("request", "its text is not valid UTF-8")));
+    }
+    call.params.describe(endpoint.doc);
+    Ok(())
+}
+
+/// The client's `Idempotency-Key`, if any; an error if it is unusable.
+fn idempotency_key(parts: &Parts) -> Result<Option<String>, ()> {
+    let Some(value) = parts.headers.get(&IDEMPOTENCY_KEY) else { return Ok(None) };
+    let key = value.to_str().map_err(drop)?;
+    if (1..=IDEMPOTENCY_KEY_MAX).contains(&key.len()) { Ok(Some(key.to_owned())) } else { Err(()) }
+}
+
+fn caller(
+    shared: &Shared,
+    configuration: &Configuration,
+    (peer, parts): (IpAddr, &Parts),
+    params: &Params,
+    id: RequestId,
+) -> Caller {
+    let parameter = params.control().client.as_deref().filter(|_| shared.settings.client_from_parameter);
+    Caller {
+        client: format_address(client_address(shared, configuration, (peer, parts), parameter)),
+        server: shared.node.name().to_owned(),
+        action: parts.uri.path().trim_start_matches('/').to_owned(),
+        administrator: None,
+        request_id: id.0,
+        session: None,
+        latin1: params.is_latin1(),
+    }
+}

@@ -1,0 +1,108 @@
+//! Reads the path parameters and the body of a request, within the size limits.
+
+use axum::body::{Body, HttpBody as _};
+use axum::extract::{FromRequestParts as _, RawPathParams};
+use http::StatusCode;
+use http::header::{CONTENT_TYPE, EXPECT, HeaderMap};
+use http::request::Parts;
+use http_body_util::BodyExt as _;
+
+use crate::access_control;
+use crate::endpoint::{Endpoint, RequestClass};
+use crate::error;
+use crate::metrics::Limit;
+use crate::params::decode;
+use crate::params::{BodyKind, Params};
+use crate::reply::{Reply, plain_page};
+use crate::settings::BODY_BYTES_MAX;
+use crate::state::Shared;
+use crate::uploads::{BodyBuffer, Reservation, by_length};
+
+/// How much of an oversized body is read and discarded before the reply.
+const DISCARDED_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// The path elements and parameters of a request and the room they take, or an error page if they cannot be read.
+pub(super) async fn read(
+    shared: &Shared,
+    endpoint: &Endpoint,
+    parts: &mut Parts,
+    body: Body,
+) -> Result<(Vec<(String, String)>, Params, Reservation), Reply> {
+    let path = path_elements(endpoint, parts).await?;
+    // Clients without a session get the small body limit.
+    let takes = if endpoint.takes == RequestClass::File && access_control::is_known(shared, parts) {
+        RequestClass::File
+    } else {
+        RequestClass::Form
+    };
+    let bytes_max = if takes == RequestClass::File { shared.uploads.file_max() } else { BODY_BYTES_MAX };
+    let mut room = shared.uploads.room();
+    let body = collect(body, &parts.headers, bytes_max, &mut room).await.inspect_err(|page| {
+        if page.has_status(StatusCode::PAYLOAD_TOO_LARGE) {
+            shared.metrics.rate_limited(Limit::Size);
+        }
+    })?;
+    let kind = BodyKind::of(parts.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()));
+    let params = by_length(body.len(), || decode(parts.uri.query(), kind, &body.whole()));
+    Ok((path, params.map_err(error::malformed)?, room))
+}
+
+/// The path elements named by the route, or an error page if they are not text.
+async fn path_elements(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(String, String)>, Reply> {
+    if !endpoint.has_pattern {
+        return Ok(Vec::new());
+    }
+    match RawPathParams::from_request_parts(parts, &()).await {
+        Ok(found) => Ok(found.iter().map(|(name, text)| (name.to_owned(), text.to_owned())).collect()),
+        Err(_) => Err(plain_page(StatusCode::BAD_REQUEST, "The URL is not valid UTF-8.")),
+    }
+}
+
+/// Reads the body up to the limit.
+///
+/// The excess is read and discarded, up to another limit: a client still sending when the server closes the connection loses
+/// the reply. A client that asks first (`Expect: 100-continue`) with too large a length is refused at once.
+async fn collect(
+    mut body: Body,
+    headers: &HeaderMap,
+    bytes_max: usize,
+    room: &mut Reservation,
+) -> Result<BodyBuffer, Reply> {
+    let too_large = || {
+        let text = format!("The request is larger than {} MiB.", bytes_max / (1024 * 1024));
+        plain_page(StatusCode::PAYLOAD_TOO_LARGE, &text)
+    };
+    if headers.contains_key(EXPECT) && body.size_hint().lower() > to_u64(bytes_max) {
+        return Err(too_large());
+    }
+    let announced = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+    let mut kept = BodyBuffer::new(announced);
+    let (mut discarded, mut is_busy) = (0_usize, false);
+    let refused = |is_busy| if is_busy { Reply::busy() } else { too_large() };
+    while let Some(frame) = body.frame().await {
+        let Ok(frame) = frame else {
+            return Err(plain_page(StatusCode::BAD_REQUEST, "The request could not be read."));
+        };
+        // Trailers carry nothing we need.
+        let Ok(data) = frame.into_data() else { continue };
+        if discarded > 0 || kept.len().saturating_add(data.len()) > bytes_max {
+            discarded = discarded.saturating_add(data.len());
+            if discarded > DISCARDED_BYTES_MAX {
+                return Err(refused(is_busy));
+            }
+        } else {
+            if room.grow(kept.len().saturating_add(data.len())).await {
+                kept.add(&data);
+            } else {
+                (is_busy, discarded) = (true, data.len());
+                kept = BodyBuffer::default();
+                room.give_back();
+            }
+        }
+    }
+    if discarded > 0 { Err(refused(is_busy)) } else { Ok(kept) }
+}
+
+fn to_u64(length: usize) -> u64 {
+    u64::try_from(length).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,86 @@
+//! The reply to a handler's failure, and the audit row of a refusal that never reached the node.
+
+use std::sync::Arc;
+
+use http::StatusCode;
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::rejected::Rejected;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::Caller;
+
+use crate::call::Call;
+use crate::endpoint::Endpoint;
+use crate::error::{self, Failure, HttpErrors};
+use crate::guard::{LimitState, guarded};
+use crate::page::PageRequest;
+use crate::reply::Reply;
+use crate::state::Shared;
+
+/// What it takes to record a refusal after the handler has consumed the call.
+pub(super) struct FailureContext {
+    limit_state: Arc<LimitState>,
+    caller: Caller,
+    serial: String,
+    user: UserParams,
+    /// Whether the call belongs to `/api/v2`, where a missing right has its own status.
+    modern: bool,
+}
+
+impl FailureContext {
+    /// Empty for calls whose parameters cannot be refused, which are the frequent ones.
+    pub(super) fn of(call: &Call, endpoint: &Endpoint) -> Self {
+        let limit_state = Arc::clone(&call.limit_state);
+        if !endpoint.access.needs_session() {
+            let (caller, serial, user) = Default::default();
+            return Self { limit_state, caller, serial, user, modern: false };
+        }
+        let serial = call.params.text("serial").unwrap_or_default().to_owned();
+        let modern = endpoint.metrics.path.starts_with("/api/v2/");
+        Self { limit_state, caller: call.caller.clone(), serial, user: call.audited_user(), modern }
+    }
+
+    /// The refusal with the `id` and status of its reply; one that never reached the node is audited first. Other failures are
+    /// replies already.
+    async fn refused(
+        &self,
+        shared: &Shared,
+        failure: Failure,
+    ) -> Result<(Refusal, u64, Option<StatusCode>), Reply> {
+        match failure {
+            Failure::Run(error) => Err(error::run_error(&error)),
+            Failure::Refused { refusal, id } => Ok((refusal, id, None)),
+            Failure::Status { refusal, status } => Ok((refusal, 1, Some(status))),
+            Failure::Unread(refusal) => {
+                let (serial, user) = (self.serial.clone(), self.user.clone());
+                let rejected = Rejected { refusal: refusal.clone(), serial, user };
+                let audited = guarded::run(shared, &self.limit_state, rejected, &self.caller).await;
+                audited.map_err(|error| error::run_error(&error)).map(|_| (refusal, 1, None))
+            }
+        }
+    }
+
+    /// The reply to a failure of a page.
+    pub(crate) async fn failed_page(
+        self,
+        shared: &Shared,
+        failure: Failure,
+        page_request: &PageRequest,
+    ) -> Reply {
+        match self.refused(shared, failure).await {
+            Ok((refusal, ..)) => (shared.error_pages.refused)(page_request, &refusal),
+            Err(reply) => reply,
+        }
+    }
+
+    /// The reply to a failure of a call.
+    pub(super) async fn failed(self, shared: &Shared, failure: Failure, errors: HttpErrors<'_>) -> Reply {
+        let (refusal, id, status) = match self.refused(shared, failure).await {
+            Ok(refused) => refused,
+            Err(reply) => return reply,
+        };
+        let forbidden = self.modern && matches!(refusal, Refusal::NotAllowed(_));
+        let status = status.or(forbidden.then_some(StatusCode::FORBIDDEN));
+        let status = status.or((refusal == Refusal::NoSession).then_some(StatusCode::UNAUTHORIZED));
+        errors.reply(error::code(&refusal), &error::message(&refusal), id, status)
+    }
+}

@@ -1,0 +1,382 @@
+//! Replies: LinOTP's envelopes and the few other forms.
+
+mod batches;
+mod csv;
+pub mod date;
+mod each;
+mod html;
+mod json;
+mod lines;
+mod pieces;
+mod qr;
+mod stream;
+mod xml;
+
+use std::borrow::Cow;
+use std::io;
+use std::sync::LazyLock;
+
+use axum::body::Body;
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use http::header::{
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY,
+    RETRY_AFTER, STRICT_TRANSPORT_SECURITY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS,
+};
+use http::{HeaderMap, StatusCode};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::Serialize;
+
+pub use self::batches::{BatchSender, batches};
+pub use self::csv::{apostrophes_doubled, quoted_cell, token_table};
+pub use self::each::Each;
+pub(crate) use self::html::error_page;
+pub use self::html::{escape, plain_page, see_other, web_page};
+pub use self::json::one_line;
+pub use self::lines::Lines;
+pub use self::pieces::{PieceSender, Pieces};
+pub use self::qr::{QrForm, image_tag, png_uri, qr_reply, svg_uri};
+pub use self::stream::{Page, listed};
+pub use self::xml::{xml_failure, xml_success};
+
+/// The product and version in replies. Clients reject a server without `LinOTP <digits>.`.
+pub const PRODUCT: &str = concat!("LinOTP 4.0.0 (Tessera ", env!("CARGO_PKG_VERSION"), ")");
+/// The version of the LinOTP interface that we speak.
+pub const VERSION_NUMBER: &str = "4.0.0";
+
+pub const API_VERSION: &str = "2.0802";
+const JSON: HeaderValue = HeaderValue::from_static("application/json");
+const JSON_LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
+const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
+
+type Header = (HeaderName, HeaderValue);
+
+/// Replies contain secrets, and are of the type they declare.
+static ALWAYS: [Header; 2] = [
+    (X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
+    (CACHE_CONTROL, HeaderValue::from_static("no-store")),
+];
+/// Our pages contain images (QR codes) and nothing else.
+static PAGE: [Header; 3] = [
+    (
+        CONTENT_SECURITY_POLICY,
+        HeaderValue::from_static(
+            "default-src 'none'; img-src data:; frame-ancestors 'none'; base-uri 'none'",
+        ),
+    ),
+    (X_FRAME_OPTIONS, HeaderValue::from_static("DENY")),
+    (REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
+];
+static STRICT_TRANSPORT: Header = (STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
+
+/// How a request ended, for metrics and the access log. A closed set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReplyOutcome {
+    /// Processed, with a positive or neutral answer.
+    Ok,
+    /// Processed, with the answer no (a failed authentication, a failed login).
+    Rejected,
+    /// Refused with an error number, or not understood.
+    Refused,
+    /// The cluster could not serve it.
+    Unavailable,
+}
+
+/// A finished reply.
+#[derive(Debug)]
+pub struct Reply {
+    pub status: StatusCode,
+    pub headers: HeaderMap,
+    pub body: Bytes,
+    pub ending: ReplyOutcome,
+    /// Replaces `body` if the reply is too long to be held in memory.
+    stream: Option<Body>,
+}
+
+impl IntoResponse for Reply {
+    fn into_response(self) -> Response {
+        let mut response = Response::new(self.stream.unwrap_or_else(|| Body::from(self.body)));
+        *response.status_mut() = self.status;
+        *response.headers_mut() = self.headers;
+        response
+    }
+}
+
+impl Reply {
+    pub fn new(content_type: HeaderValue, body: impl Into<Bytes>) -> Self {
+        let mut headers = HeaderMap::with_capacity(6);
+        headers.insert(CONTENT_TYPE, content_type);
+        Self { status: StatusCode::OK, headers, body: body.into(), ending: ReplyOutcome::Ok, stream: None }
+    }
+
+    /// A body that is built while it is sent.
+    pub fn streamed<B>(content_type: HeaderValue, body: B) -> Self
+    where
+        B: hyper::body::Body<Data = Bytes, Error = io::Error> + Send + 'static,
+    {
+        Self { stream: Some(Body::new(body)), ..Self::new(content_type, Bytes::new()) }
+    }
+
+    /// A body that is written at once or, if it is long, on its own thread while it is sent.
+    pub fn written<W>(content_type: HeaderValue, is_long: bool, write: W) -> Self
+    where
+        W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
+    {
+        if is_long {
+            return Self::streamed(content_type, Pieces::written(write));
+        }
+        let mut body = Vec::with_capacity(512);
+        if write(&mut body).is_err() {
+            // As with all replies, nothing is better than a part.
+            body.clear();
+        }
+        Self::new(content_type, body)
+    }
+
+    /// HTML text with status 200.
+    pub fn html(body: impl Into<Bytes>) -> Self {
+        Self::new(HTML, body)
+    }
+
+    /// JSON objects, one per line, as they become known.
+    pub fn lines(lines: Lines) -> Self {
+        Self::streamed(JSON_LINES, lines)
+    }
+
+    /// JSON without an envelope, on one line.
+    pub fn bare_json<T: Serialize>(value: &T) -> Self {
+        Self::new(JSON, one_line(value))
+    }
+
+    /// Nothing but a status.
+    pub fn empty(status: StatusCode, ending: ReplyOutcome) -> Self {
+        Self { status, headers: HeaderMap::new(), body: Bytes::new(), ending, stream: None }
+    }
+
+    /// 503 with an empty body: the request was not carried out, or we cannot know. It never becomes a "no".
+    pub fn unavailable() -> Self {
+        Self::empty(StatusCode::SERVICE_UNAVAILABLE, ReplyOutcome::Unavailable)
+    }
+
+    /// 503 from an overloaded node; the client should retry a moment later.
+    pub fn busy() -> Self {
+        Self::unavailable().header(RETRY_AFTER, HeaderValue::from_static("1"))
+    }
+
+    pub(crate) fn has_status(&self, status: StatusCode) -> bool {
+        self.status == status
+    }
+
+    #[must_use]
+    pub const fn status(mut self, status: StatusCode) -> Self {
+        self.status = status;
+        self
+    }
+
+    #[must_use]
+    pub const fn ending(mut self, ending: ReplyOutcome) -> Self {
+        self.ending = ending;
+        self
+    }
+
+    /// Adds the headers that keep browsers from doing harm with the reply. Headers that it has already stay.
+    #[must_use]
+    pub(crate) fn secured(mut self, https: bool) -> Self {
+        let is_page =
+            self.headers.get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"));
+        let transport = https.then_some(&STRICT_TRANSPORT);
+        for (name, value) in ALWAYS.iter().chain(transport).chain(PAGE.iter().filter(|_| is_page)) {
+            self.headers.entry(name).or_insert_with(|| value.clone());
+        }
+        self
+    }
+
+    #[must_use]
+    pub fn header(mut self, name: HeaderName, value: HeaderValue) -> Self {
+        self.headers.append(name, value);
+        self
+    }
+}
+
+#[derive(Serialize)]
+struct Envelope<R, D> {
+    jsonrpc: &'static str,
+    result: R,
+    version: &'static str,
+    #[serde(rename = "versionNumber")]
+    version_number: &'static str,
+    id: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    detail: Option<D>,
+}
+
+#[derive(Serialize)]
+struct Success<V> {
+    status: bool,
+    value: V,
+}
+
+#[derive(Serialize)]
+struct Failed<'a> {
+    status: bool,
+    error: ErrorBody<'a>,
+}
+
+#[derive(Serialize)]
+struct ErrorBody<'a> {
+    code: i32,
+    message: &'a str,
+}
+
+/// The type of an absent detail.
+pub const NO_DETAIL: Option<()> = None;
+
+impl<R, D> Envelope<R, D> {
+    const fn new(result: R, id: u64, detail: Option<D>) -> Self {
+        Self { jsonrpc: API_VERSION, result, version: PRODUCT, version_number: VERSION_NUMBER, id, detail }
+    }
+}
+
+fn envelope<R: Serialize, D: Serialize>(result: R, id: u64, detail: Option<D>) -> Reply {
+    Reply::new(JSON, json::pretty(&Envelope::new(result, id, detail)))
+}
+
+/// The success envelope. `detail` must be `None` when there is nothing to say.
+pub fn success<V: Serialize, D: Serialize>(value: V, id: u64, detail: Option<D>) -> Reply {
+    envelope(Success { status: true, value }, id, detail)
+}
+
+/// As [`success`] with `id` 0 and no detail, which answers nearly all logins.
+pub fn yes_or_no(is_yes: bool) -> Reply {
+    static BODIES: LazyLock<[Bytes; 2]> =
+        LazyLock::new(|| [true, false].map(|value| success(value, 0, NO_DETAIL).body));
+    let [yes, no] = &*BODIES;
+    Reply::new(JSON, Bytes::from_static(if is_yes { yes } else { no }))
+}
+
+/// The success envelope with `id` 1 and no detail, as most calls answer.
+pub fn value<V: Serialize>(value: V) -> Reply {
+    success(value, 1, NO_DETAIL)
+}
+
+/// As [`value`], for a value with a list that may be long ([`Each`]).
+pub fn list<V: Serialize + Send + 'static>(is_long: bool, value: V) -> Reply {
+    Reply::written(JSON, is_long, move |out| {
+        json::write_pretty(out, &Envelope::new(Success { status: true, value }, 1, NO_DETAIL))
+    })
+}
+
+/// The error envelope with the complete message.
+pub fn failure(code: i32, message: &str, id: u64) -> Reply {
+    envelope(Failed { status: false, error: ErrorBody { code, message } }, id, NO_DETAIL)
+        .ending(ReplyOutcome::Refused)
+}
+
+/// An object with members in this order.
+#[derive(Clone, Debug)]
+pub struct Members<V>(pub Vec<(String, V)>);
+
+impl<V: Serialize> Serialize for Members<V> {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|(name, value)| (name, value)))
+    }
+}
+
+impl<V: JsonSchema> JsonSchema for Members<V> {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> Cow<'static, str> {
+        "Members".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "type": "object", "additionalProperties": generator.subschema_for::<V>() })
+    }
+}
+
+/// What surrounds `result.value` in the success envelope, for values that are sent in pieces.
+pub fn around_value() -> (String, String) {
+    let before = format!("{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": true, \"value\": ");
+    let after =
+        format!("}}, \"version\": \"{PRODUCT}\", \"versionNumber\": \"{VERSION_NUMBER}\", \"id\": 1}}");
+    (before, after)
+}
+
+/// The third shape: neither a success nor an error object.
+pub fn third_shape() -> Reply {
+    envelope(Success { status: false, value: false }, 0, NO_DETAIL).ending(ReplyOutcome::Rejected)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn text(reply: &Reply) -> &str {
+        std::str::from_utf8(&reply.body).unwrap()
+    }
+
+    #[test]
+    fn success_envelope_is_written_as_linotp_does() {
+        let reply = success(true, 0, NO_DETAIL);
+        assert_eq!(reply.headers.get(CONTENT_TYPE).unwrap(), "application/json");
+        let expected = concat!(
+            "{\n   \"jsonrpc\": \"2.0802\",\n   \"result\": {\n      \"status\": true,\n      \
+            \"value\": true\n   },\n   \"version\": \"LinOTP 4.0.0 (Tessera ",
+            env!("CARGO_PKG_VERSION"),
+            ")\",\n   \
+            \"versionNumber\": \"4.0.0\",\n   \"id\": 0\n}"
+        );
+        assert_eq!(text(&reply), expected);
+    }
+
+    #[test]
+    fn pages_cannot_be_framed_and_nothing_is_cached() {
+        let json = value(true).secured(false);
+        assert_eq!(
+            (&json.headers["x-content-type-options"], &json.headers["cache-control"]),
+            (&"nosniff".parse().unwrap(), &"no-store".parse().unwrap())
+        );
+        assert!(
+            !json.headers.contains_key("x-frame-options")
+                && !json.headers.contains_key("strict-transport-security")
+        );
+        let cached =
+            Reply::html("x").header(CACHE_CONTROL, HeaderValue::from_static("max-age=60")).secured(true);
+        assert_eq!(cached.headers["cache-control"], "max-age=60");
+        assert!(
+            cached.headers.contains_key("x-frame-options")
+                && cached.headers.contains_key("strict-transport-security")
+        );
+    }
+
+    #[test]
+    fn detail_follows_the_id() {
+        let reply = success(1, 1, Some(serde_json::json!({"message": "Gr\u{fc}\u{df}e \u{1f600}"})));
+        assert!(text(&reply).ends_with(
+            "   \"id\": 1,\n   \"detail\": {\n      \"message\": \"Gr\\u00fc\\u00dfe \\ud83d\\ude00\"\n   }\n}"
+        ));
+    }
+
+    #[test]
+    fn error_envelope_has_neither_value_nor_detail() {
+        let reply = failure(905, "ERR905: Missing parameter: 'serial'", 1);
+        let expected = concat!(
+            "{\n   \"jsonrpc\": \"2.0802\",\n   \"result\": {\n      \"status\": false,\n      \
+            \"error\": {\n         \"code\": 905,\n         \
+            \"message\": \"ERR905: Missing parameter: 'serial'\"\n      }\n   },\n   \
+            \"version\": \"LinOTP 4.0.0 (Tessera ",
+            env!("CARGO_PKG_VERSION"),
+            ")\",\n   \"versionNumber\": \"4.0.0\",\n   \"id\": 1\n}"
+        );
+        assert_eq!((reply.status, text(&reply)), (StatusCode::OK, expected));
+    }
+
+    #[test]
+    fn third_shape_has_no_error_object() {
+        let value: serde_json::Value = serde_json::from_slice(&third_shape().body).unwrap();
+        assert_eq!(value["result"], serde_json::json!({"status": false, "value": false}));
+        assert_eq!(value["id"], 0);
+    }
+}

@@ -1,0 +1,112 @@
+//! HTML: the frame of the web pages, and the bare ones for errors below the API (404, 405, 400, 413) and `httperror`.
+
+use std::borrow::Cow;
+use std::fmt::Write as _;
+
+use http::StatusCode;
+use http::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, LOCATION, REFERRER_POLICY, VARY};
+
+use super::{PRODUCT, Reply, ReplyOutcome};
+
+/// What the web pages may load and do: their own style and script, forms to this server, and only one script that may turn text
+/// into elements.
+const POLICY: HeaderValue = HeaderValue::from_static(
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
+     form-action 'self'; frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types part",
+);
+const OPENER: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
+const PERMISSIONS: HeaderName = HeaderName::from_static("permissions-policy");
+
+/// A web page. Browsers send `Origin: null` with its forms if they may not name the page at all, so they may name it to us.
+pub fn web_page(body: String) -> Reply {
+    Reply::html(body)
+        .header(CONTENT_SECURITY_POLICY, POLICY)
+        .header(REFERRER_POLICY, HeaderValue::from_static("same-origin"))
+        .header(OPENER, HeaderValue::from_static("same-origin"))
+        .header(PERMISSIONS, HeaderValue::from_static("camera=(), microphone=(), geolocation=()"))
+        .header(VARY, HeaderValue::from_static("Cookie, Accept-Language"))
+}
+
+/// Sends the browser to another page of ours, as after a form (303).
+pub fn see_other(address: &str) -> Reply {
+    let reply = Reply::empty(StatusCode::SEE_OTHER, ReplyOutcome::Ok);
+    match HeaderValue::from_str(address) {
+        Ok(location) => reply.header(LOCATION, location),
+        Err(_) => reply.header(LOCATION, HeaderValue::from_static("/")),
+    }
+}
+
+/// Text made safe for HTML element content and quoted attributes.
+pub fn escape(text: &str) -> Cow<'_, str> {
+    if !text.contains(['&', '<', '>', '"', '\'']) {
+        return Cow::Borrowed(text);
+    }
+    let mut safe = String::with_capacity(text.len() + 16);
+    for character in text.chars() {
+        match character {
+            '&' => safe.push_str("&amp;"),
+            '<' => safe.push_str("&lt;"),
+            '>' => safe.push_str("&gt;"),
+            '"' => safe.push_str("&quot;"),
+            '\'' => safe.push_str("&#39;"),
+            other => safe.push(other),
+        }
+    }
+    Cow::Owned(safe)
+}
+
+fn page(status: StatusCode, title: &str, text: &str) -> Reply {
+    let mut body = String::with_capacity(256);
+    let (title, text) = (escape(title), escape(text));
+    // Writing to a String cannot fail.
+    let _ = write!(
+        body,
+        "<!DOCTYPE html>\n<html lang=\"en\">\n<head><title>{title}</title></head>\n\
+         <body><h1>{title}</h1><p>{text}</p></body>\n</html>\n"
+    );
+    Reply::html(body).status(status).ending(ReplyOutcome::Refused)
+}
+
+/// A page for requests that never reached an endpoint: unknown path, wrong method, unreadable body.
+pub fn plain_page(status: StatusCode, text: &str) -> Reply {
+    page(status, &format!("{} {}", status.as_u16(), status.canonical_reason().unwrap_or("Error")), text)
+}
+
+/// The page that replaces an error envelope if the client asked for a status. The heading names `shown`; `status` is what is
+/// sent.
+pub(crate) fn error_page(status: StatusCode, shown: StatusCode, code: i32, message: &str) -> Reply {
+    let number = shown.as_u16();
+    let reason = match number {
+        400 | 401 | 403 | 404 | 410 | 500..=503 => shown.canonical_reason().unwrap_or("LinOTP Error"),
+        _ => "LinOTP Error",
+    };
+    page(status, &format!("{number} {number} {reason}"), &format!("[{PRODUCT}] {code}: {message}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn body(reply: &Reply) -> &str {
+        std::str::from_utf8(&reply.body).unwrap()
+    }
+
+    #[test]
+    fn error_page_names_the_status_twice() {
+        let reply = error_page(StatusCode::FORBIDDEN, StatusCode::FORBIDDEN, 1102, "ERR1102: no <b>");
+        assert_eq!(reply.status, StatusCode::FORBIDDEN);
+        assert!(body(&reply).contains("<title>403 403 Forbidden</title>"));
+        assert!(body(&reply).contains("<h1>403 403 Forbidden</h1>"));
+        let message =
+            concat!("[LinOTP 4.0.0 (Tessera ", env!("CARGO_PKG_VERSION"), ")] 1102: ERR1102: no &lt;b&gt;");
+        assert!(body(&reply).contains(message));
+        let odd = error_page(StatusCode::IM_A_TEAPOT, StatusCode::IM_A_TEAPOT, -311, "x");
+        assert!(body(&odd).contains("418 418 LinOTP Error"));
+    }
+
+    #[test]
+    fn markup_is_escaped() {
+        assert_eq!(escape("a&<>\"'"), "a&amp;&lt;&gt;&quot;&#39;");
+        assert_eq!(escape("plain"), "plain");
+    }
+}

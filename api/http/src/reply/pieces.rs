@@ -1,0 +1,179 @@
+//! Replies that are built in pieces while they are sent.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use axum::body::HttpBody;
+use bytes::Bytes;
+use hyper::body::Frame;
+use tessera_node::telemetry::request_span;
+use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, timeout};
+use tracing::Instrument as _;
+
+/// Pieces waiting for the client.
+const WAITING_MAX: usize = 2;
+/// A client that takes nothing for this long gets no more.
+const PATIENCE: Duration = Duration::from_secs(60);
+/// The longest that writing a reply may take: others wait for their turn meanwhile.
+const TIME_MAX: Duration = Duration::from_secs(3600);
+/// Size of a piece that is written.
+const PIECE_BYTES: usize = 64 * 1024;
+
+/// The pieces of a reply, as a body. It ends with an error unless the sender says that it is complete, so that nobody takes a
+/// part for the whole.
+#[derive(Debug)]
+pub struct Pieces {
+    pieces: Receiver<Bytes>,
+    is_whole: Arc<AtomicBool>,
+}
+
+/// Takes the pieces.
+#[derive(Debug)]
+pub struct PieceSender {
+    pieces: Sender<Bytes>,
+    is_whole: Arc<AtomicBool>,
+}
+
+impl Pieces {
+    pub fn channel() -> (PieceSender, Self) {
+        let (sender, receiver) = channel(WAITING_MAX);
+        let is_whole = Arc::new(AtomicBool::new(false));
+        (PieceSender { pieces: sender, is_whole: Arc::clone(&is_whole) }, Self { pieces: receiver, is_whole })
+    }
+
+    /// Writes on its own thread, no faster than the client reads. Writing fails once nobody is reading any more.
+    pub fn written<W>(write: W) -> Self
+    where
+        W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
+    {
+        let (sender, body) = Self::channel();
+        // The thread waits only for this channel, so it ends whenever the task does.
+        let (made, mut pieces) = channel::<Bytes>(1);
+        let writing = spawn_blocking(move || {
+            let mut writer = PieceWriter { pieces: made, piece: Vec::with_capacity(PIECE_BYTES) };
+            write(&mut writer)?;
+            writer.pass_on()
+        });
+        let pass_on = async move {
+            let end = Instant::now() + TIME_MAX;
+            while let Some(piece) = pieces.recv().await {
+                if Instant::now() > end || !sender.send(piece).await {
+                    return;
+                }
+            }
+            match writing.await {
+                Ok(Ok(())) => sender.finish(),
+                Ok(Err(error)) => tracing::warn!(%error, "a list could not be sent as a whole"),
+                Err(error) => tracing::error!(%error, "a list could not be sent as a whole"),
+            }
+        };
+        tokio::spawn(pass_on.instrument(request_span()));
+        body
+    }
+}
+
+impl PieceSender {
+    /// Waits until the client has taken the previous pieces, then adds one; false if nobody is reading any more.
+    pub async fn send(&self, piece: impl Into<Bytes> + Send) -> bool {
+        matches!(timeout(PATIENCE, self.pieces.send(piece.into())).await, Ok(Ok(())))
+    }
+
+    /// Says that the reply is complete.
+    pub fn finish(self) {
+        self.is_whole.store(true, Ordering::Release);
+    }
+}
+
+/// Cuts what is written into pieces.
+struct PieceWriter {
+    pieces: Sender<Bytes>,
+    piece: Vec<u8>,
+}
+
+impl PieceWriter {
+    fn pass_on(&mut self) -> io::Result<()> {
+        let piece = std::mem::replace(&mut self.piece, Vec::with_capacity(PIECE_BYTES));
+        self.pieces.blocking_send(piece.into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+}
+
+impl io::Write for PieceWriter {
+    fn write(&mut self, text: &[u8]) -> io::Result<usize> {
+        if self.piece.len().saturating_add(text.len()) > PIECE_BYTES {
+            self.pass_on()?;
+        }
+        self.piece.extend_from_slice(text);
+        Ok(text.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl HttpBody for Pieces {
+    type Data = Bytes;
+    type Error = io::Error;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<io::Result<Frame<Bytes>>>> {
+        self.pieces.poll_recv(cx).map(|piece| match piece {
+            Some(piece) => Some(Ok(Frame::data(piece))),
+            None if self.is_whole.load(Ordering::Acquire) => None,
+            None => Some(Err(io::ErrorKind::Interrupted.into())),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::BodyExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn what_is_written_comes_out_in_pieces() {
+        let text: Vec<u8> = (0..=250).cycle().take(3 * PIECE_BYTES + 7).collect();
+        let written = text.clone();
+        let mut body =
+            Pieces::written(move |out| written.chunks(1000).try_for_each(|part| out.write_all(part)));
+        let (mut received, mut pieces) = (Vec::new(), 0);
+        while let Some(frame) = body.frame().await {
+            let piece = frame.unwrap().into_data().unwrap();
+            assert!(piece.len() <= PIECE_BYTES);
+            received.extend(piece);
+            pieces += 1;
+        }
+        assert!(pieces >= 4 && received == text);
+    }
+
+    #[tokio::test]
+    async fn a_part_never_looks_like_the_whole() {
+        let failed = Pieces::written(|out| {
+            out.write_all(b"a part")?;
+            Err(io::ErrorKind::NotFound.into())
+        });
+        assert!(failed.collect().await.is_err());
+        let (sender, body) = Pieces::channel();
+        assert!(sender.send("a part").await);
+        drop(sender);
+        assert!(body.collect().await.is_err());
+    }
+
+    #[tokio::test]
+    async fn writing_ends_when_nobody_reads() {
+        let (stopped, stop) = tokio::sync::oneshot::channel();
+        let body = Pieces::written(move |out| {
+            let written = std::iter::repeat_n([7; 1000], 1_000_000).try_for_each(|part| out.write_all(&part));
+            let _ = stopped.send(written.is_err());
+            written
+        });
+        drop(body);
+        assert!(stop.await.unwrap());
+    }
+}

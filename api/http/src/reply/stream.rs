@@ -1,0 +1,182 @@
+//! Streamed lists: one line, no `versionNumber`, extra members inside `result`.
+
+use std::io;
+
+use serde::Serialize;
+use tessera_core::decide::tokens::show::ROWS_MAX;
+use tessera_core::decision::Refusal;
+use tessera_node::Turns;
+
+use super::{API_VERSION, JSON, PRODUCT, Reply, ReplyOutcome};
+use crate::params::Params;
+use crate::reply;
+
+/// Records per page when only `page` is given.
+const DEFAULT_PAGE_SIZE: usize = 16;
+/// The error number of a `page` that is not a number.
+const BAD_PAGE: i32 = 9876;
+
+/// The page of a list that a client asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Page {
+    /// Everything; `rp` alone has no effect.
+    All,
+    /// A zero-based page.
+    One {
+        /// Its number.
+        number: usize,
+        /// Records per page.
+        size: usize,
+    },
+    /// `page` was not a number.
+    Unreadable,
+}
+
+impl Page {
+    /// Reads `page` and `rp`.
+    ///
+    /// # Errors
+    /// If `rp` is not a number.
+    pub fn read(params: &Params) -> Result<Self, Refusal> {
+        let size = params.number("rp")?;
+        let Some(page) = params.filled("page") else { return Ok(Self::All) };
+        Ok(match page.trim().parse() {
+            Ok(number) => Self::One { number, size: size.unwrap_or(DEFAULT_PAGE_SIZE) },
+            Err(_) => Self::Unreadable,
+        })
+    }
+
+    /// As [`Self::read`], but `rp` alone asks for the first page.
+    ///
+    /// # Errors
+    /// If `rp` is not a number.
+    pub fn read_sized(params: &Params) -> Result<Self, Refusal> {
+        match (Self::read(params)?, params.number("rp")?) {
+            (Self::All, Some(size)) if size > 0 => Ok(Self::One { number: 0, size }),
+            (page, _) => Ok(page),
+        }
+    }
+
+    /// The one-line reply with the rows of this page. `queried` counts the rows up to the end of the page. The turns that the
+    /// list has taken end with the reply.
+    pub fn render<R, T>(self, rows: Vec<R>, form: fn(&R) -> T, turns: Turns) -> Reply
+    where
+        R: Send + 'static,
+        T: Serialize + 'static,
+    {
+        let (skip, take, number) = match self {
+            Self::All => (0, rows.len(), None),
+            Self::One { number, size } => (number.saturating_mul(size), size, Some(number)),
+            Self::Unreadable => return bad_page(),
+        };
+        let queried = skip.saturating_add(take).min(rows.len());
+        let page = rows.into_iter().skip(skip).take(take);
+        Reply::written(JSON, page.len() > ROWS_MAX, move |out| {
+            write_rows(out, turns.hold(page).map(|row| Ok(form(&row?))), queried, number)?;
+            write!(out, "}}, \"version\": \"{PRODUCT}\", \"id\": 1}}")
+        })
+    }
+}
+
+fn bad_page() -> Reply {
+    let body = format!(
+        "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": false, \"error\": {{\"code\": {BAD_PAGE}, \
+         \"message\": \"ERR{BAD_PAGE}: parameter 'page' is not a number\"}}}}, \"version\": \"{PRODUCT}\", \"id\": 1}}"
+    );
+    Reply::new(JSON, body).ending(ReplyOutcome::Refused)
+}
+
+/// A streamed list with details about itself; `page` is repeated if it was asked for.
+pub fn listed<T, D>(
+    count: usize,
+    rows: impl Iterator<Item = io::Result<T>> + Send + 'static,
+    page: Option<usize>,
+    detail: D,
+) -> Reply
+where
+    T: Serialize,
+    D: Serialize + Send + 'static,
+{
+    Reply::written(JSON, count > ROWS_MAX, move |out| {
+        write_rows(out, rows, count, page)?;
+        write!(out, "}}, \"version\": \"{PRODUCT}\", \"id\": 1, \"detail\": ")?;
+        out.write_all(&reply::json::one_line(&detail))?;
+        out.write_all(b"}")
+    })
+}
+
+/// Up to the end of `result`.
+fn write_rows<T: Serialize>(
+    out: &mut dyn io::Write,
+    rows: impl Iterator<Item = io::Result<T>>,
+    queried: usize,
+    page: Option<usize>,
+) -> io::Result<()> {
+    write!(out, "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": true, \"value\": [ ")?;
+    for (count, row) in rows.enumerate() {
+        out.write_all(if count > 0 { b", " } else { b"" })?;
+        out.write_all(&reply::json::one_line(&row?))?;
+    }
+    write!(out, " ], \"queried\" : {queried} ")?;
+    match page {
+        Some(page) => write!(out, ", \"page\": {page}"),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::params::{BodyKind, decode};
+
+    fn page(query: &str) -> Result<Page, Refusal> {
+        Page::read(&decode(Some(query), BodyKind::None, b"").unwrap())
+    }
+
+    fn render<T: Clone + Serialize + Send + 'static>(page: Page, rows: Vec<T>) -> Reply {
+        page.render(rows, T::clone, Turns::default())
+    }
+
+    fn body(reply: &Reply) -> (String, Value) {
+        (String::from_utf8(reply.body.to_vec()).unwrap(), serde_json::from_slice(&reply.body).unwrap())
+    }
+
+    #[test]
+    fn everything_is_sent_without_a_page() {
+        assert_eq!(page("rp=2"), Ok(Page::All));
+        let sized = |query: &str| Page::read_sized(&decode(Some(query), BodyKind::None, b"").unwrap());
+        assert_eq!((sized("rp=2"), sized("rp=0")), (Ok(Page::One { number: 0, size: 2 }), Ok(Page::All)));
+        let (text, _) = body(&render(Page::All, vec![json!({"a": 1, "b": "x"}), json!({"a": 2})]));
+        assert_eq!(
+            text,
+            concat!(
+                "{\"jsonrpc\": \"2.0802\", \"result\": {\"status\": true, \"value\": [ {\"a\": 1, \"b\": \"x\"}, \
+             {\"a\": 2} ], \"queried\" : 2 }, \"version\": \"LinOTP 4.0.0 (Tessera ",
+                env!("CARGO_PKG_VERSION"),
+                ")\", \"id\": 1}"
+            )
+        );
+    }
+
+    #[test]
+    fn pages_are_zero_based_and_16_long_by_default() {
+        let rows: Vec<u32> = (0..40).collect();
+        let (text, value) = body(&render(page("page=1").unwrap(), rows.clone()));
+        assert_eq!(value["result"]["value"], json!((16..32).collect::<Vec<u32>>()));
+        assert_eq!(value["result"]["queried"], 32);
+        assert!(text.contains("\"queried\" : 32 , \"page\": 1}"));
+        let (_, value) = body(&render(page("page=2&rp=15").unwrap(), rows));
+        assert_eq!(value["result"]["value"], json!((30..40).collect::<Vec<u32>>()));
+        assert_eq!((&value["result"]["queried"], &value["result"]["page"]), (&json!(40), &json!(2)));
+    }
+
+    #[test]
+    fn unreadable_paging_is_an_error() {
+        let (text, value) = body(&render(page("page=x").unwrap(), vec![1]));
+        assert_eq!(value["result"]["error"]["code"], 9876);
+        assert!(!text.contains('\n'));
+        assert!(page("page=1&rp=x").is_err());
+    }
+}

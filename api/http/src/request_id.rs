@@ -1,0 +1,72 @@
+//! The id of a request: in all its log lines, in the reply's header, in the audit trail.
+
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use data_encoding::HEXLOWER;
+use http::HeaderMap;
+use http::header::{HeaderName, HeaderValue};
+
+/// The header that carries it in both directions.
+pub(crate) const HEADER: HeaderName = HeaderName::from_static("x-request-id");
+
+/// The longest id accepted from a client.
+const LENGTH_MAX: usize = 64;
+
+/// The id of a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RequestId(pub String);
+
+impl RequestId {
+    /// The client's id if it is fit for a log, otherwise a new one.
+    pub fn of(headers: &HeaderMap) -> Self {
+        let given = headers.get(HEADER).and_then(|value| value.to_str().ok());
+        given.filter(|text| is_sane(text)).map_or_else(Self::fresh, |text| Self(text.to_owned()))
+    }
+
+    /// 64 bits that look random, so that they do not tell how many requests there were. Ids only have to differ from those of
+    /// the same days.
+    pub fn fresh() -> Self {
+        static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+        static COUNT: AtomicU64 = AtomicU64::new(0);
+        Self(HEXLOWER.encode(&KEY.hash_one(COUNT.fetch_add(1, Ordering::Relaxed)).to_be_bytes()))
+    }
+
+    pub fn header(&self) -> HeaderValue {
+        HeaderValue::from_str(&self.0).unwrap_or(HeaderValue::from_static(""))
+    }
+}
+
+fn is_sane(text: &str) -> bool {
+    let sane = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':');
+    !text.is_empty() && text.len() <= LENGTH_MAX && text.bytes().all(sane)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(value: &str) -> String {
+        let mut headers = HeaderMap::new();
+        headers.insert(HEADER, HeaderValue::from_str(value).unwrap());
+        RequestId::of(&headers).0
+    }
+
+    #[test]
+    fn a_sane_id_is_taken_over() {
+        for id in ["a", "4bf92f3577b34da6a3ce929d0e0e4736", "web-01:7.x_Y", &"x".repeat(64)] {
+            assert_eq!(of(id), id);
+        }
+    }
+
+    #[test]
+    fn any_other_is_replaced_by_a_new_one() {
+        for id in ["", "a b", "a\"b", "a,b", "<x>", "a;b", &"x".repeat(65)] {
+            let made = of(id);
+            assert!(made.len() == 16 && made.bytes().all(|byte| byte.is_ascii_hexdigit()), "{id}: {made}");
+        }
+        let (one, other) = (RequestId::of(&HeaderMap::new()), RequestId::of(&HeaderMap::new()));
+        assert_ne!(one, other);
+    }
+}

@@ -1,0 +1,197 @@
+//! The route table, and the router that is built from it.
+
+use std::convert::Infallible;
+use std::future::Future;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::body::Body;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::{any, any_service};
+use futures::FutureExt as _;
+use http::header::{HeaderValue, LOCATION};
+use http::{Request, StatusCode, Uri};
+use tower::service_fn;
+
+use crate::call::Call;
+use crate::csrf;
+use crate::describe::{Content, Doc};
+use crate::dispatch::{Routes, routed};
+use crate::endpoint::{Access, Endpoint, Methods, RequestClass};
+use crate::error::Failure;
+use crate::pipeline::{Handler, Route};
+use crate::rate_limit;
+use crate::reply::{Reply, ReplyOutcome, plain_page};
+use crate::request_id::{self, RequestId};
+use crate::state::Shared;
+
+/// One type for all handlers, so that the path of a request is compiled once and not per endpoint.
+fn boxed<H, F>(handler: H) -> Handler
+where
+    H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
+    F: Future<Output = Result<Reply, Failure>> + Send + 'static,
+{
+    Box::new(move |call| Box::pin(handler(call)))
+}
+
+/// A route table under construction.
+pub struct RouteTable {
+    pub shared: Arc<Shared>,
+    router: Router,
+    lines: Vec<RouteSpec>,
+}
+
+impl RouteTable {
+    pub fn new(shared: &Arc<Shared>) -> Self {
+        Self { shared: shared.clone(), router: Router::new(), lines: Vec::new() }
+    }
+
+    pub fn add<H, F>(
+        self,
+        path: &'static str,
+        methods: Methods,
+        access: Access,
+        handler: H,
+        doc: &'static Doc,
+    ) -> Self
+    where
+        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
+        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
+    {
+        self.add_line(
+            RouteSpec { path, methods, access, takes: RequestClass::Form, doc },
+            boxed(handler),
+            false,
+        )
+    }
+
+    /// An endpoint that accepts files.
+    pub fn add_upload<H, F>(
+        self,
+        path: &'static str,
+        methods: Methods,
+        access: Access,
+        handler: H,
+        doc: &'static Doc,
+    ) -> Self
+    where
+        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
+        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
+    {
+        self.add_line(
+            RouteSpec { path, methods, access, takes: RequestClass::File, doc },
+            boxed(handler),
+            false,
+        )
+    }
+
+    /// An endpoint that may make user stores list all their users, or that waits for its turn.
+    pub fn add_listing<H, F>(
+        self,
+        path: &'static str,
+        methods: Methods,
+        access: Access,
+        handler: H,
+        doc: &'static Doc,
+    ) -> Self
+    where
+        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
+        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
+    {
+        self.add_line(
+            RouteSpec { path, methods, access, takes: RequestClass::Listing, doc },
+            boxed(handler),
+            false,
+        )
+    }
+
+    /// A page for people. Programs have the calls, so `/openapi.json` has nothing about pages.
+    pub fn add_page<H, F>(self, path: &'static str, methods: Methods, access: Access, handler: H) -> Self
+    where
+        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
+        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
+    {
+        let line = RouteSpec { path, methods, access, takes: RequestClass::Listing, doc: &PAGE };
+        self.add_line(line, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
+    }
+
+    /// A page that takes files.
+    pub fn add_upload_page<H, F>(
+        self,
+        path: &'static str,
+        methods: Methods,
+        access: Access,
+        handler: H,
+    ) -> Self
+    where
+        H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
+        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
+    {
+        let line = RouteSpec { path, methods, access, takes: RequestClass::File, doc: &PAGE };
+        self.add_line(line, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
+    }
+
+    fn add_line(mut self, line: RouteSpec, handler: Handler, is_page: bool) -> Self {
+        let RouteSpec { path, methods, access, takes, doc } = line;
+        if self.shared.settings.is_disabled(path) {
+            return self;
+        }
+        let metrics = self.shared.metrics.endpoint(path);
+        let (guarded, has_pattern) = (rate_limit::guards(path), path.contains('{'));
+        let endpoint = Endpoint { methods, access, takes, doc, guarded, is_page, has_pattern, metrics };
+        let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
+        let service = service_fn(move |request| routed(route.clone(), request).map(Ok::<_, Infallible>));
+        self.router = self.router.route(path, any_service(service));
+        if let Some(bare) = path.strip_suffix('/').filter(|bare| !bare.is_empty()) {
+            self.router = self.router.route(bare, any(async |uri: Uri| to_collection(&uri)));
+        }
+        if !is_page {
+            self.lines.push(line);
+        }
+        self
+    }
+
+    /// The endpoints added so far, without pages.
+    pub fn lines(&self) -> &[RouteSpec] {
+        &self.lines
+    }
+
+    pub fn finish(self) -> Routes {
+        let unknown = Arc::new(self.shared.metrics.endpoint("unknown"));
+        let https = self.shared.settings.https;
+        let router = self.router.fallback(move |request: Request<Body>| {
+            let (unknown, id) = (unknown.clone(), RequestId::of(request.headers()));
+            async move {
+                unknown.observe(ReplyOutcome::Refused, Duration::ZERO);
+                let page = plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL.");
+                page.secured(https).header(request_id::HEADER, id.header()).into_response()
+            }
+        });
+        router.into()
+    }
+}
+
+/// Collections end with a slash; without it, a 308 redirects there.
+fn to_collection(uri: &Uri) -> Response {
+    let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    match HeaderValue::from_str(&format!("{}/{query}", uri.path())) {
+        Ok(location) => Reply::empty(StatusCode::PERMANENT_REDIRECT, ReplyOutcome::Ok)
+            .header(LOCATION, location)
+            .into_response(),
+        Err(_) => plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL.").into_response(),
+    }
+}
+
+/// A line of the route table.
+pub struct RouteSpec {
+    pub path: &'static str,
+    pub methods: Methods,
+    pub access: Access,
+    pub takes: RequestClass,
+    pub doc: &'static Doc,
+}
+
+/// Pages are for people: their parameters are those of their forms.
+pub(crate) const PAGE: Doc =
+    Doc::new("A web page.", &[Content::Other("text/html")]).others("fields of the page");

@@ -1,0 +1,107 @@
+//! How this node's web API behaves; the program fills it in from the node's configuration file.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::auth::cookie::CookieRules;
+use crate::auth::lifetime::Lifetime;
+use crate::client_address::Network;
+use crate::paths::PRIVACYIDEA;
+use crate::rate_limit::Limits;
+
+/// The largest body of an ordinary call, in bytes.
+pub const BODY_BYTES_MAX: usize = 1024 * 1024;
+
+/// Settings of the web API.
+#[derive(Clone, Debug)]
+pub struct ApiSettings {
+    /// Proxies whose `X-Forwarded-For` is believed (`TRUSTED_PROXIES`).
+    pub trusted_proxies: Vec<Network>,
+    /// Whether parameter `client` may replace the address for the callers named in `mayOverwriteClient`
+    /// (`GET_CLIENT_ADDRESS_FROM_POST_DATA`).
+    pub client_from_parameter: bool,
+    /// Whether cookies are only sent over HTTPS (`SESSION_COOKIE_SECURE`).
+    pub cookie_secure: bool,
+    /// Whether cookies end with the browser session (`JWT_SESSION_COOKIE`).
+    pub cookie_session: bool,
+    /// How long a session is valid (`JWT_ACCESS_TOKEN_EXPIRES`); zero means for ever.
+    pub session_lifetime: Duration,
+    /// How long after the sign-in a session ends, however often it is renewed.
+    pub session_max_lifetime: Duration,
+    /// A session with less than this left is renewed (`JWT_ACCESS_TOKEN_REFRESH`); zero means never.
+    pub session_refresh: Duration,
+    /// How long to trust a user store's answer that an administrator still exists, with the password they logged in with.
+    pub membership_age: Duration,
+    /// Whether a form field may carry the CSRF value (`JWT_CSRF_CHECK_FORM`).
+    pub csrf_from_form: bool,
+    /// Where `/` redirects (`SITE_ROOT_REDIRECT`); nowhere if empty.
+    pub root_redirect: String,
+    /// Who may read `/metrics` without an API key.
+    pub metrics_clients: Vec<Network>,
+    /// How often clients and users may be refused.
+    pub limits: Limits,
+    /// Whether clients use HTTPS, here or at a proxy in front.
+    pub https: bool,
+    /// Parts of the interface that are not served, by the first segment of their paths (`DISABLE_CONTROLLERS`).
+    pub disabled_controllers: Vec<String>,
+    /// Whether there is `/admin/getsession` (`LEGACY_ADMIN_SESSION`).
+    pub serves_getsession: bool,
+    /// Whether there are the calls for privacyIDEA's plug-ins.
+    pub serves_privacyidea: bool,
+    /// The folder with LinOTP's self-service application, which is then served instead of the portal.
+    pub selfservice_dir: Option<PathBuf>,
+    /// The longest a request may take before it gets a 503. Longer than the node's own time limit, so that the node's answer
+    /// comes first.
+    pub request_timeout: Duration,
+}
+
+impl Default for ApiSettings {
+    fn default() -> Self {
+        Self {
+            trusted_proxies: Vec::new(),
+            client_from_parameter: true,
+            cookie_secure: true,
+            cookie_session: false,
+            session_lifetime: Duration::from_secs(1800),
+            session_max_lifetime: Duration::from_secs(12 * 3600),
+            session_refresh: Duration::from_secs(300),
+            membership_age: Duration::from_secs(10),
+            csrf_from_form: true,
+            root_redirect: String::new(),
+            metrics_clients: ["127.0.0.0/8", "::1"].iter().filter_map(|text| text.parse().ok()).collect(),
+            limits: Limits::default(),
+            https: false,
+            disabled_controllers: vec!["gettoken".to_owned()],
+            serves_getsession: false,
+            serves_privacyidea: false,
+            selfservice_dir: None,
+            request_timeout: Duration::from_secs(30),
+        }
+    }
+}
+
+impl ApiSettings {
+    /// Whether the endpoint with this path belongs to a part that is not served.
+    pub fn is_disabled(&self, path: &str) -> bool {
+        let controller = match path.strip_prefix(PRIVACYIDEA) {
+            Some(_) if !self.serves_privacyidea => return true,
+            Some("auth" | "token/" | "token/init" | "validate/triggerchallenge") => "admin",
+            Some(_) => "validate",
+            None if path == "/admin/getsession" && !self.serves_getsession => return true,
+            None => path.split('/').nth(1).unwrap_or_default(),
+        };
+        self.disabled_controllers.iter().any(|disabled| disabled == controller)
+    }
+
+    pub const fn cookies(&self) -> CookieRules {
+        CookieRules { secure: self.cookie_secure, session: self.cookie_session }
+    }
+
+    pub const fn lifetime(&self) -> Lifetime {
+        Lifetime {
+            expires: self.session_lifetime.as_secs(),
+            refresh: self.session_refresh.as_secs(),
+            max: self.session_max_lifetime.as_secs(),
+        }
+    }
+}

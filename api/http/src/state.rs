@@ -1,0 +1,84 @@
+//! The state that all requests of a node share.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use http::Extensions;
+use tessera_node::Node;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::auth::membership::MembershipCache;
+use crate::metrics::Metrics;
+use crate::page::ErrorPages;
+use crate::rate_limit::FailureLimiter;
+use crate::rate_limit::writes::WriteLimiter;
+use crate::settings::ApiSettings;
+use crate::uploads::{Uploads, memory_max};
+
+/// Concurrent imports of token files on a node. The contents of a file with half a million tokens take some 150 MB.
+const IMPORTS_MAX: usize = 2;
+
+/// With less memory than this, only one import runs at a time.
+const MEMORY_FOR_IMPORTS: usize = 2 * 1024 * 1024 * 1024;
+
+/// How long an import waits for another one to end.
+const IMPORT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Shared by all requests.
+pub struct Shared {
+    pub node: Node,
+    pub settings: ApiSettings,
+    pub metrics: Metrics,
+    pub started: Instant,
+    /// Room for incoming files.
+    pub(crate) uploads: Uploads,
+    /// Limits concurrent imports of token files, each of which holds all it has read in memory.
+    pub(crate) imports: Arc<Semaphore>,
+    /// Clients and users refused too often.
+    pub refusals: FailureLimiter,
+    /// What clients have written to the log without a verified credential.
+    pub(crate) writes: WriteLimiter,
+    /// What user stores said about administrators.
+    pub watch: MembershipCache,
+    pub(crate) error_pages: ErrorPages,
+    extensions: Mutex<Extensions>,
+}
+
+impl Shared {
+    /// Creates the state of one node's front ends.
+    ///
+    /// # Errors
+    /// If two metrics have the same name.
+    pub fn new(
+        node: Node,
+        settings: ApiSettings,
+        error_pages: ErrorPages,
+    ) -> Result<Self, prometheus::Error> {
+        let memory = memory_max();
+        let imports = if memory < MEMORY_FOR_IMPORTS { 1 } else { IMPORTS_MAX };
+        Ok(Self {
+            node,
+            refusals: FailureLimiter::new(settings.limits.clone()),
+            writes: WriteLimiter::new(settings.limits.clone()),
+            watch: MembershipCache::new(settings.membership_age),
+            settings,
+            metrics: Metrics::new()?,
+            started: Instant::now(),
+            uploads: Uploads::new(memory),
+            imports: Arc::new(Semaphore::new(imports)),
+            error_pages,
+            extensions: Mutex::default(),
+        })
+    }
+
+    /// Returns this node's only value of type `T`, created on first use. Endpoints keep their caches here.
+    pub fn extension<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
+        let mut extensions = self.extensions.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(extensions.get_or_insert_default::<Arc<T>>())
+    }
+
+    /// Permission to import a file now, or once imports that end soon have finished.
+    pub async fn import_permit(&self) -> Option<OwnedSemaphorePermit> {
+        tokio::time::timeout(IMPORT_TIMEOUT, self.imports.clone().acquire_owned()).await.ok()?.ok()
+    }
+}

@@ -1,0 +1,65 @@
+//! The time limit of a request, which grows while the request waits for a person.
+
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use tokio::time::{Instant, timeout_at};
+
+/// What a request was granted beyond its limit, in milliseconds.
+#[derive(Debug, Default)]
+pub struct RequestTimeout(AtomicU64);
+
+impl RequestTimeout {
+    pub(crate) fn grant(&self, longest: Duration) {
+        let longest = u64::try_from(longest.as_millis()).unwrap_or(u64::MAX);
+        self.0.fetch_add(longest, Ordering::Relaxed);
+    }
+
+    /// The reply, or the time after which nobody waits for it any longer.
+    pub async fn wait<T>(
+        &self,
+        begin: Instant,
+        limit: Duration,
+        mut answered: Pin<&mut impl Future<Output = T>>,
+    ) -> Result<T, Duration> {
+        let mut whole = limit;
+        loop {
+            if let Ok(reply) = timeout_at(begin + whole, answered.as_mut()).await {
+                return Ok(reply);
+            }
+            let granted = limit.saturating_add(Duration::from_millis(self.0.load(Ordering::Relaxed)));
+            if granted <= whole {
+                return Err(whole);
+            }
+            whole = granted;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+    use std::pin::pin;
+
+    use tokio::time::sleep;
+
+    use super::*;
+
+    const LIMIT: Duration = Duration::from_millis(20);
+
+    #[tokio::test(start_paused = true)]
+    async fn a_request_has_its_limit_and_the_time_that_a_person_needs() {
+        let timeout = RequestTimeout::default();
+        assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT));
+        let asks = async {
+            timeout.grant(LIMIT * 10_000);
+            sleep(LIMIT * 3).await;
+        };
+        assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(asks)).await, Ok(()));
+        let timeout = RequestTimeout::default();
+        timeout.grant(LIMIT);
+        assert_eq!(timeout.wait(Instant::now(), LIMIT, pin!(pending::<()>())).await, Err(LIMIT * 2));
+    }
+}

@@ -1,0 +1,207 @@
+//! Files sent by clients. Each is held in memory until it is read, and its tokens or users after that.
+
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_node::apart;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::timeout;
+
+use crate::settings::BODY_BYTES_MAX;
+
+const MIB: usize = 1024 * 1024;
+/// The total size of files received at the same time.
+const BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
+/// The same as a fraction of memory: a file is copied once, and its contents may take several times as much.
+const MEMORY_PART: usize = 16;
+/// The minimum room, however little memory there is.
+const BYTES_MIN: usize = 16 * MIB;
+/// How long a file waits for those before it.
+const PATIENCE: Duration = Duration::from_secs(8);
+
+/// The room for files on this node.
+#[derive(Debug)]
+pub struct Uploads {
+    /// A permit for each MiB.
+    free: Arc<Semaphore>,
+    bytes: usize,
+    timeout: Duration,
+}
+
+/// A request's share of the room, until this is dropped.
+#[derive(Debug)]
+pub struct Reservation {
+    free: Arc<Semaphore>,
+    timeout: Duration,
+    taken: Vec<OwnedSemaphorePermit>,
+}
+
+impl Uploads {
+    /// For a process that may use this much memory.
+    pub fn new(memory: usize) -> Self {
+        let bytes = (memory / MEMORY_PART).clamp(BYTES_MIN, BYTES_MAX);
+        Self { free: Arc::new(Semaphore::new(bytes / MIB)), bytes, timeout: PATIENCE }
+    }
+
+    /// The largest request with a file, in bytes.
+    pub(crate) fn file_max(&self) -> usize {
+        self.bytes.min(FILE_BYTES_MAX)
+    }
+
+    /// For a request that has received nothing yet.
+    pub(crate) fn room(&self) -> Reservation {
+        Reservation { free: Arc::clone(&self.free), timeout: self.timeout, taken: Vec::new() }
+    }
+}
+
+impl Reservation {
+    /// Takes room for what has arrived, not for all that is announced: a slow client would keep others out.
+    ///
+    /// The first MiB is free, as for every request. False if no room becomes free for some time.
+    pub(crate) async fn grow(&mut self, length: usize) -> bool {
+        while self.taken.len() < length.div_ceil(MIB).saturating_sub(1) {
+            let Ok(Ok(permit)) = timeout(self.timeout, Arc::clone(&self.free).acquire_owned()).await else {
+                return false;
+            };
+            self.taken.push(permit);
+        }
+        true
+    }
+
+    /// Releases the room for others.
+    pub(crate) fn give_back(&mut self) {
+        self.taken.clear();
+    }
+}
+
+/// A body while it arrives, in pieces of a MiB, so that it takes no more memory than its [`Reservation`].
+///
+/// One buffer of the announced length would not do. The allocator hands out memory that it has not given back to the system
+/// yet, so ten clients that wait for room would hold that of ten files.
+#[derive(Debug, Default)]
+pub struct BodyBuffer {
+    full: Vec<Vec<u8>>,
+    last: Vec<u8>,
+}
+
+impl BodyBuffer {
+    pub fn new(announced: usize) -> Self {
+        Self { full: Vec::new(), last: Vec::with_capacity(announced.min(MIB)) }
+    }
+
+    pub(crate) const fn len(&self) -> usize {
+        self.full.len() * MIB + self.last.len()
+    }
+
+    pub fn add(&mut self, mut data: &[u8]) {
+        while let Some((fitting, rest)) = data.split_at_checked(MIB - self.last.len())
+            && !rest.is_empty()
+        {
+            self.last.extend_from_slice(fitting);
+            self.full.push(std::mem::replace(&mut self.last, Vec::with_capacity(MIB)));
+            data = rest;
+        }
+        self.last.extend_from_slice(data);
+    }
+
+    pub fn whole(self) -> Vec<u8> {
+        if self.full.is_empty() {
+            return self.last;
+        }
+        let mut whole = Vec::with_capacity(self.len());
+        for piece in self.full.into_iter().chain([self.last]) {
+            whole.extend_from_slice(&piece);
+        }
+        whole
+    }
+}
+
+/// Does work on a body or a file of this length; if that is more than a form's, without holding up other requests.
+pub fn by_length<T>(length: usize, work: impl FnOnce() -> T) -> T {
+    if length > BODY_BYTES_MAX { apart(work) } else { work() }
+}
+
+/// The memory this process may use: that of its control group, as in containers, or of the machine.
+pub(crate) fn memory_max() -> usize {
+    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    let limits = groups.lines().flat_map(|line| limits_of(Path::new("/sys/fs/cgroup"), line));
+    limits.chain(machine_memory()).min().unwrap_or(usize::MAX)
+}
+
+/// The limits of a control group and its parents, from a line of cgroups(7). Within a container the group's own path may not
+/// exist; its limit is then at the top.
+fn limits_of(root: &Path, line: &str) -> Vec<usize> {
+    let mut parts = line.splitn(3, ':').skip(1);
+    let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { return Vec::new() };
+    let (top, file) = match controllers {
+        "" => (root.to_owned(), "memory.max"),
+        "memory" => (root.join("memory"), "memory.limit_in_bytes"),
+        _ => return Vec::new(),
+    };
+    let group = top.join(path.trim_start_matches('/'));
+    let groups = group.ancestors().take_while(|folder| folder.starts_with(&top));
+    groups.filter_map(|folder| fs::read_to_string(folder.join(file)).ok()?.trim().parse().ok()).collect()
+}
+
+fn machine_memory() -> Option<usize> {
+    let text = fs::read_to_string("/proc/meminfo").ok()?;
+    let total = text.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
+    total.trim().trim_end_matches(" kB").parse::<usize>().ok()?.checked_mul(1024)
+}
+
+/// The largest body with a file, in bytes.
+pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_limit_of_a_container_counts_in_both_versions_of_cgroups() {
+        let root = tempfile::tempdir().unwrap();
+        let put = |path: &str, text: &str| {
+            let file = root.path().join(path);
+            fs::create_dir_all(file.parent().unwrap()).unwrap();
+            fs::write(file, text).unwrap();
+        };
+        put("pods/one/memory.max", "max\n");
+        put("pods/memory.max", "1073741824\n");
+        put("memory/memory.limit_in_bytes", "536870912\n");
+        let limits = |line| limits_of(root.path(), line);
+        assert_eq!(limits("0::/pods/one"), [1 << 30]);
+        assert_eq!(limits("4:memory:/not/seen/from/here"), [1 << 29]);
+        assert!(limits("3:cpu,cpuacct:/").is_empty() && limits("").is_empty());
+        assert!(memory_max() > 1 << 24);
+    }
+
+    #[test]
+    fn a_body_takes_memory_as_it_arrives_and_not_as_it_is_announced() {
+        let sent: Vec<u8> = (0..=250).cycle().take(3 * MIB + 5).collect();
+        for (length, step) in
+            [(0, 1), (9, 1), (MIB, MIB), (MIB + 1, 4096), (3 * MIB + 5, 65_000), (3 * MIB, 3 * MIB)]
+        {
+            let mut body = BodyBuffer::new(100 * MIB);
+            for data in sent[..length].chunks(step) {
+                body.add(data);
+                let taken: usize = body.full.iter().chain([&body.last]).map(Vec::capacity).sum();
+                assert!(taken < body.len() + MIB, "{taken} for {}", body.len());
+            }
+            assert_eq!(body.len(), length);
+            assert!(body.whole() == sent[..length], "{length} in steps of {step}");
+        }
+    }
+
+    #[tokio::test]
+    async fn files_wait_for_each_other_when_memory_is_short() {
+        let uploads = Uploads { timeout: Duration::from_millis(50), ..Uploads::new(1 << 30) };
+        assert_eq!(uploads.file_max(), 64 * MIB);
+        let (mut one, mut other) = (uploads.room(), uploads.room());
+        assert!(one.grow(50 * MIB).await && other.grow(14 * MIB).await);
+        assert!(!other.grow(50 * MIB).await);
+        drop(one);
+        assert!(other.grow(50 * MIB).await);
+        assert_eq!(Uploads::new(usize::MAX).file_max(), FILE_BYTES_MAX);
+    }
+}

@@ -1,0 +1,60 @@
+//! The cookies of users in the self-service. Whether a session is good is decided with the errand that it comes with.
+
+use http::Method;
+use http::request::Parts;
+use tessera_core::decide::selfservice::session::Presented;
+use tessera_core::decide::stored::sessions::Door;
+use tessera_core::secret::{SecretText, equal, hmac_sha256};
+
+use crate::auth::cookie;
+use crate::params::Params;
+use crate::settings::ApiSettings;
+
+/// LinOTP's cookies, in the order in which they are looked for.
+pub const LOGIN_COOKIE: &str = "user_selfservice";
+pub const AUTH_COOKIE: &str = "userauthcookie";
+
+/// The cookie of a request.
+pub struct UserCookie {
+    pub presented: Presented,
+    /// Whether the request also has what no other site can know: `session`, or the secret of our forms. Pages are shown without.
+    pub(crate) is_repeated: bool,
+}
+
+impl UserCookie {
+    pub fn read(settings: &ApiSettings, parts: &Parts, params: &Params) -> Option<Self> {
+        let (path, headers, control) = (parts.uri.path(), &parts.headers, params.control());
+        let is = |sent: &Option<String>, expected: &str| {
+            sent.as_ref().is_some_and(|sent| equal(sent.as_bytes(), expected.as_bytes()))
+        };
+        let (door, secret, is_repeated) = if path.starts_with("/userservice/") {
+            let secret =
+                cookie::read(headers, LOGIN_COOKIE).or_else(|| cookie::read(headers, AUTH_COOKIE))?;
+            (Door::Userservice, secret, is(&control.session, secret))
+        } else if path.starts_with("/selfservice/") {
+            let secret = cookie::read(headers, portal_cookie_name(settings))?;
+            (
+                Door::Portal,
+                secret,
+                parts.method != Method::POST || is(&control.csrf_token, &form_secret(secret)),
+            )
+        } else {
+            return None;
+        };
+        Some(Self { presented: Presented { door, secret: SecretText::from(secret) }, is_repeated })
+    }
+
+    /// What the forms of this session carry.
+    pub fn csrf(&self) -> String {
+        form_secret(self.presented.secret.expose())
+    }
+}
+
+fn form_secret(cookie: &str) -> String {
+    tessera_core::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
+}
+
+/// Browsers take a name with this prefix from no other host, and only with `Secure`.
+pub(crate) const fn portal_cookie_name(settings: &ApiSettings) -> &'static str {
+    if settings.cookie_secure { "__Host-tessera" } else { "tessera" }
+}

@@ -1,0 +1,253 @@
+//! Searches as people make them: one text for all columns, a kind of rows, a span of days. The page about the audit trail and
+//! `/audit/search` take the same parameters, so that a page can be exported.
+
+use tessera_api_http::describe::{Param, ParamType, optional};
+use tessera_api_http::params::{Params, invalid};
+use tessera_core::audit::search::{Column, Filter, Pattern, Query};
+use tessera_core::calendar::DateTime;
+use tessera_core::decision::Refusal;
+use tessera_core::time::UnixMillis;
+use tessera_core::zone::{Moment, Zone};
+use tessera_node::Node;
+
+use super::labels::{called, reasoned};
+use super::patterns;
+use super::search::{Search, Show, Time};
+
+const DAY: u64 = 86_400;
+
+pub const PARAMS: &[Param] = &[
+    optional(
+        "q",
+        ParamType::Text,
+        "ours: text in any of login, serial, address, action, notes; `*` is any text",
+    ),
+    optional("show", ParamType::OneOf(&["refused", "changes", "logins"]), "ours: only rows of this kind"),
+    optional(
+        "time",
+        ParamType::OneOf(&["today", "7", "30", "days"]),
+        "ours: only today, or the last 7 or 30 days",
+    ),
+    optional("from", ParamType::Text, "ours: the first day in the zone of the site, such as `2026-11-21`"),
+    optional("to", ParamType::Text, "ours: the last day"),
+    optional("looked", ParamType::Flag, "ours: `false` leaves out calls that only looked at something"),
+];
+
+/// Calls that change nothing and tell no secret.
+const LOOKS: [&str; 35] = [
+    "admin/show",
+    "admin/userlist",
+    "admin/check_serial",
+    "admin/checkstatus",
+    "admin/why",
+    "admin/getTokenOwner",
+    "admin/getSerialByOtp",
+    "admin/totp_lookup",
+    "manage/*",
+    "api/v2/*",
+    "validate/check_status",
+    "system/doctor",
+    "system/getConfig",
+    "system/getDefaultRealm",
+    "system/getPolicy*",
+    "system/getProvider",
+    "system/getRadiusClients",
+    "system/getRealms",
+    "system/getResolver*",
+    "system/getReportedStatuses",
+    "system/getSupportInfo",
+    "system/isSupportValid",
+    "system/policies_flexi",
+    "system/checkPolicy",
+    "system/explainPolicy",
+    "admins/list",
+    "admins/keys",
+    "audit/search",
+    "audit/key",
+    "monitoring/*",
+    "reporting/maximum",
+    "reporting/period",
+    "reporting/show",
+    "cluster/status",
+    "cluster/keys",
+];
+
+/// Signing in and out.
+const SIGN_IN: [&str; 2] = ["admin/login", "admin/logout"];
+
+/// Reads the search. `looked` is whether calls that only look are wanted unless the request says something else.
+pub fn read(params: &Params, looked: bool) -> Result<Search, Refusal> {
+    let text = |name| params.text(name).unwrap_or_default().trim().to_owned();
+    let (show, time) = (text("show"), text("time"));
+    let unknown = |name| invalid(name, "there is no such choice");
+    let (from, to) = (text("from"), text("to"));
+    for (name, day) in [("from", &from), ("to", &to)] {
+        if !day.is_empty() && date(day).is_none() {
+            return Err(invalid(name, "a day is needed, such as 2026-11-21"));
+        }
+    }
+    Ok(Search {
+        text: text("q"),
+        show: Show::ALL.into_iter().find(|known| known.code() == show).ok_or_else(|| unknown("show"))?,
+        time: Time::ALL.into_iter().find(|known| known.code() == time).ok_or_else(|| unknown("time"))?,
+        from,
+        to,
+        looked: params.flag("looked")?.unwrap_or(looked),
+    })
+}
+
+/// The query with what people look for added to its conditions.
+pub fn narrowed(query: Query, search: &Search, node: &Node) -> Query {
+    let written = written(search, &node.configuration().zone, node.store().now());
+    Query { filter: filter(search), written, ..query }
+}
+
+fn filter(search: &Search) -> Filter {
+    let mut all = Vec::new();
+    if !search.text.is_empty() {
+        all.push(mentions(&search.text));
+    }
+    match search.show {
+        Show::All => {}
+        Show::Refused => {
+            all.push(succeeded(false));
+            // Asking for a code is no refusal.
+            all.push(Filter::except(globs(Column::ActionDetail, &["*challenge created"])));
+            all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
+        }
+        Show::Changes => {
+            all.push(succeeded(true));
+            all.push(Filter::except(Filter::is(Column::Administrator, vec![Pattern::exactly("")])));
+            all.push(Filter::except(Filter::Any(vec![
+                globs(Column::Action, &LOOKS),
+                globs(Column::Action, &SIGN_IN),
+            ])));
+        }
+        Show::Logins => {
+            all.push(globs(Column::Action, &["validate/*", "admin/login"]));
+            all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
+        }
+    }
+    if !search.looked {
+        // Somebody who may not look is worth a row.
+        all.push(Filter::except(Filter::All(vec![succeeded(true), globs(Column::Action, &LOOKS)])));
+    }
+    Filter::All(all)
+}
+
+/// Rows with a text in any column that people know, or in the words that pages have for the row.
+fn mentions(text: &str) -> Filter {
+    let anywhere = |column, text: &str| {
+        Filter::is(column, patterns(column, text, |text| Pattern::glob(&format!("*{text}*"))))
+    };
+    let columns = [
+        Column::User,
+        Column::Administrator,
+        Column::Serial,
+        Column::Client,
+        Column::Action,
+        Column::ActionDetail,
+        Column::Info,
+    ];
+    let mut any: Vec<Filter> = columns.into_iter().map(|column| anywhere(column, text)).collect();
+    if let Some((login, realm)) = text.rsplit_once('@') {
+        any.push(Filter::All(vec![anywhere(Column::User, login), anywhere(Column::Realm, realm)]));
+    }
+    let meant = |column, words: Vec<String>| {
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        globs(column, &words)
+    };
+    any.push(meant(Column::Action, called(text)));
+    any.push(meant(Column::ActionDetail, reasoned(text)));
+    Filter::Any(any)
+}
+
+fn succeeded(wanted: bool) -> Filter {
+    Filter::is(Column::Success, vec![Pattern::exactly(if wanted { "1" } else { "0" })])
+}
+
+fn globs(column: Column, texts: &[&str]) -> Filter {
+    Filter::is(column, texts.iter().map(|text| Pattern::glob(text)).collect())
+}
+
+/// When the rows must have been written.
+fn written(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {
+    let ago = |days: u64| UnixMillis::from_seconds(now.seconds().saturating_sub(days * DAY));
+    let ever = UnixMillis(u64::MAX);
+    let begin = match search.time {
+        Time::Any => UnixMillis(0),
+        Time::Today => {
+            let Moment { year, month, day, .. } = zone.moment(now);
+            midnight(zone, DateTime { year, month, day, hour: 0, minute: 0, second: 0 })
+        }
+        Time::Week => ago(7),
+        Time::Month => ago(30),
+        Time::Days => {
+            let first = date(&search.from).map_or(UnixMillis(0), |day| midnight(zone, day));
+            let end = date(&search.to).and_then(next).map_or(ever, |day| midnight(zone, day));
+            return first..end;
+        }
+    };
+    begin..ever
+}
+
+/// A day as fields for dates send it.
+fn date(text: &str) -> Option<DateTime> {
+    let mut parts = text.split('-').map(|part| part.parse().ok());
+    let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
+    let day = DateTime { year, month, day, hour: 0, minute: 0, second: 0 };
+    day.instant().filter(|_| parts.next().is_none()).map(|_| day)
+}
+
+fn next(day: DateTime) -> Option<DateTime> {
+    Some(DateTime::of(UnixMillis::from_seconds(day.instant()?.seconds() + DAY)))
+}
+
+/// When a day begins at the site.
+fn midnight(zone: &Zone, day: DateTime) -> UnixMillis {
+    let wanted = day.instant().unwrap_or(UnixMillis(0)).seconds();
+    let shown_at = |at: u64| {
+        let Moment { year, month, day, hour, minute, .. } = zone.moment(UnixMillis::from_seconds(at));
+        DateTime { year, month, day, hour, minute, second: 0 }.instant().unwrap_or(UnixMillis(0)).seconds()
+    };
+    // The second step matters if clocks change between midnight there and in UTC.
+    let step = |at: u64| (at + wanted).saturating_sub(shown_at(at));
+    UnixMillis::from_seconds(step(step(wanted)))
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+
+    use super::*;
+
+    fn search(query: &str) -> Result<Search, Refusal> {
+        read(&decode(Some(query), BodyKind::None, b"").unwrap(), false)
+    }
+
+    /// Expected values from `TZ=Europe/Berlin date -d <day> +%s`; clocks change on 25 October.
+    #[test]
+    fn days_begin_at_midnight_of_the_site() {
+        let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        let now = UnixMillis::from_seconds(1_792_965_600);
+        for (query, first, end) in [
+            ("time=days&from=2026-10-25&to=2026-10-25", 1_792_879_200, 1_792_969_200),
+            ("time=days&from=2026-12-31&to=2027-01-01", 1_798_671_600, 1_798_844_400),
+            ("time=today", 1_792_879_200, u64::MAX / 1000),
+            ("time=7", 1_792_965_600 - 7 * DAY, u64::MAX / 1000),
+        ] {
+            let found = written(&search(query).unwrap(), &zone, now);
+            assert_eq!((found.start.seconds(), found.end.seconds()), (first, end), "{query}");
+        }
+        assert_eq!(written(&search("time=days").unwrap(), &zone, now), UnixMillis(0)..UnixMillis(u64::MAX));
+    }
+
+    #[test]
+    fn what_is_no_choice_is_refused() {
+        for query in ["show=some", "time=8", "from=21.11.2026", "to=2026-02-30", "looked=perhaps"] {
+            assert!(search(query).is_err(), "{query}");
+        }
+        assert_eq!(search("show=&time=&from=&to=&q=+alice+").unwrap().text, "alice");
+    }
+}

@@ -1,0 +1,35 @@
+//! The last login of a user.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::audit::search::{Column, Condition, Pattern, Query};
+use tessera_core::typed::composed;
+use tessera_core::user::RealmName;
+use tessera_node::audit::TrailRow;
+
+use super::{patterns, unreadable};
+
+/// The calls that log users in by name.
+pub const LOGINS: [&str; 5] =
+    ["validate/radius", "validate/check", "validate/check_s", "validate/samlcheck", "validate/simplecheck"];
+
+/// Finds the newest login in the audit trail. The caller must have the right to see the trail.
+pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<TrailRow>, Failure> {
+    let exactly = |column, text| Condition { column, any_of: patterns(column, text, Pattern::exactly) };
+    let logins = LOGINS.iter().map(|action| Pattern::exactly(action)).collect();
+    let query = Query {
+        conditions: vec![
+            exactly(Column::User, login),
+            exactly(Column::Realm, realm.as_str()),
+            Condition { column: Column::Action, any_of: logins },
+        ],
+        descending: true,
+        take: 1,
+        ..Query::default()
+    };
+    let trail = call.shared.node.trail().await?;
+    let found = trail.search(query).await.map_err(unreadable)?;
+    // Patterns ignore case, but for some user stores these are two people.
+    let is_theirs = |found: &TrailRow| composed(&found.row.user) == composed(login);
+    Ok(trail.rows(found.numbers).await.map_err(unreadable)?.pop().filter(is_theirs))
+}

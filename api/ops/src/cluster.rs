@@ -1,0 +1,69 @@
+//! Removal of nodes, transfer of leadership and rotation of the cluster key.
+
+use std::time::{Duration, Instant};
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::cluster::membership::{Ordered, Retire};
+use tessera_core::decide::cluster::rotation::SwitchKey;
+use tessera_core::decision::Refusal;
+use tessera_core::secret::KeyId;
+
+/// The node a request names in its parameter `node`.
+pub fn node_param(call: &Call) -> Result<u64, Failure> {
+    Ok(call.params.number("node")?.ok_or(Refusal::MissingParameter("node"))?)
+}
+
+/// Makes the key current that the call names. Returns the former one and this one.
+pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
+    let node = &call.shared.node;
+    let wanted: Option<u32> = call.params.number("key")?;
+    let to = wanted.map_or_else(|| node.newest_key(), KeyId);
+    node.everyone_holds(to).await.map_err(|problem| Failure::Unread(Refusal::Other(problem)))?;
+    Ok((call.run(SwitchKey { to }).await?, to))
+}
+
+/// Removes a member; false if it had been removed before.
+pub async fn remove_node(call: &Call, node: u64) -> Result<bool, Failure> {
+    call.shared.node.may_remove(node).await.map_err(refused)?;
+    call.run(Retire { node }).await
+}
+
+/// Begins to remove the asked node.
+pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
+    let node = &call.shared.node;
+    node.may_remove(node.config().node.id).await.map_err(refused)?;
+    node.leave(call.caller.clone());
+    Ok(())
+}
+
+/// Lets a member lead. Returns how long the hand-over took.
+pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Failure> {
+    call.shared.node.may_lead(node).await.map_err(refused)?;
+    call.run(Ordered { what: format!("leadership handed over to node {node}") }).await?;
+    let begun = Instant::now();
+    call.shared.node.store().hand_over_to(node).await.map_err(refused)?;
+    Ok(begun.elapsed())
+}
+
+/// A refusal as a sentence, which is written to the audit trail.
+fn refused(reason: impl std::fmt::Display) -> Failure {
+    Refusal::Other(reason.to_string()).into()
+}
+
+/// A few nodes by their numbers: "node 3", "nodes 1 and 3".
+#[must_use]
+pub fn node_list(language: Language, nodes: &[u64]) -> String {
+    let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
+    let and = language.say(" and ", " und ");
+    let listed = match ids.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{}{and}{last}", others.join(", ")),
+        _ => ids.concat(),
+    };
+    match nodes.len() {
+        1 => say!(language, "node {listed}", "Knoten {listed}"),
+        _ => say!(language, "nodes {listed}", "Knoten {listed}"),
+    }
+}

@@ -1,0 +1,100 @@
+//! Describes the findings of the configuration checks, each with its fix.
+
+mod access;
+pub mod cache;
+mod cluster;
+mod policy;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::language::Language;
+use tessera_core::decide::system::doctor::{Finding, Severity};
+
+use self::policy::Risky;
+
+/// The kind of object that a finding is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Object {
+    Setting,
+    Policy,
+    Administrator,
+    Resolver,
+    RadiusClient,
+    Token,
+    Node,
+    Cluster,
+}
+
+/// A finding in one language.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Description {
+    pub object: Object,
+    /// The names of the objects; may be empty.
+    pub names: Vec<String>,
+    /// What is wrong.
+    pub message: String,
+    /// What to do.
+    pub fix: String,
+    /// A command line for the fix, if there is one.
+    pub command: Option<String>,
+}
+
+pub fn count_serious(findings: &[Finding]) -> usize {
+    findings.iter().filter(|finding| finding.severity() == Severity::Serious).count()
+}
+
+/// The wording of a finding, for the call and for the page.
+pub fn describe(finding: &Finding, language: Language) -> Description {
+    match finding {
+        Finding::PassOnUserNotFound => access::pass_on_user_not_found(language),
+        Finding::PassOnUserNoToken => access::pass_on_user_no_token(language),
+        Finding::Policy { name, risk, actions, is_whole_policy, shared } => {
+            let policy = Risky { name, actions, is_whole_policy: *is_whole_policy };
+            policy.describe(language, risk, shared.as_ref())
+        }
+        Finding::AdminMfaMissing { administrators, new_policy } => {
+            access::mfa_missing(language, administrators, new_policy)
+        }
+        Finding::AdminMfaOverridden { administrators, policy } => {
+            access::mfa_overridden(language, administrators, policy)
+        }
+        Finding::AdminWithoutToken(administrators) => access::without_token(language, administrators),
+        Finding::AdminsUnchecked(resolver) => access::unchecked(language, resolver),
+        Finding::SafeDefaultOff { setting, .. } => access::safe_default(language, *setting),
+        Finding::UnsignedRadius(client) => access::unsigned_radius(language, client),
+        Finding::UnlimitedPairing(tokens) => access::unlimited_pairing(language, tokens),
+        Finding::StaticTokens(tokens) => access::static_tokens(language, tokens),
+        Finding::PlainHttp { nodes, .. } => cluster::plain_http(language, nodes),
+        Finding::CertificateExpiry { certificate, nodes, expires_at, days_left } => {
+            cluster::certificate(language, *certificate, nodes, *expires_at, *days_left < 0)
+        }
+        Finding::NoRecentBackup(last) => cluster::backup(language, *last),
+        Finding::NoSpareVoter { voters, unreachable } => cluster::no_spare(language, *voters, unreachable),
+        Finding::NodesUnreachable(nodes) => cluster::unreachable(language, nodes),
+    }
+}
+
+fn names(objects: &[impl ToString]) -> Vec<String> {
+    objects.iter().map(ToString::to_string).collect()
+}
+
+/// A name as one word for a shell. Commands get pasted, so a name must not be able to run anything.
+fn shell_word(name: &str) -> String {
+    let is_plain = name.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-.@".contains(letter));
+    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_cannot_add_to_a_command() {
+        for (name, word) in
+            [("eve@example.org", "eve@example.org"), ("a; b", "'a; b'"), ("$(a)'", r"'$(a)'\'''")]
+        {
+            assert_eq!(shell_word(name), word);
+        }
+    }
+}

@@ -1,0 +1,247 @@
+//! The wording of findings about settings, administrators, RADIUS clients and tokens.
+
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::system::doctor::{Administrators, SafeDefault, Tokens};
+use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::user::{GatewayName, PolicyName, ResolverName};
+
+use super::{Description, Object, names, shell_word};
+
+pub(crate) fn pass_on_user_not_found(language: Language) -> Description {
+    let effect = language.say(
+        "unknown users can log in with any password",
+        "Unbekannte Benutzer können sich mit beliebigem Passwort anmelden",
+    );
+    open_setting(language, "PassOnUserNotFound", effect)
+}
+
+pub(crate) fn pass_on_user_no_token(language: Language) -> Description {
+    let effect = language.say(
+        "users without a token can log in with any password",
+        "Benutzer ohne Token können sich mit beliebigem Passwort anmelden",
+    );
+    open_setting(language, "PassOnUserNoToken", effect)
+}
+
+fn open_setting(language: Language, key: &str, effect: &str) -> Description {
+    Description {
+        object: Object::Setting,
+        names: names(&[key]),
+        message: say!(language, "{key} is on: {effect}.", "{key} ist eingeschaltet: {effect}."),
+        fix: language.say("Turn the setting off.", "Schalten Sie die Einstellung aus.").to_owned(),
+        command: Some(format!("tessera config set {key} False")),
+    }
+}
+
+pub(crate) fn safe_default(language: Language, setting: SafeDefault) -> Description {
+    let (effect, fix) = match setting {
+        SafeDefault::UserserviceFactor => (
+            language.say(
+                "/userservice can change tokens without a recent second factor",
+                "/userservice kann Token ohne frischen zweiten Faktor ändern",
+            ),
+            language.say(
+                "Turn the setting on. Users of LinOTP's self-service application then need their token to make changes.",
+                "Schalten Sie die Einstellung ein. In LinOTPs Self-Service brauchen Benutzer für Änderungen dann ihr Token.",
+            ),
+        ),
+        SafeDefault::PasskeyOrigins => (
+            language.say(
+                "passkeys are accepted from every site below the domain in fido2_rp_id",
+                "Passkeys werden von jeder Website unterhalb der Domain in fido2_rp_id angenommen",
+            ),
+            language.say(
+                "List your login pages in the policy action fido2_origins, then turn the setting on.",
+                "Nennen Sie Ihre Anmeldeseiten in der Aktion fido2_origins, und schalten Sie dann die Einstellung ein.",
+            ),
+        ),
+        SafeDefault::AdminTokenPin => (
+            language.say(
+                "an otppin policy for all realms also applies to administrators",
+                "Eine otppin-Richtlinie für alle Realms gilt auch für Administratoren",
+            ),
+            language.say(
+                "Make sure that administrators know the PINs of their tokens, then turn the setting on.",
+                "Stellen Sie sicher, dass Administratoren die PIN ihrer Token kennen, und schalten Sie dann die Einstellung ein.",
+            ),
+        ),
+    };
+    let key = setting.key();
+    Description {
+        object: Object::Setting,
+        names: names(&[key]),
+        message: say!(language, "{key} is off: {effect}.", "{key} ist ausgeschaltet: {effect}."),
+        fix: fix.to_owned(),
+        command: Some(format!("tessera config set {key} True")),
+    }
+}
+
+/// The object and its names, and the administrators as the end of a sentence.
+fn affected(language: Language, administrators: &Administrators) -> (Object, Vec<String>, String) {
+    match administrators {
+        Administrators::Local(logins) => (Object::Administrator, names(logins), names(logins).join(", ")),
+        Administrators::InResolver { resolver, count } => (
+            Object::Resolver,
+            names(&[resolver]),
+            say!(language, "{count} in resolver {resolver}", "{count} in der Benutzerquelle {resolver}"),
+        ),
+    }
+}
+
+pub(crate) fn mfa_missing(
+    language: Language,
+    administrators: &Administrators,
+    new_policy: &PolicyName,
+) -> Description {
+    let (object, names, listed) = affected(language, administrators);
+    let message = say!(
+        language,
+        "Administrators can sign in with their password alone, because no policy always requires a second factor: {listed}.",
+        "Administratoren können sich allein mit dem Passwort anmelden, weil keine Richtlinie immer einen zweiten Faktor \
+         verlangt: {listed}."
+    );
+    let fix = language.say(
+        "Require a second factor of all administrators.",
+        "Verlangen Sie von allen Administratoren einen zweiten Faktor.",
+    );
+    let command = format!(
+        "tessera policy set {new_policy} --scope authentication --action mfa_login --realm {ADMIN_REALM}"
+    );
+    Description { object, names, message, fix: fix.to_owned(), command: Some(command) }
+}
+
+pub(crate) fn mfa_overridden(
+    language: Language,
+    administrators: &Administrators,
+    policy: &PolicyName,
+) -> Description {
+    let (_, _, listed) = affected(language, administrators);
+    Description {
+        object: Object::Policy,
+        names: names(&[policy]),
+        message: say!(
+            language,
+            "Policy {policy} overrides mfa_login for administrators: {listed}.",
+            "Die Richtlinie {policy} hebt mfa_login für Administratoren auf: {listed}."
+        ),
+        fix: language
+            .say(
+                "Turn mfa_login on in that policy, or delete the policy.",
+                "Schalten Sie mfa_login in dieser Richtlinie ein, oder löschen Sie die Richtlinie.",
+            )
+            .to_owned(),
+        command: None,
+    }
+}
+
+pub(crate) fn without_token(language: Language, administrators: &Administrators) -> Description {
+    let (object, names, listed) = affected(language, administrators);
+    let message = say!(
+        language,
+        "Administrators have no usable token as a second factor: {listed}.",
+        "Administratoren haben kein nutzbares Token als zweiten Faktor: {listed}."
+    );
+    let (fix, command) = match administrators {
+        Administrators::Local(logins) => {
+            let enroll = |login: &str| {
+                format!("tessera token init --type totp --owner={} --realm {ADMIN_REALM}", shell_word(login))
+            };
+            let fix = say!(
+                language,
+                "Enroll a token for each of them, or remove the account.",
+                "Richten Sie für jeden ein Token ein, oder entfernen Sie das Konto."
+            );
+            (fix, Some(logins.iter().map(|login| enroll(login.as_str())).collect::<Vec<_>>().join(" && ")))
+        }
+        Administrators::InResolver { .. } => {
+            let fix = say!(
+                language,
+                "Enroll a token for each user in `tessera user list --realm {ADMIN_REALM} --without-token`, or limit the \
+                 resolver to administrators.",
+                "Richten Sie für jeden Benutzer aus `tessera user list --realm {ADMIN_REALM} --without-token` ein Token \
+                 ein, oder beschränken Sie die Benutzerquelle auf Administratoren."
+            );
+            (fix, None)
+        }
+    };
+    Description { object, names, message, fix, command }
+}
+
+pub(crate) fn unchecked(language: Language, resolver: &ResolverName) -> Description {
+    Description {
+        object: Object::Resolver,
+        names: names(&[resolver]),
+        message: say!(
+            language,
+            "Resolver {resolver} failed to list its users, so its administrators were not checked.",
+            "Die Benutzerquelle {resolver} hat ihre Benutzer nicht aufgelistet; ihre Administratoren sind ungeprüft."
+        ),
+        fix: say!(
+            language,
+            "Repair the resolver, or remove it from realm {ADMIN_REALM}.",
+            "Reparieren Sie die Benutzerquelle, oder entfernen Sie sie aus dem Realm {ADMIN_REALM}."
+        ),
+        command: None,
+    }
+}
+
+pub(crate) fn unsigned_radius(language: Language, client: &GatewayName) -> Description {
+    Description {
+        object: Object::RadiusClient,
+        names: names(&[client]),
+        message: say!(
+            language,
+            "RADIUS client {client} may send requests without a Message-Authenticator, so an attacker on the network can \
+             forge an Access-Accept (Blast-RADIUS).",
+            "Der RADIUS-Client {client} darf Anfragen ohne Message-Authenticator senden; ein Angreifer im Netz kann daher \
+             ein Access-Accept fälschen (Blast-RADIUS)."
+        ),
+        fix: language
+            .say(
+                "Turn the Message-Authenticator on in the device, then require it.",
+                "Schalten Sie den Message-Authenticator im Gerät ein, und verlangen Sie ihn dann.",
+            )
+            .to_owned(),
+        command: Some(format!(
+            "tessera radius client set {} --allow-unsigned=false",
+            shell_word(client.as_str())
+        )),
+    }
+}
+
+pub(crate) fn unlimited_pairing(language: Language, tokens: &Tokens) -> Description {
+    let problem = language.say(
+        "Tokens wait for LinOTP's app without a deadline, and anyone who knows the serial can pair a phone",
+        "Token warten ohne Frist auf LinOTPs App, und jeder, der die Seriennummer kennt, kann ein Telefon koppeln",
+    );
+    let fix = language.say(
+        "Enroll each of them again, or remove it with `tessera token remove SERIAL`.",
+        "Richten Sie jedes neu ein, oder entfernen Sie es mit `tessera token remove SERIAL`.",
+    );
+    about_tokens(language, tokens, problem, fix)
+}
+
+pub(crate) fn static_tokens(language: Language, tokens: &Tokens) -> Description {
+    let problem = language.say(
+        "Assigned spass or pw tokens let their owners log in with a fixed password that never expires",
+        "Zugewiesene spass- oder pw-Token erlauben die Anmeldung mit einem festen Passwort, das nie abläuft",
+    );
+    let fix = language.say(
+        "Give their owners other tokens, then remove each with `tessera token remove SERIAL`.",
+        "Geben Sie den Besitzern andere Token, und entfernen Sie dann jedes mit `tessera token remove SERIAL`.",
+    );
+    about_tokens(language, tokens, problem, fix)
+}
+
+fn about_tokens(language: Language, tokens: &Tokens, problem: &str, fix: &str) -> Description {
+    let (serials, count) = (names(&tokens.serials), tokens.count);
+    let (named, more) = (serials.join(", "), count.saturating_sub(serials.len()));
+    let listed = match (serials.is_empty(), more) {
+        (true, _) => say!(language, "{count} in total", "insgesamt {count}"),
+        (false, 0) => named,
+        (false, _) => say!(language, "{named} and {more} more", "{named} und {more} weitere"),
+    };
+    let message = format!("{problem}: {listed}.");
+    Description { object: Object::Token, names: serials, message, fix: fix.to_owned(), command: None }
+}

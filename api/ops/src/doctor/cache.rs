@@ -1,0 +1,70 @@
+//! Caches the number of serious findings, which every admin page shows.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::decide::system::doctor::{Finding, ViewFindings};
+use tessera_core::facts::Caller;
+use tessera_core::txn::Revision;
+use tessera_node::Node;
+use tessera_node::telemetry::request_span;
+use tracing::Instrument as _;
+
+use super::count_serious;
+
+/// The checks read all tokens and ask all nodes, so pages repeat them only this often, or when the configuration has changed.
+const AGE_MAX: Duration = Duration::from_secs(60);
+/// How long a page waits for the checks before it shows the previous number.
+const WAIT_MAX: Duration = Duration::from_millis(250);
+
+/// The number of serious findings when the checks last ran on this node.
+#[derive(Clone, Debug, Default)]
+pub struct DoctorCache(Arc<Mutex<Last>>);
+
+#[derive(Debug, Default)]
+struct Last {
+    serious: usize,
+    /// When a page last started the checks, and the revision of the configuration then.
+    started: Option<(Instant, Revision)>,
+}
+
+impl DoctorCache {
+    /// Runs the checks now, and writes an audit row.
+    pub async fn check(&self, call: &Call) -> Result<Vec<Finding>, Failure> {
+        call.run_as("system/doctor", ViewFindings).await?;
+        self.refresh(&call.shared.node, &call.caller).await
+    }
+
+    /// The number of serious findings, for a caller who may read the configuration.
+    pub async fn serious(&self, call: &Call) -> usize {
+        let node = &call.shared.node;
+        if self.start_if_due(node.configuration().revision) {
+            let (cache, node, caller) = (self.clone(), node.clone(), call.caller.clone());
+            let checks = async move { drop(cache.refresh(&node, &caller).await) };
+            // The task continues after the timeout, and a later page shows its result.
+            let _ = tokio::time::timeout(WAIT_MAX, tokio::spawn(checks.instrument(request_span()))).await;
+        }
+        self.last().serious
+    }
+
+    async fn refresh(&self, node: &Node, caller: &Caller) -> Result<Vec<Finding>, Failure> {
+        let findings = node.doctor(caller).await?.map_err(Failure::Unread)?;
+        self.last().serious = count_serious(&findings);
+        Ok(findings)
+    }
+
+    fn start_if_due(&self, revision: Revision) -> bool {
+        let mut last = self.last();
+        let is_due = last.started.is_none_or(|(at, seen)| seen != revision || at.elapsed() > AGE_MAX);
+        if is_due {
+            last.started = Some((Instant::now(), revision));
+        }
+        is_due
+    }
+
+    fn last(&self) -> MutexGuard<'_, Last> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,147 @@
+//! The wording of findings about nodes and backups.
+
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::calendar::DateTime;
+use tessera_core::decide::system::doctor::{BACKUP_DAYS_MAX, Certificate};
+use tessera_core::time::UnixMillis;
+
+use super::{Description, Object, names};
+use crate::cluster::node_list;
+
+fn about_nodes(nodes: &[u64], message: String, fix: &str) -> Description {
+    Description { object: Object::Node, names: names(nodes), message, fix: fix.to_owned(), command: None }
+}
+
+fn date(at: UnixMillis) -> String {
+    let DateTime { year, month, day, .. } = DateTime::of(at);
+    format!("{year:04}-{month:02}-{day:02}")
+}
+
+pub(crate) fn plain_http(language: Language, nodes: &[u64]) -> Description {
+    let listed = node_list(language, nodes);
+    let message = say!(
+        language,
+        "Clients reach {listed} by plain HTTP, which exposes passwords, OTPs and sessions.",
+        "Clients erreichen {listed} über unverschlüsseltes HTTP; Passwörter, OTPs und Sitzungen sind mitlesbar."
+    );
+    let fix = language.say(
+        "Set http.certificate_file and http.private_key_file, or put a TLS proxy in front; then restart each node with an \
+         https:// address in http.url.",
+        "Setzen Sie http.certificate_file und http.private_key_file, oder schalten Sie einen TLS-Proxy davor; starten Sie \
+         dann jeden Knoten mit einer https://-Adresse in http.url neu.",
+    );
+    about_nodes(nodes, message, fix)
+}
+
+pub(crate) fn certificate(
+    language: Language,
+    certificate: Certificate,
+    nodes: &[u64],
+    expires_at: UnixMillis,
+    has_expired: bool,
+) -> Description {
+    let (kind, fix) = match certificate {
+        Certificate::Ca => (
+            language.say("CA certificate", "CA-Zertifikat"),
+            language.say(
+                "Issue a new CA with `tessera cert ca` and new node certificates with `tessera cert node`, then restart all \
+                 nodes with them.",
+                "Erzeugen Sie mit `tessera cert ca` eine neue CA und mit `tessera cert node` neue Knotenzertifikate, und \
+                 starten Sie alle Knoten damit neu.",
+            ),
+        ),
+        Certificate::Node => (
+            language.say("node certificate", "Knotenzertifikat"),
+            language.say(
+                "Issue a new certificate with `tessera cert node`, then restart the node with it.",
+                "Erzeugen Sie mit `tessera cert node` ein neues Zertifikat, und starten Sie den Knoten damit neu.",
+            ),
+        ),
+        Certificate::Https => (
+            language.say("HTTPS certificate", "HTTPS-Zertifikat"),
+            language.say(
+                "Replace the files in http.certificate_file and http.private_key_file; the node loads them without a restart.",
+                "Ersetzen Sie die Dateien in http.certificate_file und http.private_key_file; der Knoten lädt sie ohne \
+                 Neustart.",
+            ),
+        ),
+    };
+    let (listed, date) = (node_list(language, nodes), date(expires_at));
+    let message = match has_expired {
+        true => say!(
+            language,
+            "The {kind} of {listed} expired on {date}.",
+            "Das {kind} von {listed} ist am {date} abgelaufen."
+        ),
+        false => {
+            say!(
+                language,
+                "The {kind} of {listed} expires on {date}.",
+                "Das {kind} von {listed} läuft am {date} ab."
+            )
+        }
+    };
+    about_nodes(nodes, message, fix)
+}
+
+pub(crate) fn backup(language: Language, last: Option<UnixMillis>) -> Description {
+    let message = match last.map(date) {
+        Some(date) => say!(
+            language,
+            "The last backup was taken on {date}, more than {BACKUP_DAYS_MAX} days ago.",
+            "Die letzte Sicherung ist vom {date} und damit älter als {BACKUP_DAYS_MAX} Tage."
+        ),
+        None => {
+            say!(language, "The audit trail records no backup.", "Das Protokoll verzeichnet keine Sicherung.")
+        }
+    };
+    let fix = language.say(
+        "Make a key once with `tessera backup new-key backup.key`, then take a backup every day.",
+        "Erzeugen Sie einmal mit `tessera backup new-key backup.key` einen Schlüssel, und sichern Sie dann täglich.",
+    );
+    let command = Some("tessera backup create . --keep 14 --backup-key backup.key".to_owned());
+    Description { object: Object::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command }
+}
+
+pub(crate) fn no_spare(language: Language, voters: usize, unreachable: &[u64]) -> Description {
+    if !unreachable.is_empty() {
+        let (reachable, listed) =
+            (voters.saturating_sub(unreachable.len()), node_list(language, unreachable));
+        let message = say!(
+            language,
+            "{reachable} of {voters} voters are reachable, so there is no spare for the quorum. Unreachable: {listed}.",
+            "{reachable} von {voters} Knoten mit Stimme sind erreichbar, das Quorum hat also keine Reserve. Nicht \
+             erreichbar: {listed}."
+        );
+        return about_nodes(unreachable, message, restart(language));
+    }
+    let message = say!(
+        language,
+        "The cluster has no spare voter ({voters} in total): one failure loses the quorum and stops all logins.",
+        "Der Cluster hat keinen Knoten mit Stimme in Reserve (insgesamt {voters}): Ein Ausfall kostet das Quorum und stoppt \
+         alle Anmeldungen."
+    );
+    let fix = language.say(
+        "Add nodes with `tessera cluster token` until there are three.",
+        "Fügen Sie mit `tessera cluster token` Knoten hinzu, bis es drei sind.",
+    );
+    Description { object: Object::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command: None }
+}
+
+pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
+    let listed = node_list(language, nodes);
+    let message = say!(
+        language,
+        "Failed to reach {listed}; the certificates there were not checked.",
+        "Keine Antwort von {listed}; die Zertifikate dort sind ungeprüft."
+    );
+    about_nodes(nodes, message, restart(language))
+}
+
+const fn restart(language: Language) -> &'static str {
+    language.say(
+        "Start each unreachable node again, or replace it.",
+        "Starten Sie jeden nicht erreichbaren Knoten wieder, oder ersetzen Sie ihn.",
+    )
+}

@@ -1,0 +1,120 @@
+//! The wording of findings about policies.
+
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::system::doctor::{PolicyRisk, SharedResolver};
+use tessera_core::user::PolicyName;
+
+use super::{Description, Object, shell_word};
+
+/// A policy and its risky actions.
+pub(super) struct Risky<'a> {
+    pub name: &'a PolicyName,
+    pub actions: &'a [Box<str>],
+    pub(crate) is_whole_policy: bool,
+}
+
+impl Risky<'_> {
+    pub(super) fn describe(
+        &self,
+        language: Language,
+        risk: &PolicyRisk,
+        shared: Option<&SharedResolver>,
+    ) -> Description {
+        let (name, actions, effect) = (self.name, self.actions.join(", "), effect(language, risk));
+        let mut message = say!(
+            language,
+            "Policy {name} ({actions}) {effect}.",
+            "Die Richtlinie {name} ({actions}) {effect}."
+        );
+        if let Some(SharedResolver { named, other }) = shared {
+            message.push_str(&say!(
+                language,
+                " It names realm {named}, so it also applies to users who have their token in realm {other}.",
+                " Sie nennt den Realm {named} und gilt daher auch für Benutzer, die ihr Token im Realm {other} haben."
+            ));
+        }
+        let (fix, command) = self.fix(language, risk);
+        Description { object: Object::Policy, names: vec![name.to_string()], message, fix, command }
+    }
+
+    fn fix(&self, language: Language, risk: &PolicyRisk) -> (String, Option<String>) {
+        if let PolicyRisk::EnrollmentWithoutMfa { new_policy } = risk {
+            let fix = language.say(
+                "Require a second factor for the self-service, and send new users a link with `tessera token invite`.",
+                "Verlangen Sie im Self-Service einen zweiten Faktor, und senden Sie neuen Benutzern mit \
+                 `tessera token invite` einen Link.",
+            );
+            let command = format!("tessera policy set {new_policy} --scope selfservice --action mfa_login");
+            return (fix.to_owned(), Some(command));
+        }
+        let is_rollout = matches!(
+            risk,
+            PolicyRisk::Passthru { .. } | PolicyRisk::Autoenrollment | PolicyRisk::SelfservicePassOnNoToken
+        );
+        let when = match is_rollout {
+            true => language.say(" once its users have tokens", ", sobald ihre Benutzer Token haben"),
+            false => "",
+        };
+        if self.is_whole_policy {
+            let command = format!("tessera policy delete {}", shell_word(self.name.as_str()));
+            return (
+                say!(language, "Delete the policy{when}.", "Löschen Sie die Richtlinie{when}."),
+                Some(command),
+            );
+        }
+        let actions = self.actions.join(", ");
+        let fix = say!(
+            language,
+            "Remove {actions} from the actions of the policy{when}.",
+            "Entfernen Sie {actions} aus den Aktionen der Richtlinie{when}."
+        );
+        (fix, None)
+    }
+}
+
+/// The rest of a sentence about the policy.
+const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
+    match risk {
+        PolicyRisk::Passthru { .. } => language.say(
+            "lets users without a token log in with their password alone",
+            "erlaubt Benutzern ohne Token die Anmeldung allein mit dem Passwort",
+        ),
+        PolicyRisk::PassOnNoToken => language.say(
+            "lets users without a token log in with any password",
+            "erlaubt Benutzern ohne Token die Anmeldung mit beliebigem Passwort",
+        ),
+        PolicyRisk::Autoenrollment => language.say(
+            "enrolls a user's first token for the password alone",
+            "richtet das erste Token eines Benutzers allein mit dem Passwort ein",
+        ),
+        PolicyRisk::AutoassignmentWithoutPassword => language.say(
+            "lets anyone with an OTP of an unassigned token log in as any user without a token",
+            "erlaubt jedem mit dem OTP eines freien Tokens die Anmeldung als beliebiger Benutzer ohne Token",
+        ),
+        PolicyRisk::SelfservicePassOnNoToken => language.say(
+            "opens the self-service to users without a token with their password alone",
+            "öffnet Benutzern ohne Token den Self-Service allein mit dem Passwort",
+        ),
+        PolicyRisk::EnrollmentWithoutMfa { .. } => language.say(
+            "gives users their first token for the password alone, because the self-service has no mfa_login",
+            "gibt Benutzern ihr erstes Token allein mit dem Passwort, weil dem Self-Service mfa_login fehlt",
+        ),
+        PolicyRisk::FreshFactorOff { has_mfa_login: false } => language.say(
+            "lets users change their tokens with the password alone",
+            "lässt Benutzer ihre Token allein mit dem Passwort ändern",
+        ),
+        PolicyRisk::FreshFactorOff { has_mfa_login: true } => language.say(
+            "lets an open self-service session change tokens without a recent second factor",
+            "lässt eine offene Self-Service-Sitzung Token ohne frischen zweiten Faktor ändern",
+        ),
+        PolicyRisk::StaticEnrollment => language.say(
+            "lets users enroll a token that is only a fixed password",
+            "lässt Benutzer ein Token einrichten, das nur ein festes Passwort ist",
+        ),
+        PolicyRisk::SharedPairingKey => language.say(
+            "makes qr and push tokens share one server key, so only the serial protects a pairing",
+            "gibt QR- und Push-Token denselben Serverschlüssel, sodass nur die Seriennummer eine Kopplung schützt",
+        ),
+    }
+}

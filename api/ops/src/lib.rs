@@ -1,0 +1,16 @@
+//! Operations that both the API (`tessera-api-calls`) and the web UI (`tessera-api-web`) offer.
+
+#![allow(
+    missing_debug_implementations,
+    reason = "requests and uploads hold secrets, which must not reach `Debug` output"
+)]
+
+pub mod audit;
+pub mod cluster;
+pub mod doctor;
+pub mod enroll;
+pub mod radius_clients;
+pub mod reporting;
+pub mod subscription;
+pub mod token_import;
+pub mod users;

@@ -1,0 +1,54 @@
+//! Parses and tests the settings of RADIUS clients.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
+use tessera_core::decide::system::gateway::{SetGateway, TryGateway};
+use tessera_core::decision::Refusal;
+
+pub fn read(params: &mut Params) -> Result<SetGateway, Refusal> {
+    Ok(SetGateway {
+        name: params.required("name")?.to_owned(),
+        is_new: params.flag("new")?,
+        addresses: params.text("address").map(str::to_owned),
+        secret: params.take_secret("secret").filter(|secret| !secret.expose().is_empty()),
+        certificate: params.text("certificate").map(str::to_owned),
+        realm: params.text("realm").map(str::to_owned),
+        allows_unsigned: params.flag("allow_unsigned")?,
+    })
+}
+
+/// What a gateway would be told.
+#[derive(Serialize, JsonSchema)]
+pub struct RadiusTestResult {
+    /// `Access-Accept`, `Access-Reject` or `Access-Challenge`.
+    pub reply: &'static str,
+    /// Names and values.
+    pub attributes: Vec<[String; 2]>,
+    /// In the words of the audit trail.
+    pub reason: String,
+}
+
+pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
+    let login = RadiusLogin {
+        gateway: call.params.required("name")?.to_owned(),
+        user: call.params.required("user")?.to_owned(),
+        password: Some(call.params.take_secret("pass").ok_or(Refusal::MissingParameter("pass"))?),
+        state: call.params.owned("state"),
+        ..RadiusLogin::default()
+    };
+    let (verdict, reason) = call.run_as(ACTION, TryGateway(login)).await?;
+    let (reply, attributes) = match verdict.into() {
+        RadiusAnswer::Accept(attributes) => {
+            ("Access-Accept", attributes.into_iter().map(Into::into).collect())
+        }
+        RadiusAnswer::Reject => ("Access-Reject", Vec::new()),
+        RadiusAnswer::Challenge { state, prompt } => {
+            ("Access-Challenge", vec![["State".to_owned(), state], ["Reply-Message".to_owned(), prompt]])
+        }
+    };
+    Ok(RadiusTestResult { reply, attributes, reason })
+}

@@ -1,0 +1,77 @@
+//! Reads and deletes reports of token counts.
+
+mod stored;
+pub mod trend;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid};
+use tessera_core::audit::ReportRowV1;
+use tessera_core::calendar::DateTime;
+use tessera_core::decide::reports::count::TokenStatus;
+use tessera_core::decide::reports::reporting::{DeleteReports, Deleted, ViewReports};
+use tessera_core::decision::Refusal;
+use tessera_core::policy::catalogue::Action;
+use tessera_core::time::UnixMillis;
+use tessera_core::user::RealmName;
+
+use self::stored::Reports;
+
+pub const DAY_MS: u64 = 86_400_000;
+
+fn realms(params: &Params) -> String {
+    params.filled("realms").unwrap_or("*").to_owned()
+}
+
+/// The start of a day, `YYYY-MM-DD` in UTC.
+pub fn day(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
+    let Some(text) = params.filled(name) else { return Ok(None) };
+    let mut parts = text.trim().splitn(3, '-').map(|part| part.parse().ok());
+    let mut next = || parts.next().flatten();
+    let date = match (next(), next(), next()) {
+        (Some(year), Some(month), Some(day)) => {
+            DateTime { year, month, day, hour: 0, minute: 0, second: 0 }.instant()
+        }
+        _ => None,
+    };
+    date.map(Some).ok_or_else(|| invalid(name, "a day is needed, as 2026-11-21"))
+}
+
+/// The realms the caller may see, and their reports except deleted ones.
+pub async fn visible(
+    call: &Call,
+    action: &'static Action<bool>,
+    statuses: &BTreeSet<TokenStatus>,
+) -> Result<(Vec<RealmName>, Reports), Failure> {
+    let reports = Reports::find(call, statuses).await?;
+    let (realms, deleted) = call.run(ViewReports { action, realms: realms(&call.params) }).await?;
+    let shown = realms.clone();
+    let is_visible = move |number, report: &ReportRowV1| {
+        shown.iter().any(|realm| realm.as_str() == &*report.realm) && !is_deleted(&deleted, number, report)
+    };
+    Ok((realms, reports.only(is_visible)))
+}
+
+fn is_deleted(deleted: &Deleted, number: u64, report: &ReportRowV1) -> bool {
+    let place = (RealmName::from(&*report.realm), report.status.clone());
+    deleted.deleted.get(&place).is_some_and(|last| number <= *last)
+}
+
+/// Deletes the reports of these states from before a moment, and returns how many there were.
+pub async fn remove(
+    call: &Call,
+    action: &'static Action<bool>,
+    statuses: &BTreeSet<TokenStatus>,
+    before: UnixMillis,
+) -> Result<u64, Failure> {
+    let mut rows: BTreeMap<(RealmName, Box<str>), Vec<u64>> = BTreeMap::new();
+    let look = |number, report: ReportRowV1| {
+        if report.at < before {
+            rows.entry((RealmName::from(&*report.realm), report.status)).or_default().push(number);
+        }
+    };
+    Reports::find(call, statuses).await?.each(look).await?;
+    call.run(DeleteReports { action, realms: realms(&call.params), rows }).await
+}

@@ -1,0 +1,93 @@
+//! The reports in the history. There may be millions, so they are found as numbers and read a few at a time.
+
+use std::collections::BTreeSet;
+use std::io;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::batches;
+use tessera_core::audit::ReportRowV1;
+use tessera_core::audit::search::{Column, Condition, Pattern, Query, RowKind};
+use tessera_core::decide::reports::count::TokenStatus;
+use tessera_core::decide::tokens::show::ROWS_MAX;
+use tessera_core::decision::Refusal;
+use tessera_node::Turns;
+use tessera_node::audit::{SearchError, Trail};
+use tessera_node::telemetry::request_span;
+use tracing::Instrument as _;
+
+type Filter = Box<dyn Fn(u64, &ReportRowV1) -> bool + Send + Sync>;
+
+/// Reports, the oldest first.
+pub struct Reports {
+    trail: Trail,
+    numbers: Vec<u64>,
+    filter: Filter,
+    turns: Turns,
+}
+
+fn unreadable(error: SearchError) -> Failure {
+    match error {
+        SearchError::Run(error) => Failure::Run(error),
+        SearchError::History(error) => Refusal::Other(format!("the reports cannot be read: {error}")).into(),
+    }
+}
+
+impl Reports {
+    /// All reports of these states.
+    pub async fn find(call: &Call, statuses: &BTreeSet<TokenStatus>) -> Result<Self, Failure> {
+        let any_of = statuses.iter().map(|status| Pattern::exactly(status.name())).collect();
+        let conditions = vec![Condition { column: Column::TokenType, any_of }];
+        let trail = call.shared.node.trail().await?;
+        let query = Query { kind: RowKind::Report, conditions, ..Query::default() };
+        let (found, turns) = trail.list(query).await.map_err(unreadable)?;
+        Ok(Self { trail, numbers: found.numbers, filter: Box::new(|_, _| true), turns })
+    }
+
+    /// Keeps only those that pass.
+    pub fn only(self, passes: impl Fn(u64, &ReportRowV1) -> bool + Send + Sync + 'static) -> Self {
+        Self { filter: Box::new(passes), ..self }
+    }
+
+    /// Looks at each report, with its number in the history.
+    pub async fn each(&self, mut look: impl FnMut(u64, ReportRowV1) + Send) -> Result<(), Failure> {
+        for part in self.numbers.chunks(ROWS_MAX) {
+            for (number, report) in self.trail.reports(part.to_vec()).await.map_err(unreadable)? {
+                if (self.filter)(number, &report) {
+                    look(number, report);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The reports with these numbers, in this order. If there are many, they are read as they are taken, which only works on a
+    /// thread for blocking work.
+    pub async fn rows(
+        self,
+        numbers: Vec<u64>,
+    ) -> Result<Box<dyn Iterator<Item = io::Result<ReportRowV1>> + Send>, Failure> {
+        let Self { trail, turns, .. } = self;
+        if numbers.len() <= ROWS_MAX {
+            let reports = trail.reports(numbers).await.map_err(unreadable)?;
+            return Ok(Box::new(reports.into_iter().map(|(_, report)| Ok(report))));
+        }
+        let (sender, rows) = batches();
+        let read = async move {
+            let _until_then = turns;
+            for part in numbers.chunks(ROWS_MAX) {
+                match trail.reports(part.to_vec()).await {
+                    Ok(reports) => {
+                        if !sender.send(reports.into_iter().map(|(_, report)| report).collect()).await {
+                            return;
+                        }
+                    }
+                    Err(error) => return tracing::warn!(%error, "the reports could not be sent as a whole"),
+                }
+            }
+            sender.finish().await;
+        };
+        tokio::spawn(read.instrument(request_span()));
+        Ok(Box::new(rows))
+    }
+}

@@ -1,0 +1,213 @@
+//! How the numbers have gone over a period, for the web page.
+
+use std::collections::BTreeMap;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid};
+use tessera_core::audit::ReportRowV1;
+use tessera_core::decide::reports::count::TokenStatus;
+use tessera_core::decision::Refusal;
+use tessera_core::policy::catalogue::access::{DELETE_BEFORE, PERIOD};
+use tessera_core::time::UnixMillis;
+use tessera_core::user::RealmName;
+
+use super::{DAY_MS, day, remove, visible};
+
+/// How many steps a period has at most, unless it is longer than as many years.
+const STEPS_MAX: u64 = 31;
+/// What a step can be, in days: a day, a week, about a month, a year.
+const STEP_DAYS: [u64; 4] = [1, 7, 30, 365];
+/// The days of a period if nobody says otherwise.
+const USUAL_DAYS: u64 = 30;
+/// As many steps are kept in any case.
+const YEARS_MAX: u64 = 100;
+
+/// A period in steps of the same length. It begins and ends with a day (UTC).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Steps {
+    pub from: UnixMillis,
+    /// Behind the last day.
+    pub to: UnixMillis,
+    /// Days of a step.
+    pub days: u64,
+}
+
+impl Steps {
+    /// The last 30 days.
+    pub fn usual(now: UnixMillis) -> Self {
+        let tomorrow = (now.0 / DAY_MS + 1) * DAY_MS;
+        Self::of(UnixMillis(tomorrow.saturating_sub(USUAL_DAYS * DAY_MS)), UnixMillis(tomorrow))
+    }
+
+    /// The parameters `from` and `to`, which is the last day here.
+    pub fn read(params: &Params, now: UnixMillis) -> Result<Self, Refusal> {
+        let usual = Self::usual(now);
+        let to = day(params, "to")?.map_or(usual.to, |last| UnixMillis(last.0.saturating_add(DAY_MS)));
+        let before = || UnixMillis(to.0.saturating_sub(USUAL_DAYS * DAY_MS));
+        let from = day(params, "from")?.unwrap_or_else(before);
+        if from >= to {
+            return Err(invalid("from", "the period ends before it begins"));
+        }
+        Ok(Self::of(from, to))
+    }
+
+    fn of(from: UnixMillis, to: UnixMillis) -> Self {
+        let length = to.0.saturating_sub(from.0) / DAY_MS;
+        let [.., longest] = STEP_DAYS;
+        let days = STEP_DAYS.into_iter().find(|days| length.div_ceil(*days) <= STEPS_MAX).unwrap_or(longest);
+        Self { from, to, days }
+    }
+
+    fn count(self) -> usize {
+        let steps = (self.to.0.saturating_sub(self.from.0) / DAY_MS).div_ceil(self.days);
+        usize::try_from(steps.min(YEARS_MAX)).unwrap_or_default()
+    }
+
+    /// The step a moment belongs to.
+    fn place(self, at: UnixMillis) -> Option<usize> {
+        let since = at.0.checked_sub(self.from.0).filter(|_| at < self.to)?;
+        usize::try_from(since / DAY_MS / self.days).ok()
+    }
+
+    /// When each step begins.
+    pub fn begins(self) -> impl Iterator<Item = UnixMillis> {
+        let length = self.days * DAY_MS;
+        (0..self.count()).map(move |step| {
+            let step = u64::try_from(step).unwrap_or_default();
+            UnixMillis(self.from.0.saturating_add(step.saturating_mul(length)))
+        })
+    }
+}
+
+/// The numbers of a realm.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Trend {
+    /// The highest number in each step; where nothing changed, the last one before. `None` before the first report.
+    pub steps: Vec<Option<u64>>,
+    /// The highest number of the period, and when it was reached unless that was before.
+    pub highest: Option<(u64, Option<UnixMillis>)>,
+    /// The highest number of all times.
+    pub ever: Option<u64>,
+}
+
+/// The reports of a realm so far.
+#[derive(Default)]
+struct Tally {
+    /// The highest and the last number in each step with a report.
+    steps: BTreeMap<usize, (u64, u64)>,
+    /// The highest number of the period.
+    highest: Option<(u64, UnixMillis)>,
+    ever: Option<u64>,
+    /// The last number before the period.
+    before: Option<u64>,
+}
+
+impl Tally {
+    /// Takes the next report; they come in the order of their time.
+    fn add(&mut self, period: Steps, at: UnixMillis, count: u64) {
+        self.ever = self.ever.max(Some(count));
+        if at < period.from {
+            self.before = Some(count);
+        }
+        let Some(place) = period.place(at) else { return };
+        let step = self.steps.entry(place).or_default();
+        *step = (count.max(step.0), count);
+        if self.highest.is_none_or(|(highest, _)| count > highest) {
+            self.highest = Some((count, at));
+        }
+    }
+
+    fn course(&self, period: Steps) -> Trend {
+        let mut current = self.before;
+        let step = |place| match self.steps.get(&place) {
+            Some((highest, last)) => {
+                current = Some(*last);
+                Some(*highest)
+            }
+            None => current,
+        };
+        let steps = (0..period.count()).map(step).collect();
+        let highest = self.highest.map(|(count, at)| (count, Some(at)));
+        Trend { steps, highest: highest.or(self.before.map(|before| (before, None))), ever: self.ever }
+    }
+}
+
+/// How the number of tokens in a state has gone in every realm that the caller may see.
+pub async fn trends(
+    call: &Call,
+    status: TokenStatus,
+    period: Steps,
+) -> Result<Vec<(RealmName, Trend)>, Failure> {
+    let (realms, reports) = visible(call, &PERIOD, &[status].into()).await?;
+    let mut tallies: BTreeMap<Box<str>, Tally> = BTreeMap::new();
+    let look = |_, report: ReportRowV1| {
+        tallies.entry(report.realm).or_default().add(period, report.at, report.count);
+    };
+    reports.each(look).await?;
+    let mut course = |realm: &RealmName| tallies.remove(realm.as_str()).unwrap_or_default().course(period);
+    Ok(realms.into_iter().map(|realm| (realm.clone(), course(&realm))).collect())
+}
+
+/// Deletes the reports from before the day in the parameter `date`. Returns the day and how many there were.
+pub async fn delete_old(call: &Call) -> Result<(String, u64), Failure> {
+    let missing = || invalid("date", "a day is needed, as 2026-11-21");
+    let before = day(&call.params, "date")?.ok_or_else(missing)?;
+    let date = call.params.text("date").unwrap_or_default().trim().to_owned();
+    Ok((date, remove(call, &DELETE_BEFORE, &TokenStatus::ALL.into(), before).await?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn day_of(number: u64) -> UnixMillis {
+        UnixMillis(number * DAY_MS)
+    }
+
+    #[test]
+    fn steps_grow_with_the_period() {
+        for (length, days, count) in [
+            (1, 1, 1),
+            (31, 1, 31),
+            (32, 7, 5),
+            (217, 7, 31),
+            (365, 30, 13),
+            (3650, 365, 10),
+            (20_000, 365, 55),
+        ] {
+            let steps = Steps::of(day_of(0), day_of(length));
+            assert_eq!((steps.days, steps.count()), (days, count), "{length}");
+            assert_eq!(steps.begins().count(), count);
+        }
+        let week = Steps::of(day_of(100), day_of(107));
+        let places = [99, 100, 106, 107].map(|number| week.place(day_of(number)));
+        assert_eq!(places, [None, Some(0), Some(6), None]);
+    }
+
+    fn course(period: Steps, reports: &[(u64, u64)]) -> Trend {
+        let mut tally = Tally::default();
+        for (day, count) in reports {
+            tally.add(period, day_of(*day), *count);
+        }
+        tally.course(period)
+    }
+
+    /// Ten tokens before; eleven and then nine on the second day; twelve after the period.
+    #[test]
+    fn days_without_a_change_keep_the_last_number() {
+        let period = Steps::of(day_of(10), day_of(14));
+        let course = course(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
+        assert_eq!(course.steps, [Some(10), Some(11), Some(9), Some(9)]);
+        assert_eq!((course.highest, course.ever), (Some((11, Some(day_of(11)))), Some(15)));
+    }
+
+    #[test]
+    fn a_period_without_reports_has_the_number_of_before_or_none() {
+        let period = Steps::of(day_of(10), day_of(12));
+        let nothing = course(period, &[]);
+        assert_eq!((nothing.steps, nothing.highest), (vec![None, None], None));
+        let quiet = course(period, &[(1, 4)]);
+        assert_eq!((quiet.steps, quiet.highest), (vec![Some(4), Some(4)], Some((4, None))));
+    }
+}

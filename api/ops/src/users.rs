@@ -1,0 +1,26 @@
+//! Pages of user lists. Users are kept as their user store returns them, and turned into rows one by one.
+
+use std::cmp::Reverse;
+
+use tessera_core::decide::tokens::show::ROWS_MAX;
+use tessera_core::decide::users::userlist::ListedUser;
+
+/// Sorts users by a text; those with equal texts keep their order.
+pub fn sort(users: &mut [ListedUser], descending: bool, text: impl Fn(&ListedUser) -> String) {
+    if descending {
+        users.sort_by_cached_key(|user| Reverse(text(user)));
+    } else {
+        users.sort_by_cached_key(text);
+    }
+}
+
+/// The users of a page, and whether they are many.
+pub fn paginate(
+    users: Vec<ListedUser>,
+    skip: u64,
+    take: u64,
+) -> (bool, impl ExactSizeIterator<Item = ListedUser> + Send + 'static) {
+    let count = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
+    let page = users.into_iter().skip(count(skip)).take(count(take));
+    (page.len() > ROWS_MAX, page)
+}

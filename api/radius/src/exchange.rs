@@ -1,0 +1,164 @@
+//! From the request of a gateway to its reply.
+
+use std::time::{Duration, Instant};
+
+use data_encoding::HEXLOWER;
+use sha2::{Digest as _, Sha256};
+use tessera_api_http::guard::{self, LimitState, RejectionDelay, guarded};
+use tessera_api_http::reply::ReplyOutcome;
+use tessera_api_http::request_id::RequestId;
+use tessera_core::algo::radius::dictionary::{
+    CALLING_STATION_ID, EAP_MESSAGE, PROXY_STATE, REPLY_MESSAGE, ReplyAttribute, STATE, USER_NAME,
+    USER_PASSWORD,
+};
+use tessera_core::algo::radius::{
+    ACCESS_ACCEPT, ACCESS_CHALLENGE, ACCESS_REJECT, Draft, Packet, STATUS_SERVER, VALUE_MAX,
+};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
+use tessera_core::decide::login::validate::Verdict;
+use tessera_core::facts::Caller;
+use tessera_core::secret::SecretText;
+use tessera_node::RunError;
+
+use crate::admission::Admitted;
+
+/// Code of an EAP packet (RFC 3748 section 4.2).
+const EAP_FAILURE: u8 = 4;
+
+impl Admitted {
+    /// The reply; `None` if the cluster cannot decide.
+    pub(crate) async fn reply(&self) -> Option<Vec<u8>> {
+        let (packet, shared) = (Packet::read(&self.bytes)?, &self.server.shared);
+        if packet.code == STATUS_SERVER {
+            shared.node.readiness().ok()?;
+            return self.write(&packet, &RadiusAnswer::Accept(Vec::new()));
+        }
+        let (begin, _open) = (Instant::now(), shared.metrics.open());
+        let answer = self.guarded(self.read(&packet)).await;
+        self.server.metrics.observe(ending(&answer), begin.elapsed());
+        let reply = self.write(&packet, &answer.ok()?);
+        if reply.is_none() {
+            tracing::warn!(gateway = %self.gateway, "a reply is longer than RADIUS allows, and is not sent");
+        }
+        reply
+    }
+
+    fn read(&self, packet: &Packet<'_>) -> RadiusLogin {
+        let filled = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(text);
+        // Port and identifier may differ from node to node. The rest keeps gateways with poor random numbers working.
+        let mut key = Sha256::new().chain_update(packet.authenticator).chain_update(self.gateway.as_str());
+        for value in [USER_NAME, USER_PASSWORD, STATE].map(|kind| packet.get(kind).unwrap_or_default()) {
+            key.update(u8::try_from(value.len()).unwrap_or(u8::MAX).to_be_bytes());
+            key.update(value);
+        }
+        RadiusLogin {
+            gateway: self.gateway.to_string(),
+            user: filled(USER_NAME).unwrap_or_default(),
+            password: packet.password(&self.secret).map(|password| SecretText::new(text(&password))),
+            state: filled(STATE),
+            station: filled(CALLING_STATION_ID),
+            repeat_key: Some(HEXLOWER.encode(&key.finalize())),
+        }
+    }
+
+    /// A user who is refused too often is rejected undecided: silence would make the gateway give this server up for everybody.
+    async fn guarded(&self, login: RadiusLogin) -> Result<RadiusAnswer, RunError> {
+        let shared = &self.server.shared;
+        let user = UserParams {
+            realm: self.realm.as_ref().map(ToString::to_string),
+            ..UserParams::login(&login.user)
+        };
+        let client = self.peer.ip().to_string();
+        let networks = shared.refusals.client(&client);
+        let concerned =
+            shared.refusals.behind_gateway(&networks, &user, &shared.node.configuration().settings);
+        if guard::rate_limited(shared, &concerned).is_some() {
+            return Ok(RadiusAnswer::Reject);
+        }
+        let findings = LimitState::new(networks, &concerned);
+        let refusal_time =
+            RejectionDelay::of_user(login.password.as_ref().map_or(0, |typed| typed.expose().len()));
+        let caller = Caller {
+            client,
+            action: ACTION.to_owned(),
+            request_id: RequestId::fresh().0,
+            ..Caller::default()
+        };
+        let answer = self.answer(login, &caller, &findings).await;
+        guard::settle(shared, concerned, &findings, ending(&answer));
+        refusal_time.wait(shared, &findings, ending(&answer)).await;
+        answer
+    }
+
+    async fn answer(
+        &self,
+        login: RadiusLogin,
+        caller: &Caller,
+        findings: &LimitState,
+    ) -> Result<RadiusAnswer, RunError> {
+        let verdict = self.decide(login.clone(), caller, findings).await?;
+        let Some((asked, seconds)) = verdict.awaited() else { return Ok(verdict.into()) };
+        let challenge = &asked.transaction_id;
+        // A no is committed too: a retransmission may wait at another node, and has to get the same answer.
+        self.server.shared.node.is_confirmed(challenge, Duration::from_secs(seconds)).await?;
+        let last = self.decide(login.after_phone(challenge), caller, findings).await?;
+        Ok(Verdict { challenge: None, ..last }.into())
+    }
+
+    async fn decide(
+        &self,
+        request: RadiusLogin,
+        caller: &Caller,
+        findings: &LimitState,
+    ) -> Result<Verdict, RunError> {
+        Ok(guarded::run(&self.server.shared, findings, request, caller).await?.unwrap_or_default())
+    }
+
+    fn write(&self, request: &Packet<'_>, answer: &RadiusAnswer) -> Option<Vec<u8>> {
+        let code = match answer {
+            RadiusAnswer::Accept(_) => ACCESS_ACCEPT,
+            RadiusAnswer::Reject => ACCESS_REJECT,
+            RadiusAnswer::Challenge { .. } => ACCESS_CHALLENGE,
+        };
+        let mut reply = Draft::new(code, request.identifier, request.authenticator, &self.secret);
+        match answer {
+            RadiusAnswer::Accept(attributes) => {
+                for (name, text) in attributes {
+                    let (kind, value) = ReplyAttribute::find(name)?.encode(text).ok()?;
+                    reply.add(kind, &value).ok()?;
+                }
+            }
+            RadiusAnswer::Reject => {
+                if let Some([_, identifier, ..]) = request.get(EAP_MESSAGE) {
+                    reply.add(EAP_MESSAGE, &[EAP_FAILURE, *identifier, 0, 4]).ok()?;
+                }
+            }
+            RadiusAnswer::Challenge { state, prompt } => {
+                reply.add(STATE, state.as_bytes()).ok()?;
+                let mut rest = prompt.as_str();
+                while !rest.is_empty() {
+                    let (piece, tail) = rest.split_at(rest.floor_char_boundary(VALUE_MAX));
+                    reply.add(REPLY_MESSAGE, piece.as_bytes()).ok()?;
+                    rest = tail;
+                }
+            }
+        }
+        request.all(PROXY_STATE).try_for_each(|state| reply.add(PROXY_STATE, state)).ok()?;
+        Some(reply.finish())
+    }
+}
+
+const fn ending(answer: &Result<RadiusAnswer, RunError>) -> ReplyOutcome {
+    match answer {
+        Ok(RadiusAnswer::Accept(_)) => ReplyOutcome::Ok,
+        Ok(RadiusAnswer::Reject | RadiusAnswer::Challenge { .. }) => ReplyOutcome::Rejected,
+        Err(_) => ReplyOutcome::Unavailable,
+    }
+}
+
+/// What is not UTF-8 is Latin-1, as in the web API. Some devices send the zero that ends their strings.
+fn text(bytes: &[u8]) -> String {
+    let bytes = bytes.strip_suffix(&[0]).unwrap_or(bytes);
+    str::from_utf8(bytes).map_or_else(|_| bytes.iter().copied().map(char::from).collect(), str::to_owned)
+}

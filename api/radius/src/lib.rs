@@ -1,0 +1,96 @@
+//! The RADIUS server: [`udp`] and [`tls`] carry packets, [`admission`] says whose they are, [`exchange`] answers them.
+//!
+//! Only registered gateways are answered, and only with what the cluster has committed. In every other case the server is
+//! silent, so that the gateway asks another one.
+
+mod admission;
+mod exchange;
+mod tls;
+mod udp;
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use rustls::RootCertStore;
+use tessera_api_http::server::{Serving, Tls, TlsError};
+use tessera_api_http::state::Shared;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsAcceptor;
+
+use self::admission::Server;
+use self::udp::Socket;
+
+/// How often a stopping server looks whether requests are still open.
+const DRAIN_POLL: Duration = Duration::from_millis(20);
+
+/// The RADIUS server of a node. It shares limits and metrics with the web API.
+pub struct Radius {
+    server: Arc<Server>,
+    udp: Option<Socket>,
+    tls: Option<(TcpListener, TlsAcceptor)>,
+}
+
+impl std::fmt::Debug for Radius {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Radius")
+    }
+}
+
+impl Radius {
+    pub fn new(shared: Arc<Shared>) -> Self {
+        Self { server: Arc::new(Server::new(shared)), udp: None, tls: None }
+    }
+
+    /// Takes requests over UDP; returns the address of the socket.
+    ///
+    /// # Errors
+    /// When the socket cannot be set up.
+    pub fn listen(&mut self, socket: std::net::UdpSocket) -> io::Result<SocketAddr> {
+        let address = socket.local_addr()?;
+        self.udp = Some(Socket::new(socket)?);
+        Ok(address)
+    }
+
+    /// Takes requests over TLS, from gateways with a certificate of these authorities.
+    ///
+    /// # Errors
+    /// When the authorities cannot be used.
+    pub fn listen_tls(
+        &mut self,
+        listener: TcpListener,
+        own: &Tls,
+        authorities: RootCertStore,
+    ) -> Result<(), TlsError> {
+        self.tls = Some((listener, own.for_clients_of(authorities)?));
+        Ok(())
+    }
+
+    /// Serves until told to stop; open requests then have this long to finish.
+    pub fn serve(self, drain_timeout: Duration, serving: watch::Receiver<Serving>) -> BoxFuture<'static, ()> {
+        // Boxed, so that the server is compiled in this crate and not in the caller's, which is optimised less.
+        Box::pin(self.run(drain_timeout, serving))
+    }
+
+    async fn run(self, drain_timeout: Duration, mut serving: watch::Receiver<Serving>) {
+        let Self { server, udp, tls } = self;
+        tokio::select! {
+            Some(()) = async { udp::serve(&server, Arc::new(udp?)).await; Some(()) } => {}
+            Some(()) = async { tls::serve(&server, tls?).await; Some(()) } => {}
+            () = async { drop(serving.wait_for(|now| *now == Serving::Stopped).await) } => {}
+        }
+        server.stop();
+        let drained = async {
+            while server.has_open_requests() {
+                sleep(DRAIN_POLL).await;
+            }
+        };
+        if timeout(drain_timeout, drained).await.is_err() {
+            tracing::warn!("requests were still open when the RADIUS server stopped");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! RADIUS over TLS (RFC 6614). A gateway is known by its address together with the name in its certificate.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use rustls::client::verify_server_name;
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::server::ParsedCertificate;
+use socket2::{SockRef, TcpKeepalive};
+use tessera_api_http::metrics::drop_reason::DropReason;
+use tessera_api_http::server::{ACCEPT_PAUSE, canonical};
+use tessera_core::algo::radius::{HEADER, PACKET_MAX};
+use tessera_core::gateway::{Gateway, closest};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{Semaphore, mpsc};
+use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
+use zeroize::Zeroizing;
+
+use crate::admission::Server;
+
+const CONNECTIONS_MAX: usize = 1024;
+/// Open requests on one connection: as many as there are identifiers.
+const OPEN_MAX: usize = 256;
+/// For a handshake, for the rest of a packet, and for a reply to be taken.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// Gateways keep their connection for ever; those that have vanished are found by probes after this time.
+const KEEPALIVE: Duration = Duration::from_secs(60);
+
+/// Never returns.
+pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListener, TlsAcceptor)) {
+    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    loop {
+        let Ok((stream, peer)) = listener.accept().await else {
+            sleep(ACCEPT_PAUSE).await;
+            continue;
+        };
+        let (server, acceptor, peer) = (server.clone(), acceptor.clone(), canonical(peer));
+        if closest(&server.shared.node.configuration().gateways, peer.ip(), |gateway| {
+            gateway.certificate().is_some()
+        })
+        .is_none()
+        {
+            server.count(DropReason::Stranger, peer);
+            continue;
+        }
+        let Ok(place) = places.clone().try_acquire_owned() else {
+            server.count(DropReason::Busy, peer);
+            continue;
+        };
+        tokio::spawn(async move {
+            match handshake(&acceptor, stream).await {
+                Some((stream, certificate)) => connection(&server, stream, peer, &certificate).await,
+                None => server.count(DropReason::Handshake, peer),
+            }
+            drop(place);
+        });
+    }
+}
+
+async fn handshake(
+    acceptor: &TlsAcceptor,
+    stream: TcpStream,
+) -> Option<(TlsStream<TcpStream>, CertificateDer<'static>)> {
+    stream.set_nodelay(true).ok()?;
+    SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE)).ok()?;
+    let stream = timeout(PATIENCE, acceptor.accept(stream)).await.ok()?.ok()?;
+    let certificate = stream.get_ref().1.peer_certificates()?.first()?.clone().into_owned();
+    Some((stream, certificate))
+}
+
+async fn connection(
+    server: &Arc<Server>,
+    stream: TlsStream<TcpStream>,
+    peer: SocketAddr,
+    certificate: &CertificateDer<'_>,
+) {
+    let Ok(certificate) = ParsedCertificate::try_from(certificate) else { return };
+    // Asked for each packet, so that removing a gateway counts at once.
+    let fits = |gateway: &Gateway| {
+        let name = gateway.certificate().and_then(|name| ServerName::try_from(name).ok());
+        name.is_some_and(|name| verify_server_name(&certificate, &name).is_ok())
+    };
+    let (mut incoming, mut outgoing) = tokio::io::split(stream);
+    let (replies, mut finished) = mpsc::channel::<Vec<u8>>(OPEN_MAX);
+    let reading = async {
+        while let (Ok(place), Some(packet)) =
+            (replies.clone().reserve_owned().await, read(&mut incoming).await)
+        {
+            match server.admit(&packet, peer, fits) {
+                Ok(request) => {
+                    tokio::spawn(async move { request.reply().await.map(|reply| place.send(reply)) });
+                }
+                Err(DropReason::Duplicate | DropReason::Busy | DropReason::NoLogin) => {}
+                // Nothing after it can be trusted (RFC 6613 section 2.6.4).
+                Err(_) => break,
+            }
+        }
+        drop(replies);
+        // The writer ends with the last open request.
+        std::future::pending::<()>().await;
+    };
+    let writing = async {
+        while let Some(reply) = finished.recv().await {
+            timeout(PATIENCE, outgoing.write_all(&reply)).await.ok()?.ok()?;
+            timeout(PATIENCE, outgoing.flush()).await.ok()?.ok()?;
+        }
+        timeout(PATIENCE, outgoing.shutdown()).await.ok()?.ok()
+    };
+    tokio::select! {
+        () = reading => {}
+        _ = writing => {}
+    }
+}
+
+/// The next packet, or only its first bytes if they name an impossible length.
+async fn read(stream: &mut (impl AsyncRead + Unpin)) -> Option<Zeroizing<Vec<u8>>> {
+    let head @ [_, _, high, low] = stream.read_u32().await.ok()?.to_be_bytes();
+    let length = usize::from(u16::from_be_bytes([high, low]));
+    let mut packet = Zeroizing::new(head.to_vec());
+    if (HEADER..=PACKET_MAX).contains(&length) {
+        packet.resize(length, 0);
+        timeout(PATIENCE, stream.read_exact(packet.get_mut(head.len()..)?)).await.ok()?.ok()?;
+    }
+    Some(packet)
+}

@@ -1,0 +1,111 @@
+//! RADIUS over UDP.
+//!
+//! A gateway takes a reply only from the address that it has asked. On a machine with several, or with a floating one, the kernel
+//! would choose another, so each reply names its source.
+
+use std::io::{self, IoSlice, IoSliceMut};
+use std::net::SocketAddr;
+use std::os::fd::AsRawFd as _;
+use std::sync::Arc;
+
+use nix::libc::{in_pktinfo, in6_pktinfo};
+use nix::sys::socket::{
+    ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, sendmsg, setsockopt, sockopt,
+};
+use tessera_api_http::server::{ACCEPT_PAUSE, canonical};
+use tessera_core::algo::radius::PACKET_MAX;
+use tokio::io::Interest;
+use tokio::net::UdpSocket;
+
+use crate::admission::Server;
+
+/// Room for a burst, as when a gateway comes back and all its users log in. The kernel may grant less.
+const QUEUE_BYTES: usize = 4 * 1024 * 1024;
+
+pub(crate) struct Socket(UdpSocket);
+
+/// Where a packet came from, and which of our addresses it was sent to.
+struct Route {
+    peer: SocketAddr,
+    v4: Option<in_pktinfo>,
+    v6: Option<in6_pktinfo>,
+}
+
+impl Socket {
+    pub(crate) fn new(socket: std::net::UdpSocket) -> io::Result<Self> {
+        match socket.local_addr()? {
+            SocketAddr::V4(_) => setsockopt(&socket, sockopt::Ipv4PacketInfo, &true)?,
+            SocketAddr::V6(_) => setsockopt(&socket, sockopt::Ipv6RecvPacketInfo, &true)?,
+        }
+        setsockopt(&socket, sockopt::RcvBuf, &QUEUE_BYTES)?;
+        socket.set_nonblocking(true)?;
+        UdpSocket::from_std(socket).map(Self)
+    }
+
+    fn receive(&self, packet: &mut [u8], control: &mut [u8]) -> io::Result<(usize, Route)> {
+        let mut parts = [IoSliceMut::new(packet)];
+        let got =
+            recvmsg::<SockaddrStorage>(self.0.as_raw_fd(), &mut parts, Some(control), MsgFlags::empty())?;
+        let peer = got.address.and_then(|address| match address.as_sockaddr_in() {
+            Some(v4) => Some(SocketAddr::from(*v4)),
+            None => address.as_sockaddr_in6().map(|v6| SocketAddr::from(*v6)),
+        });
+        let mut route = Route { peer: peer.ok_or(io::ErrorKind::InvalidData)?, v4: None, v6: None };
+        // Without the interface: the way back may be another one.
+        match got.cmsgs()?.next() {
+            Some(ControlMessageOwned::Ipv4PacketInfo(to)) => {
+                route.v4 = Some(in_pktinfo { ipi_ifindex: 0, ..to });
+            }
+            Some(ControlMessageOwned::Ipv6PacketInfo(to)) => {
+                route.v6 = Some(in6_pktinfo { ipi6_ifindex: 0, ..to });
+            }
+            _ => {}
+        }
+        Ok((got.bytes, route))
+    }
+
+    fn send(&self, packet: &[u8], Route { peer, v4, v6 }: &Route) -> io::Result<usize> {
+        let source = v4
+            .as_ref()
+            .map(ControlMessage::Ipv4PacketInfo)
+            .or(v6.as_ref().map(ControlMessage::Ipv6PacketInfo));
+        let to = SockaddrStorage::from(*peer);
+        Ok(sendmsg(
+            self.0.as_raw_fd(),
+            &[IoSlice::new(packet)],
+            source.as_slice(),
+            MsgFlags::empty(),
+            Some(&to),
+        )?)
+    }
+}
+
+/// Never returns.
+pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
+    let (mut packet, mut control) = (vec![0; PACKET_MAX], nix::cmsg_space!(in6_pktinfo));
+    loop {
+        let received =
+            socket.0.async_io(Interest::READABLE, || socket.receive(&mut packet, &mut control)).await;
+        let Ok((length, route)) =
+            received.inspect_err(|error| tracing::warn!(%error, "no RADIUS packet can be received"))
+        else {
+            tokio::time::sleep(ACCEPT_PAUSE).await;
+            continue;
+        };
+        let bytes = packet.get(..length).unwrap_or_default();
+        let Ok(request) =
+            server.admit(bytes, canonical(route.peer), |gateway| gateway.certificate().is_none())
+        else {
+            continue;
+        };
+        let socket = socket.clone();
+        tokio::spawn(async move {
+            let Some(reply) = request.reply().await else { return };
+            // From here on a retransmission means that the reply was lost.
+            drop(request);
+            if let Err(error) = socket.0.async_io(Interest::WRITABLE, || socket.send(&reply, &route)).await {
+                tracing::warn!(%error, to = %route.peer, "a RADIUS reply cannot be sent");
+            }
+        });
+    }
+}

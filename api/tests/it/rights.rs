@@ -1,0 +1,414 @@
+//! Who may call what: tries every call in `table.txt` as every kind of caller.
+//!
+//! The realms `ours` and `theirs` have a user and a token each; `ours` shares another token with a third realm. A refused
+//! call must change none of them and reveal nothing about `theirs`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+use axum::body::Body;
+use futures::future::join_all;
+use http::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE};
+use http::{Request, StatusCode};
+use serde_json::Value;
+use tessera_core::decide::admins::api_key::SCOPES;
+use tessera_core::record::{Key, Record};
+use tessera_core::state::StateRead as _;
+
+use crate::server::{ADMIN, Admin, Answer, PATIENCE, SEED, Server};
+
+const TABLE: &str = include_str!("rights/table.txt");
+
+/// The route table, which marks pages.
+const ROUTES: &str = include_str!("../../web/src/routes.rs");
+
+/// Whether people see the reply. Programs have no business there, so no key is good for it.
+fn is_page(path: &str) -> bool {
+    pages().any(|page| page == path)
+}
+
+/// The paths of all pages.
+fn pages() -> impl Iterator<Item = &'static str> {
+    let lines = ROUTES
+        .split("_page(")
+        .skip(1)
+        .filter_map(|line| line.trim_start().strip_prefix('"')?.split('"').next());
+    lines.filter(|path| path.starts_with('/'))
+}
+
+/// Administrators and their policies: scope, action and realm. Every scope has a policy, so administrators without one
+/// are refused. The first administrator needs none of scope `cluster`, because all of `system` is enough.
+const ADMINISTRATORS: &[(&str, &[[&str; 3]])] = &[
+    (
+        ADMIN,
+        &[
+            ["system", "*", "*"],
+            ["admin", "*", "*"],
+            ["audit", "*", "*"],
+            ["monitoring", "*", "*"],
+            ["reporting.access", "*", "*"],
+            ["tools", "*", "*"],
+        ],
+    ),
+    ("ours", &[["admin", "*", "ours"]]),
+    ("show", &[["admin", "show", "ours"]]),
+    ("auditor", &[["audit", "view", "*"]]),
+    ("numbers", &[["monitoring", "*", "ours"], ["reporting.access", "*", "ours"]]),
+    ("reader", &[["system", "read", "*"]]),
+    ("watcher", &[["cluster", "read", "*"]]),
+    ("saver", &[["cluster", "backup", "*"]]),
+    ("nothing", &[]),
+];
+const PASSWORD: &str = "long+enough";
+
+/// The tokens before each line of the table: serial, seed, owner, realms.
+const TOKENS: [(&str, &str, &str, &str); 3] = [
+    ("OURS", "3132333435363738393031323334353637383931", "user=anna&realm=ours", "ours"),
+    ("THEIRS", SEED, "user=bert&realm=theirs", "theirs"),
+    ("SHARED", "3132333435363738393031323334353637383932", "", "others,ours"),
+];
+
+/// Parts of the names of the realm `theirs`, its resolver, token and user.
+const SECRETS: [&str; 2] = ["theirs", "bert"];
+
+/// Who a caller is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    /// Nobody.
+    Stranger,
+    /// The first administrator, without the CSRF value.
+    WithoutCsrf,
+    /// An administrator with a session.
+    Person,
+    /// An API key for one scope.
+    Program { scope: &'static str, reads: bool },
+}
+
+struct Caller {
+    name: String,
+    kind: Kind,
+    headers: Vec<(http::HeaderName, String)>,
+}
+
+impl Caller {
+    fn has_key(&self) -> bool {
+        self.headers.iter().any(|(name, _)| name == AUTHORIZATION)
+    }
+}
+
+/// A line of the table.
+#[derive(Debug)]
+struct Line {
+    posts: bool,
+    path: &'static str,
+    key: &'static str,
+    sent: &'static str,
+    who: BTreeSet<&'static str>,
+}
+
+/// How a call ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum End {
+    /// 401.
+    Unknown,
+    /// The key's scope does not cover it.
+    OutOfScope,
+    /// A right is missing.
+    Refused,
+    /// Anything else, including a complaint about a parameter.
+    Answered,
+}
+
+impl Line {
+    fn all() -> Vec<Self> {
+        TABLE.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).map(Self::parse).collect()
+    }
+
+    fn parse(line: &'static str) -> Self {
+        let mut columns = line.split_whitespace();
+        let mut next = || columns.next().unwrap_or_else(|| panic!("a column is missing: {line}"));
+        let (method, path, key, sent) = (next(), next(), next(), next());
+        assert!(matches!(method, "GET" | "POST"), "{line}");
+        let who = columns.collect();
+        Self { posts: method == "POST", path, key, sent: if sent == "-" { "" } else { sent }, who }
+    }
+
+    /// How the call must end for this caller, and whether they may learn about `theirs`.
+    fn expected(&self, caller: &Caller) -> (End, bool) {
+        let is_listed = |name: &str| self.who.contains(name);
+        let person = |name: &str| match name {
+            _ if is_listed("administrators") || is_listed(name) => (End::Answered, true),
+            _ if is_listed(&format!("({name})")) => (End::Answered, false),
+            _ => (End::Refused, false),
+        };
+        match caller.kind {
+            _ if is_listed("everybody") => (End::Answered, true),
+            _ if is_listed("local") && !caller.has_key() => (End::Answered, true),
+            _ if is_listed("users") => (End::Unknown, false),
+            Kind::Stranger => (End::Unknown, false),
+            Kind::WithoutCsrf if self.posts => (End::Unknown, false),
+            Kind::WithoutCsrf => person(ADMIN),
+            Kind::Person => person(&caller.name),
+            Kind::Program { .. } if is_page(self.path) => (End::Unknown, false),
+            Kind::Program { scope, reads } if scope != self.key || (reads && self.posts) => {
+                (End::OutOfScope, false)
+            }
+            Kind::Program { .. } => person("keys"),
+        }
+    }
+
+    /// The call, with the parameters in its path filled in.
+    fn request(&self, caller: &Caller) -> Request<Body> {
+        let mut path = self.path.to_owned();
+        let mut sent = Vec::new();
+        for pair in self.sent.split('&').filter(|pair| !pair.is_empty()) {
+            let (name, value) = pair.split_once('=').unwrap();
+            let place = format!("{{{name}}}");
+            if path.contains(&place) {
+                path = path.replace(&place, value);
+            } else {
+                sent.push(pair);
+            }
+        }
+        // The forms of pages repeat the session's value in a field.
+        let csrf = caller
+            .headers
+            .iter()
+            .find(|(name, _)| name == "x-csrf-token" && self.posts && is_page(self.path));
+        let field = csrf.map(|(_, value)| format!("csrf_token={value}"));
+        sent.extend(field.as_deref());
+        let sent = sent.join("&");
+        let mut request = if self.posts {
+            Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded")
+        } else {
+            Request::get(format!("{path}?{sent}"))
+        };
+        for (name, value) in &caller.headers {
+            request = request.header(name, value);
+        }
+        request.body(if self.posts { Body::from(sent) } else { Body::empty() }).unwrap()
+    }
+
+    /// Makes the call and returns what went wrong.
+    async fn check(&self, server: &Server, caller: &Caller) -> Option<String> {
+        let mut answer = server.send(self.request(caller)).await;
+        let began = std::time::Instant::now();
+        // The node may be busy, as with simultaneous imports.
+        while answer.status == StatusCode::SERVICE_UNAVAILABLE && began.elapsed() < PATIENCE {
+            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+            answer = server.send(self.request(caller)).await;
+        }
+        let (expected, hears) = self.expected(caller);
+        let (got, text) = (end(&answer, self.posts), answer.text());
+        let text = text.to_lowercase();
+        let told = |secret: &&&str| text.contains(**secret) && !self.sent.to_lowercase().contains(**secret);
+        let leak = SECRETS.iter().find(told).filter(|_| !hears);
+        if got == expected && leak.is_none() && !answer.status.is_server_error() {
+            return None;
+        }
+        let mut problem = String::new();
+        let method = if self.posts { "POST" } else { "GET" };
+        write!(problem, "{method} {} {} as {}: ", self.path, self.sent, caller.name).unwrap();
+        write!(problem, "expected {expected:?}, got {got:?} ({})", answer.status).unwrap();
+        if let Some(secret) = leak {
+            write!(problem, ", and it tells of '{secret}'").unwrap();
+        }
+        write!(
+            problem,
+            ": {}",
+            text.split("<main").last().unwrap_or_default().chars().take(200).collect::<String>()
+        )
+        .unwrap();
+        Some(problem)
+    }
+}
+
+fn end(answer: &Answer, posts: bool) -> End {
+    let text = answer.text();
+    // A failed login is a 401 too, but counts as an answer.
+    if answer.status == StatusCode::UNAUTHORIZED
+        && (text.contains("Not authenticated") || text.contains("No valid session"))
+    {
+        return End::Unknown;
+    }
+    let leads_to = answer.headers.get("location").and_then(|to| to.to_str().ok()).unwrap_or_default();
+    if answer.status == StatusCode::SEE_OTHER
+        && ["/manage/login", "/selfservice/login"].iter().any(|page| leads_to.starts_with(page))
+    {
+        return End::Unknown;
+    }
+    // Some pages say it beside the form.
+    let is_page = text.starts_with("<!DOCTYPE html>");
+    if is_page && (text.contains("You may not do this") || posts && text.contains("do not have the right")) {
+        return End::Refused;
+    }
+    let reply: Value = serde_json::from_str(&text).unwrap_or_default();
+    let error = &reply["result"]["error"];
+    let message = error["message"].as_str().unwrap_or_default();
+    if answer.status == StatusCode::FORBIDDEN && message.contains("the scopes of the API key") {
+        return End::OutOfScope;
+    }
+    // Imports say so in their own form, without the number.
+    if error["code"] == 410 || message.contains("do not have the right") {
+        End::Refused
+    } else {
+        End::Answered
+    }
+}
+
+async fn session(server: &Server, name: &str) -> (String, String) {
+    let admin = if name == ADMIN { server.admin().await } else { server.login(name, PASSWORD).await };
+    (admin.cookie(), admin.csrf)
+}
+
+/// Creates administrators, keys and their policies.
+async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
+    let csrf_header = http::HeaderName::from_static("x-csrf-token");
+    let caller = |name: &str, kind, headers: Vec<(http::HeaderName, String)>| Caller {
+        name: name.to_owned(),
+        kind,
+        headers,
+    };
+    let (gone, gone_csrf) = session(server, ADMIN).await;
+    let (bare, _) = session(server, ADMIN).await;
+    let mut callers = vec![
+        caller("nobody", Kind::Stranger, Vec::new()),
+        caller("made-up key", Kind::Stranger, vec![(AUTHORIZATION, "Bearer tsk.admin.x".to_owned())]),
+        caller("session without CSRF value", Kind::WithoutCsrf, vec![(COOKIE, bare)]),
+        caller(
+            "ended session",
+            Kind::Stranger,
+            vec![(COOKIE, gone.clone()), (csrf_header.clone(), gone_csrf)],
+        ),
+    ];
+    let logout = Request::get("/admin/logout").header(COOKIE, gone).body(Body::empty()).unwrap();
+    assert_eq!(server.send(logout).await.value(), true);
+    for scope in SCOPES {
+        for (suffix, reads) in [("", false), (":read", true)] {
+            let form = format!("name=key_{scope}_{reads}&scope={scope}{suffix}");
+            let made = admin.post("/admins/keys/create", &form).await.value();
+            let key = format!("Bearer {}", made["key"].as_str().unwrap());
+            let kind = Kind::Program { scope, reads };
+            callers.push(caller(&format!("key for {scope}{suffix}"), kind, vec![(AUTHORIZATION, key)]));
+        }
+    }
+    for (name, policies) in ADMINISTRATORS {
+        if *name != ADMIN {
+            let form = format!("username={name}&password={PASSWORD}");
+            assert_eq!(admin.post("/admins/add", &form).await.value(), true);
+        }
+        for [scope, action, realm] in *policies {
+            let policy = format!("{name}_{}", scope.replace('.', "_"));
+            let form =
+                format!("name={policy}&scope={scope}&action={action}&realm={realm}&user={name}&client=*");
+            assert!(admin.post("/system/setPolicy", &form).await.value().is_object());
+        }
+        let (cookie, csrf) = session(server, name).await;
+        callers.push(caller(name, Kind::Person, vec![(COOKIE, cookie), (csrf_header.clone(), csrf)]));
+    }
+    callers
+}
+
+/// Creates the realms and their users.
+async fn realms(server: &Server, admin: &Admin<'_>) {
+    for (realm, user, id) in [("ours", "anna", 1001), ("theirs", "bert", 2001), ("others", "otto", 3001)] {
+        let file = server.folder.path().join(realm);
+        std::fs::write(&file, format!("{user}:x:{id}:{id}:{user}:/:/\n")).unwrap();
+        let form = format!("name=res{realm}&type=passwdresolver&fileName={}", file.display());
+        assert_eq!(admin.post("/system/setResolver", &form).await.value(), true);
+        let form = format!("realm={realm}&resolvers=useridresolver.PasswdIdResolver.IdResolver.res{realm}");
+        assert_eq!(admin.post("/system/setRealm", &form).await.value(), true);
+    }
+    assert_eq!(admin.post("/system/setDefaultRealm", "realm=ours").await.value(), true);
+    admin.post("/system/setConfig", "linotpGetotp.active=True").await.value();
+}
+
+/// Creates the tokens, or resets them.
+async fn tokens(admin: &Admin<'_>) {
+    for (serial, seed, owner, realms) in TOKENS {
+        admin.post("/admin/remove", &format!("serial={serial}")).await;
+        let form = format!("type=hmac&serial={serial}&otpkey={seed}&{owner}");
+        assert_eq!(admin.post("/admin/init", &form).await.value(), true);
+        let form = format!("serial={serial}&realms={realms}");
+        assert_eq!(admin.post("/admin/tokenrealm", &form).await.value(), 1);
+    }
+}
+
+/// Everything stored about the tokens.
+fn stored(server: &Server) -> Vec<Option<Record>> {
+    let state = server.node.store().view();
+    let keys =
+        TOKENS.iter().flat_map(|(serial, ..)| [Key::Token((*serial).into()), Key::Usage((*serial).into())]);
+    keys.map(|key| state.record(&key).map(|slot| slot.record)).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn everybody_may_do_what_the_table_says_and_nothing_else() {
+    let server = Server::with_everything().await;
+    let admin = server.admin().await;
+    realms(&server, &admin).await;
+    let callers = callers(&server, &admin).await;
+    tokens(&admin).await;
+    let mut problems = Vec::new();
+    for line in Line::all() {
+        let (answered, refused): (Vec<&Caller>, Vec<&Caller>) =
+            callers.iter().partition(|caller| line.expected(caller).0 == End::Answered);
+        // All at once, because none of them may change anything.
+        let before = stored(&server);
+        problems.extend(join_all(refused.iter().map(|caller| line.check(&server, caller))).await);
+        if stored(&server) != before {
+            problems
+                .push(Some(format!("{} {}: somebody was refused and changed a token", line.path, line.sent)));
+        }
+        if line.who.contains("everybody") {
+            problems.extend(join_all(answered.iter().map(|caller| line.check(&server, caller))).await);
+        } else {
+            for caller in answered {
+                problems.push(line.check(&server, caller).await);
+            }
+        }
+        if line.posts && ["/admin/", "/manage/"].iter().any(|place| line.path.starts_with(place)) {
+            tokens(&admin).await;
+        }
+    }
+    let problems: Vec<String> = problems.into_iter().flatten().collect();
+    assert!(problems.is_empty(), "{} calls ended otherwise:\n{}", problems.len(), problems.join("\n"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_table_has_every_call_of_the_interface_and_no_other() {
+    let server = Server::with_everything().await;
+    let document = server.get("/openapi.json").await.json();
+    let described = document["paths"].as_object().unwrap();
+    let mut listed: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for line in Line::all() {
+        listed.entry(line.path).or_default().insert(if line.posts { "post" } else { "get" });
+    }
+    let missing: Vec<&String> = described.keys().filter(|path| !listed.contains_key(path.as_str())).collect();
+    assert!(missing.is_empty(), "say in table.txt who may call {missing:?}");
+    // Signing out ends the session that the next line needs, and the table ends with it already.
+    let unlisted: Vec<&str> =
+        pages().filter(|path| *path != "/manage/logout" && !listed.contains_key(path)).collect();
+    assert!(unlisted.is_empty(), "say in table.txt who may see {unlisted:?}");
+    for (path, methods) in listed.into_iter().filter(|(path, _)| !is_page(path)) {
+        let operations = described.get(path).unwrap_or_else(|| panic!("{path} of table.txt does not exist"));
+        for method in methods {
+            assert!(operations.get(method).is_some(), "{path} of table.txt has no {method}");
+        }
+    }
+}
+
+/// Every caller in the table exists.
+#[test]
+fn the_table_names_known_callers() {
+    let known: BTreeSet<&str> = ADMINISTRATORS.iter().map(|(name, _)| *name).collect();
+    for line in Line::all() {
+        for name in &line.who {
+            let name = name.trim_matches(['(', ')']);
+            let is_group = ["everybody", "users", "local", "administrators", "keys"].contains(&name);
+            assert!(is_group || known.contains(name), "{}: who is '{name}'?", line.path);
+        }
+        assert!(!line.who.is_empty(), "{}: nobody may call it", line.path);
+        assert!(line.key == "-" || SCOPES.contains(&line.key), "{}: scope '{}'", line.path, line.key);
+    }
+}

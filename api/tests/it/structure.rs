@@ -1,0 +1,240 @@
+//! The structure of the workspace, as far as Cargo and clippy cannot enforce it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
+
+/// Packages whose modules still import each other in a cycle. This list must only shrink.
+const CYCLES_EXEMPT: &[&str] = &["tessera-chaos-tests", "tessera-client", "tessera-node", "tessera-raft"];
+
+/// Modules that only group others, as package and module. Each of their children counts as a module of its own.
+const GROUPS: &[(&str, &str)] = &[
+    ("tessera-core", "decide"),
+    ("tessera-api-calls", "linotp"),
+    ("tessera-api-calls", "tessera"),
+    ("tessera-api-web", "admin"),
+];
+
+/// Everything `tessera-core` may be linked with. Nothing here performs I/O, reads a clock or starts a thread.
+/// `getrandom` with `libc` and `cfg-if` comes with a default feature of `aead` and is not called.
+const CORE_MAY_USE: &str = "\
+    aead aes aes-gcm block-buffer block-padding cbc cfg-if cipher cmac cmov const-oid core_detect cpubits
+    cpufeatures crypto-common ctr ctutils curve25519-dalek curve25519-dalek-derive data-encoding dbl digest
+    eax encoding_rs getrandom ghash hmac hybrid-array inout ipnet itoa jiff jiff-core libc md-5 memchr
+    multiversion_no_op pbkdf2 percent-encoding polyval proc-macro2 quick-xml quote rand_core regex
+    regex-automata regex-syntax ring scopeguard serde serde_core serde_derive serde_json sha1 sha2 simdutf8
+    smol_str subtle syn thiserror thiserror-impl tinyvec typenum unicode-ident unicode-normalization
+    universal-hash untrusted zeroize zeroize_derive zmij";
+
+/// The modules that each module imports.
+type Imports = BTreeMap<String, BTreeSet<String>>;
+
+fn cargo(arguments: &[&str]) -> String {
+    let output = Command::new(env!("CARGO"))
+        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap())
+        .args(arguments)
+        .args(["--offline", "--locked"])
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "cargo {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// The packages in the normal dependency tree of a package, down to a depth.
+fn tree(package: &str, depth: &str) -> BTreeSet<String> {
+    let text = cargo(&["tree", "-p", package, "-e", "normal", "--prefix", "none", "--depth", depth]);
+    text.lines().filter_map(|line| line.split_whitespace().next()).map(str::to_owned).collect()
+}
+
+/// The members of the workspace, by name.
+fn packages() -> BTreeMap<String, Value> {
+    let metadata: Value =
+        serde_json::from_str(&cargo(&["metadata", "--format-version", "1", "--no-deps"])).unwrap();
+    let packages = metadata["packages"].as_array().unwrap();
+    assert!(packages.len() >= 14, "the workspace has {} packages", packages.len());
+    packages.iter().map(|package| (package["name"].as_str().unwrap().to_owned(), package.clone())).collect()
+}
+
+/// The files in a package's `src`, by their path in it.
+fn sources(package: &Value) -> BTreeMap<PathBuf, String> {
+    let root = Path::new(package["manifest_path"].as_str().unwrap()).with_file_name("src");
+    let (mut pending, mut files) = (vec![root.clone()], BTreeMap::new());
+    while let Some(path) = pending.pop() {
+        if path.is_dir() {
+            pending.extend(std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            files.insert(
+                path.strip_prefix(&root).unwrap().to_owned(),
+                std::fs::read_to_string(&path).unwrap(),
+            );
+        }
+    }
+    files
+}
+
+/// Consumes a path from the start of `code` and adds it to `paths`. Braces make several paths.
+fn expand(code: &mut &str, mut path: Vec<String>, paths: &mut Vec<Vec<String>>) {
+    loop {
+        *code = code.trim_start();
+        if code.starts_with('{') {
+            while let Some(rest) = code.strip_prefix(['{', ',']) {
+                *code = rest;
+                expand(code, path.clone(), paths);
+                *code = code.trim_start_matches(|next| !matches!(next, ',' | '}'));
+            }
+            *code = code.strip_prefix('}').unwrap_or(code);
+            return;
+        }
+        let rest = code.trim_start_matches(|next: char| next.is_alphanumeric() || next == '_');
+        match code.strip_suffix(rest).unwrap() {
+            "" if rest.starts_with('}') => return,
+            "" | "self" => {}
+            "crate" => path.clear(),
+            "super" => drop(path.pop()),
+            name => path.push(name.to_owned()),
+        }
+        *code = rest.strip_prefix("::").unwrap_or(rest);
+        if !rest.starts_with("::") {
+            return paths.push(path);
+        }
+    }
+}
+
+/// The absolute form of all paths in a module's code that start with `crate` or `super`. Tests and comments are left out.
+fn paths(module: &[String], text: &str) -> Vec<Vec<String>> {
+    let code = text.split("\n#[cfg(test)]\nmod tests").next().unwrap();
+    let code: String = code.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
+    let mut paths = Vec::new();
+    for (start, _) in code.match_indices("crate::").chain(code.match_indices("super::")) {
+        let (before, mut rest) = code.split_at(start);
+        if !before.ends_with("::") {
+            expand(&mut rest, module.to_vec(), &mut paths);
+        }
+    }
+    paths
+}
+
+/// The imports between the top-level modules of a package, and between the children of its `GROUPS`.
+fn imports(name: &str, package: &Value) -> Imports {
+    let mut modules = BTreeMap::new();
+    for (file, text) in sources(package) {
+        let file = file.with_extension("");
+        let names: Vec<&str> =
+            file.iter().map(|name| name.to_str().unwrap()).filter(|name| *name != "mod").collect();
+        if !matches!(
+            names.as_slice(),
+            ["lib" | "main" | "test_state"] | ["bin", ..] | [.., "tests" | "sample"]
+        ) {
+            modules.insert(names.into_iter().map(str::to_owned).collect::<Vec<_>>(), text);
+        }
+    }
+    let unit = |path: &[String]| match path {
+        [group, child, ..] if GROUPS.contains(&(name, group)) && modules.contains_key(&path[..2]) => {
+            format!("{group}::{child}")
+        }
+        _ => path.first().cloned().unwrap_or_default(),
+    };
+    let mut imports = Imports::new();
+    for (module, text) in &modules {
+        let own = unit(module);
+        let used = paths(module, text).into_iter().map(|path| unit(&path)).filter(|other| *other != own);
+        imports.entry(own.clone()).or_default().extend(used);
+    }
+    imports
+}
+
+/// Keeps only the modules that are in a cycle or between two cycles.
+fn cycles(mut imports: Imports) -> Imports {
+    loop {
+        let before = imports.clone();
+        imports.retain(|module, used| {
+            used.retain(|other| before.contains_key(other));
+            !used.is_empty() && before.values().any(|used| used.contains(module))
+        });
+        if imports == before {
+            return imports;
+        }
+    }
+}
+
+/// To understand a module, a reader needs only the modules below it.
+#[test]
+fn no_crate_has_an_import_cycle() {
+    let packages = packages();
+    let core = imports("tessera-core", &packages["tessera-core"]);
+    assert!(core.len() > 40 && core["decide::login"].contains("token"), "{core:?}");
+    let checked = packages.iter().filter(|(name, _)| !CYCLES_EXEMPT.contains(&name.as_str()));
+    let mut found: BTreeMap<_, _> =
+        checked.map(|(name, package)| (name, cycles(imports(name, package)))).collect();
+    found.retain(|_, cycles| !cycles.is_empty());
+    assert!(found.is_empty(), "import cycles: {found:#?}");
+}
+
+#[test]
+fn cycles_are_found_through_braces_and_super() {
+    let code = "use crate::{b::{self, X as Y}, c,};\n// crate::d\nfn f() { super::super::e::g(); }";
+    let found: Vec<String> =
+        paths(&["a".into(), "inner".into()], code).iter().map(|path| path.join("/")).collect();
+    assert_eq!(found, ["b", "b/X", "c", "e/g"]);
+
+    let graph = [("top", "a"), ("a", "b"), ("b", "a"), ("leaf", "unknown")];
+    let left = cycles(graph.map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into());
+    assert_eq!(left.keys().collect::<Vec<_>>(), ["a", "b"]);
+}
+
+#[test]
+fn core_is_linked_with_nothing_outside_its_list() {
+    let mut used = tree("tessera-core", "99");
+    assert!(used.remove("tessera-core"), "the tree is empty");
+    used.retain(|name| !CORE_MAY_USE.split_whitespace().any(|allowed| allowed == name));
+    assert!(used.is_empty(), "tessera-core depends on {used:?}");
+}
+
+#[test]
+fn api_does_not_depend_on_consensus_or_storage() {
+    assert!(tree("tessera-api", "1").contains("tessera-node"));
+    for name in packages().keys().filter(|name| name.starts_with("tessera-api")) {
+        let used = tree(name, "1");
+        for forbidden in ["openraft", "sled", "tonic", "tessera-raft", "tessera-connectors"] {
+            assert!(!used.contains(forbidden), "{name} depends on {forbidden}");
+        }
+    }
+}
+
+/// Siblings compile in parallel. What both need belongs in `tessera-api-ops`.
+#[test]
+fn calls_and_web_do_not_depend_on_each_other() {
+    assert!(!tree("tessera-api-calls", "99").contains("tessera-api-web"));
+    assert!(!tree("tessera-api-web", "99").contains("tessera-api-calls"));
+}
+
+#[test]
+fn client_depends_on_no_other_crate_of_ours() {
+    let used = tree("tessera-client", "99");
+    let ours: Vec<&String> = used.iter().filter(|name| name.starts_with("tessera-")).collect();
+    assert_eq!(ours, ["tessera-client"]);
+}
+
+/// Each file directly under `tests/` becomes a binary of its own.
+#[test]
+fn every_crate_has_at_most_one_integration_test_binary() {
+    for (name, package) in packages() {
+        let targets = package["targets"].as_array().unwrap().iter();
+        let tests: Vec<&Value> =
+            targets.filter(|target| target["kind"][0] == "test").map(|target| &target["name"]).collect();
+        assert!(tests.is_empty() || tests == ["it"], "{name} has the test binaries {tests:?}");
+    }
+}
+
+/// Look for a way to split a file at 500 lines; none may pass 1000.
+#[test]
+fn no_source_file_is_too_long() {
+    let files: Vec<_> = packages().values().flat_map(sources).collect();
+    assert!(files.len() > 500, "only {} files were found", files.len());
+    for (path, text) in files {
+        let lines = text.lines().count();
+        assert!(lines <= 1000, "{} has {lines} lines", path.display());
+    }
+}

@@ -1,0 +1,26 @@
+//! The admin UI under `/manage/`. Each page has a `handler`, which runs requests on the node, and a `view`, which renders HTML.
+//!
+//! Forms post to their own page and get a redirect (303) that names the result, so that a reload repeats nothing. The URL holds
+//! all the state of a page.
+
+pub(crate) mod administrators;
+pub(crate) mod api_keys;
+pub mod audit;
+pub mod cluster;
+pub(crate) mod context;
+pub mod doctor;
+pub(crate) mod enroll;
+mod flash;
+mod health;
+pub(crate) mod login;
+pub(crate) mod policies;
+pub(crate) mod providers;
+pub(crate) mod radius_clients;
+pub(crate) mod realms;
+pub(crate) mod reports;
+pub(crate) mod resolvers;
+pub(crate) mod settings;
+pub(crate) mod subscription;
+pub(crate) mod token_import;
+pub(crate) mod tokens;
+pub(crate) mod users;

@@ -1,0 +1,4 @@
+//! `/manage/administrators`: administrators and their rights.
+
+pub(crate) mod handler;
+mod view;

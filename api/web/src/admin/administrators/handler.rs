@@ -1,0 +1,246 @@
+//! `/manage/administrators`: who may sign in here, and with what rights.
+
+use std::collections::BTreeSet;
+
+use tessera_api_http::auth::session;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
+use tessera_core::decide::admins::own_password::ChangeOwnPassword;
+use tessera_core::decide::admins::permissions::AdminView;
+use tessera_core::decide::admins::session::AdminLogin;
+use tessera_core::decide::users::people::{FindPeople, People};
+use tessera_core::decide::users::realm::GetRealms;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::{Administrator, Caller};
+use tessera_core::policy::Scope;
+use tessera_core::policy::catalogue::definitions;
+use tessera_core::resolver_name::{ADMIN_REALM, is_local_admins, name_of};
+use tessera_core::user::{RealmName, ResolverSpec};
+
+use super::view::{AdminResolver, AdminRights, Administrators, Dialog, Local, Reach};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::settings::view::Tab;
+use crate::admin::tokens::row::full_name;
+use crate::layout::Section;
+
+/// The page.
+const PAGE: &str = Tab::Administrators.address();
+/// People of a user store who are named.
+const PEOPLE: usize = 10;
+/// The scopes that matter for "may do everything".
+const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];
+/// Rights that only show something about tokens.
+const ONLY_SHOWS: [&str; 5] =
+    ["admin/show", "admin/userlist", "admin/tokenowner", "admin/checkstatus", "admin/getserial"];
+
+/// `ANY /manage/administrators`.
+pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
+    let about =
+        call.params.text("username").or(call.params.text("about")).unwrap_or_default().trim().to_owned();
+    let Some(action) = call.params.owned("action") else {
+        let ask = call.params.text("ask").map(Dialog::of).unwrap_or_default();
+        return shown(&call, ask, &about, None).await;
+    };
+    match act(&mut call, &action, &about).await {
+        Ok(reply) => Ok(reply),
+        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+            shown(&call, Dialog::of(&action), &about, Some(message(&refusal))).await
+        }
+        Err(other) => Err(other),
+    }
+}
+
+/// The login of a local administrator who looks at the page.
+fn own_login(call: &Call) -> Option<&str> {
+    let own = call.caller.administrator.as_ref().filter(|own| is_local_admins(&own.resolver));
+    own.map(|own| own.login.as_str())
+}
+
+async fn act(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failure> {
+    let login = Some(about.to_owned()).filter(|login| !login.is_empty());
+    let password = call.params.take_secret("password");
+    let what = match action {
+        "add" => {
+            call.run_as("admins/add", AddAdmin { login, password }).await?;
+            "create"
+        }
+        "password" if own_login(call) == Some(about) => {
+            return Err(Refusal::Other("your own password is changed with the old one".to_owned()).into());
+        }
+        "password" => {
+            call.run_as("admins/password", SetAdminPassword { login, password }).await?;
+            "password"
+        }
+        "own" => {
+            let old = call.params.take_secret("old_password");
+            call.run_as("tools/setPassword", ChangeOwnPassword { old, new: password.clone() }).await?;
+            let login = own_login(call).unwrap_or_default().to_owned();
+            let next = Flash { what: "password", about: &login, count: 1 }.back_to(PAGE);
+            let request = AdminLogin { login, password: password.unwrap_or_default() };
+            return sign_in_again(call, request, next).await;
+        }
+        "remove" => {
+            call.run_as("admins/remove", RemoveAdmin { login }).await?;
+            "remove"
+        }
+        _ => return Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+    };
+    Ok(Flash { what, about, count: 1 }.back_to(PAGE))
+}
+
+/// The session has ended with the old password; a new one takes its place.
+async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<Reply, Failure> {
+    let Some(admitted) = call.run_as("admin/login", request).await? else {
+        return Ok(see_other("/manage/login"));
+    };
+    let shared = &call.shared;
+    let (state, now) = (shared.node.store().view(), shared.node.store().now());
+    Ok(match session::begin(&*state, &shared.node.keyring(), &admitted, now, shared.settings.lifetime()) {
+        Ok((issued, names)) => shared.settings.cookies().set(next, &names, &issued.token, &issued.csrf),
+        Err(_) => see_other("/manage/login"),
+    })
+}
+
+async fn shown(call: &Call, ask: Dialog, about: &str, problem: Option<String>) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(call, Section::Settings).await?;
+    // Everybody may change their own password.
+    let sees_all = ask != Dialog::Own || ctx.may("system/read");
+    let (locals, stores) = match sees_all {
+        true => (locals(call).await?, stores(call, &ctx).await?),
+        false => (Vec::new(), Vec::new()),
+    };
+    let page = Administrators {
+        locals: &locals,
+        stores: &stores,
+        ask,
+        about,
+        problem: problem.as_deref(),
+        may_write: ctx.may("system/write"),
+        csrf: &ctx.csrf,
+    };
+    Ok(ctx.answer(call, Tab::Administrators.name(ctx.language), &page.show(ctx.language)))
+}
+
+/// The resolvers of the administrators' realm.
+async fn resolvers(call: &Call) -> Result<Vec<ResolverSpec>, Failure> {
+    let realms = call.run_as("system/getRealms", GetRealms { realm: Some(ADMIN_REALM.to_owned()) }).await?;
+    Ok(realms.into_iter().find(|realm| realm.admin).map(|realm| realm.resolvers).unwrap_or_default())
+}
+
+async fn locals(call: &Call) -> Result<Vec<Local>, Failure> {
+    let all = call.run_as("admins/list", ListAdmins).await?;
+    let resolver = resolvers(call).await?.into_iter().find(is_local_admins);
+    let mut locals = Vec::new();
+    for login in all {
+        let login = login.to_string();
+        let administrator = resolver.clone().map(|resolver| Administrator {
+            login: login.clone(),
+            folded: None,
+            realm: ADMIN_REALM.to_owned(),
+            resolver,
+        });
+        // What they would be told about themselves; it leaves no trace in their name.
+        let caller = Caller { administrator, ..call.caller.clone() };
+        let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
+        let is_own = own_login(call) == Some(&login);
+        locals.push(Local { login, powers: powers(&rights), is_own });
+    }
+    Ok(locals)
+}
+
+fn powers(rights: &AdminView) -> AdminRights {
+    let has = |name: &str| rights.global.contains(name);
+    let has_all = |scope: Scope| {
+        let mut all = definitions(scope).map(|action| format!("{}/{}", scope.name(), action.name));
+        all.all(|name| rights.any_realm.contains(&name) || has(&name))
+    };
+    let about_tokens = |all: &BTreeSet<String>| -> Vec<String> {
+        all.iter().filter(|right| right.starts_with("admin/")).cloned().collect()
+    };
+    let everywhere = about_tokens(&rights.any_realm);
+    let somewhere: Vec<(&RealmName, Vec<String>)> = rights
+        .in_realm
+        .iter()
+        .map(|(realm, all)| (realm, about_tokens(all)))
+        .filter(|(realm, all)| realm.as_str() != ADMIN_REALM && !all.is_empty())
+        .collect();
+    let mut all = everywhere.iter().chain(somewhere.iter().flat_map(|(_, all)| all));
+    AdminRights {
+        everything: SCOPES.into_iter().all(has_all),
+        only_shows: all.all(|right| ONLY_SHOWS.contains(&right.as_str())),
+        tokens: match (everywhere.is_empty(), somewhere.is_empty()) {
+            (false, _) => Reach::Everywhere,
+            (true, false) => Reach::In(somewhere.iter().map(|(realm, _)| realm.to_string()).collect()),
+            (true, true) => Reach::Nowhere,
+        },
+        changes_settings: has("system/write"),
+        sees_settings: has("system/read"),
+        sees_trail: has("audit/view"),
+        commands_cluster: has("cluster/members"),
+    }
+}
+
+/// The user stores whose people are administrators.
+async fn stores(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
+    let specs: Vec<ResolverSpec> =
+        resolvers(call).await?.into_iter().filter(|spec| !is_local_admins(spec)).collect();
+    if specs.is_empty() {
+        return Ok(Vec::new());
+    }
+    let may_look = ctx.rights.has_in("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
+    let found = match may_look {
+        true => {
+            let request = FindPeople { text: String::new(), realm: Some(ADMIN_REALM.to_owned()) };
+            Some(call.run_as("admin/userlist", request).await?)
+        }
+        false => None,
+    };
+    Ok(specs.iter().map(|spec| store(spec, found.as_ref())).collect())
+}
+
+fn store(spec: &ResolverSpec, found: Option<&People>) -> AdminResolver {
+    let name = name_of(spec).to_owned();
+    let Some(found) = found else {
+        return AdminResolver { name, answers: true, people: Vec::new(), total: None };
+    };
+    let people = found.found.iter().filter(|person| person.owner.resolver == *spec);
+    let total = u64::try_from(people.clone().count()).unwrap_or(u64::MAX);
+    let named = people.take(PEOPLE).map(|person| {
+        let field = |name: &str| person.entry.attributes.get(name).map_or("", String::as_str);
+        let login = person.entry.login.clone();
+        (full_name(field("givenname"), field("surname"), &login), login)
+    });
+    AdminResolver {
+        answers: !found.silent.contains(&name),
+        people: named.collect(),
+        total: Some(total),
+        name,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn rights(realm: &[&str], global: &[&str]) -> AdminView {
+        let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
+        AdminView {
+            in_realm: [(RealmName::from("lab"), set(realm)), (RealmName::from("office"), BTreeSet::new())]
+                .into(),
+            global: set(global),
+            ..AdminView::default()
+        }
+    }
+
+    #[test]
+    fn rights_are_summed_up() {
+        let some = powers(&rights(&["admin/show", "admin/enable"], &["audit/view"]));
+        assert_eq!(some.tokens, Reach::In(vec!["lab".to_owned()]));
+        assert!(some.sees_trail && !some.only_shows && !some.everything && !some.changes_settings);
+        assert!(powers(&rights(&["admin/show"], &[])).only_shows);
+        assert_eq!(powers(&rights(&[], &[])).tokens, Reach::Nowhere);
+    }
+}

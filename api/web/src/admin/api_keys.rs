@@ -1,0 +1,4 @@
+//! `/manage/keys`: API keys.
+
+pub(crate) mod handler;
+mod view;

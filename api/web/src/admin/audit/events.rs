@@ -1,0 +1,128 @@
+//! Rows of the audit trail, for the pages that show a few of them.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_ops::audit::last_login::LOGINS;
+use tessera_api_ops::audit::{patterns, unreadable};
+use tessera_core::audit::search::{Column, Condition, Pattern, Query};
+use tessera_core::audit::{HistoryRow, Login};
+use tessera_core::decide::selfservice::sign_in::SECOND_FACTOR_NEEDED;
+use tessera_node::audit::TrailRow;
+
+use crate::admin::context::AdminContext;
+use crate::components::event::{Event, EventKind};
+use crate::local_time;
+
+/// Rows on pages about something else.
+const ROWS: u64 = 8;
+
+/// The newest rows whose columns are exactly these texts. Nothing without the right to see the trail.
+pub(crate) async fn newest(
+    call: &Call,
+    ctx: &AdminContext,
+    columns: &[(Column, &str)],
+    only_logins: bool,
+) -> Result<Option<Vec<Event>>, Failure> {
+    if !ctx.may("audit/view") {
+        return Ok(None);
+    }
+    let exactly = |(column, text): &(Column, &str)| Condition {
+        column: *column,
+        any_of: patterns(*column, text, Pattern::exactly),
+    };
+    let logins = Condition {
+        column: Column::Action,
+        any_of: LOGINS.iter().map(|action| Pattern::exactly(action)).collect(),
+    };
+    let query = Query {
+        conditions: columns.iter().map(exactly).chain(only_logins.then_some(logins)).collect(),
+        descending: true,
+        take: ROWS,
+        ..Query::default()
+    };
+    let trail = call.shared.node.trail().await?;
+    let found = trail.search(query).await.map_err(unreadable)?;
+    let rows = trail.rows(found.numbers).await.map_err(unreadable)?;
+    Ok(Some(rows.into_iter().map(|row| event(call, row)).collect()))
+}
+
+/// A row in the words of the pages.
+pub(crate) fn event(call: &Call, row: TrailRow) -> Event {
+    let TrailRow { row, .. } = row;
+    Event {
+        when: local_time::format_timestamp(call, row.at),
+        client: row.client.to_string(),
+        serial: row.serial.to_string(),
+        node: row.server.to_string(),
+        what: what(HistoryRow::Audit(row)),
+    }
+}
+
+/// Calls under `validate/` that are no logins.
+const NO_LOGINS: [&str; 6] = [
+    "validate/offlinerefill",
+    "validate/check_status",
+    "validate/initialize",
+    "validate/smspin",
+    "validate/ok",
+    "validate/fail",
+];
+
+fn what(row: HistoryRow) -> EventKind {
+    let is_login = !matches!(&row, HistoryRow::Audit(row) if NO_LOGINS.contains(&&*row.action));
+    let login = Login::of(std::slice::from_ref(&row)).filter(|_| is_login);
+    let HistoryRow::Audit(row) = row else { return EventKind::Refused(String::new()) };
+    if matches!(&*row.action_detail, SECOND_FACTOR_NEEDED | "challenge created")
+        && row.action.starts_with("userservice/")
+    {
+        return EventKind::Asked;
+    }
+    let Some(login) = login else {
+        return EventKind::Call {
+            path: row.action.into(),
+            by: login_of(&row.administrator).to_owned(),
+            success: row.success,
+        };
+    };
+    let detail = &*row.action_detail;
+    match login.result {
+        "accepted" => EventKind::LoggedIn,
+        "challenged" => EventKind::Asked,
+        _ if detail.ends_with("wrong otp value") => EventKind::WrongCode,
+        _ if detail.ends_with("wrong otp pin -1") || detail.ends_with("wrong user password -1") => {
+            EventKind::WrongPin
+        }
+        _ => EventKind::Refused(detail.to_owned()),
+    }
+}
+
+/// The login of an administrator as the trail names them: `login@realm (resolver)`.
+pub(crate) fn login_of(described: &str) -> &str {
+    described.rsplit_once('@').map_or(described, |(login, _)| login)
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::language::Language;
+
+    use tessera_api_ops::audit::labels;
+
+    /// The table has every call there is.
+    #[test]
+    fn every_call_has_its_words() {
+        let table = include_str!("../../../../tests/it/rights/table.txt");
+        let lines = table.lines().filter(|line| line.starts_with("GET ") || line.starts_with("POST "));
+        let paths: Vec<&str> = lines.filter_map(|line| line.split_whitespace().nth(1)).collect();
+        assert!(paths.len() > 100);
+        let silent =
+            ["/", "/healthz", "/readyz", "/healthcheck/status", "/openapi.json", "/.well-known/webauthn"];
+        let is_loud = |path: &&str| {
+            !silent.contains(path) && !path.starts_with("/static/") && !path.starts_with("/u2f/")
+        };
+        for path in paths.into_iter().filter(is_loud) {
+            for language in Language::ALL {
+                assert!(labels::text(language, path.trim_start_matches('/')).is_some(), "{path}");
+            }
+        }
+    }
+}

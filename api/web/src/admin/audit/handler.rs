@@ -1,0 +1,88 @@
+//! `/manage/audit`: the audit trail, searched as `/audit/search` does it and recorded in the same way.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_api_ops::audit::{filter, find, unreadable};
+use tessera_core::audit::AuditRowV1;
+use tessera_core::audit::search::Query;
+use tessera_core::time::UnixMillis;
+use tessera_node::audit::TrailRow;
+
+use super::events;
+use super::view::{AuditPage, Row};
+use crate::admin::context::AdminContext;
+use crate::components::event::EventKind;
+use crate::components::pager::Pager;
+use crate::components::pager::page_number;
+use crate::layout::Section;
+
+/// Rows on a page. Equal ones take one line together.
+const ROWS: u64 = 50;
+
+/// `GET /manage/audit`.
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let call = call.audited_as("audit/search");
+    let ctx = AdminContext::open(&call, Section::Audit).await?;
+    let search = filter::read(&call.params, false)?;
+    let page = page_number(&call.params);
+    let mut query = Query {
+        descending: true,
+        skip: (page - 1).saturating_mul(ROWS),
+        take: ROWS,
+        ..filter::narrowed(Query::default(), &search, &call.shared.node)
+    };
+    // Every look adds a row. So further pages are those of the list as it was.
+    let until = call.params.number::<u64>("until")?.filter(|_| page > 1);
+    query.written.end = query.written.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
+    let (trail, found, _turns) = find(&call, query).await?;
+    let rows = trail.rows(found.numbers).await.map_err(unreadable)?;
+    let newest = rows.first().map_or(0, |row| row.row.at.0.saturating_add(1));
+    let rows: Vec<Row> = rows.into_iter().map(|row| shown(&call, row)).collect();
+    let content = AuditPage {
+        search: &search,
+        rows: &rows,
+        pager: Pager { page, size: ROWS, total: found.total },
+        until: until.unwrap_or(newest),
+    };
+    let title = ctx.language.say("Audit trail", "Protokoll");
+    Ok(ctx.answer(&call, title, &content.show(ctx.language)))
+}
+
+fn shown(call: &Call, TrailRow { number, row, proven }: TrailRow) -> Row {
+    let event = events::event(call, TrailRow { number, row: row.clone(), proven });
+    let (who, about) = concerned(&row, &event.what);
+    Row {
+        number,
+        at: row.at.seconds(),
+        when: event.when,
+        what: event.what,
+        who,
+        about,
+        client: event.client,
+        is_proven: proven,
+        stored: row,
+    }
+}
+
+/// Who did it, and what it was done to.
+fn concerned(row: &AuditRowV1, what: &EventKind) -> (String, String) {
+    let user = match &*row.realm {
+        "" => row.user.to_string(),
+        realm if row.user.is_empty() => realm.to_owned(),
+        realm => format!("{}@{realm}", row.user),
+    };
+    let is_call = matches!(what, EventKind::Call { .. });
+    if !is_call || row.administrator.is_empty() {
+        return (if row.user.is_empty() { String::new() } else { user }, row.serial.to_string());
+    }
+    let by = events::login_of(&row.administrator).to_owned();
+    // Why it was refused matters more than what it was about, which is among the columns.
+    let about = match (row.success, &*row.serial) {
+        (true, "") if row.info.is_empty() => user,
+        (true, "") | (false, _) => row.info.to_string(),
+        (true, serial) if row.user.is_empty() => serial.to_owned(),
+        (true, serial) => format!("{serial}, {user}"),
+    };
+    (by, about)
+}

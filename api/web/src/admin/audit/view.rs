@@ -1,0 +1,374 @@
+//! The audit trail: what happened, the newest first.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_api_ops::audit::search::{Search, Show, Time};
+use tessera_core::audit::AuditRowV1;
+use tessera_core::audit::search::timestamp;
+
+use crate::components::event::EventKind;
+use crate::components::form::{choice, encoded};
+use crate::components::pager::Pager;
+use crate::components::status::StatusStyle;
+use crate::components::timestamp::Day;
+use crate::components::{Icon, Timestamp};
+
+/// Rows this many seconds apart are never told as one.
+const PAUSE_MAX: u64 = 600;
+
+/// A row of the trail.
+#[derive(Clone, Debug)]
+pub(crate) struct Row {
+    /// Its number.
+    pub(crate) number: u64,
+    /// Seconds since 1970.
+    pub(crate) at: u64,
+    /// The same in words.
+    pub(crate) when: Timestamp,
+    /// What happened.
+    pub(crate) what: EventKind,
+    /// Who did it: a user or an administrator. Empty for the cluster itself, and for unknown callers.
+    pub(crate) who: String,
+    /// What it was done to, or why not.
+    pub(crate) about: String,
+    /// The address it came from.
+    pub(crate) client: String,
+    /// Whether a signature vouches for it.
+    pub(crate) is_proven: bool,
+    pub(crate) stored: AuditRowV1,
+}
+
+impl Row {
+    /// Whether it can be told together with the row before it in time.
+    fn repeats(&self, earlier: &Self) -> bool {
+        let english = Language::English;
+        // An administrator who does the same to many tokens does one thing.
+        let same_about = self.about == earlier.about || self.is_successful_call();
+        same_about
+            && self.at.saturating_sub(earlier.at) <= PAUSE_MAX
+            && (&self.who, &self.client, self.is_proven) == (&earlier.who, &earlier.client, earlier.is_proven)
+            && self.what.words(english) == earlier.what.words(english)
+    }
+
+    const fn is_successful_call(&self) -> bool {
+        matches!(self.what, EventKind::Call { success: true, .. })
+    }
+
+    /// Hours, minutes and seconds. Zones differ by whole minutes.
+    fn clock(&self) -> Markup {
+        let Timestamp { exact, hour, minute, .. } = &self.when;
+        let seconds = exact.get(17..19).unwrap_or("00");
+        html! { time datetime=(exact) title=(exact) { (format!("{hour:02}:{minute:02}")) span.soft { ":" (seconds) } } }
+    }
+}
+
+/// What the page shows.
+#[derive(Clone, Debug)]
+pub(crate) struct AuditPage<'a> {
+    /// What is looked for.
+    pub(crate) search: &'a Search,
+    /// The rows, the newest first.
+    pub(crate) rows: &'a [Row],
+    /// The page.
+    pub(crate) pager: Pager,
+    /// Where the list began when its first page was shown: later rows must not move the pages.
+    pub(crate) until: u64,
+}
+
+impl AuditPage<'_> {
+    fn address(&self, show: Show) -> String {
+        format!("/manage/audit?{}", self.search.query(show))
+    }
+
+    /// The page.
+    pub(crate) fn show(&self, language: Language) -> Markup {
+        html! {
+            div.work {
+                div.head { h1 { (language.say("Audit trail", "Protokoll")) } }
+                (self.form(language))
+                div #found {
+                    input type="hidden" form="seek" name="show" value=(self.search.show.code());
+                    div.tools {
+                        (self.chips(language))
+                        (self.buttons(language))
+                    }
+                    @if self.rows.is_empty() { (self.nothing(language)) }
+                    @for day in self.rows.chunk_by(|row, next| row.when.day == next.when.day) { (of_day(language, day)) }
+                    footer.under.soft.small {
+                        (self.pager.links(language, &format!("{}until={}&page=", self.address(self.search.show), self.until)))
+                    }
+                }
+            }
+        }
+    }
+
+    fn form(&self, language: Language) -> Markup {
+        let Search { text, time, from, to, looked, .. } = self.search;
+        let times = Time::ALL.map(|time| (time.code(), time.name(language)));
+        let day = |name: &str, label: &str, value: &str| {
+            html! { label { (label) input.input type="date" name=(name) value=(value); } }
+        };
+        html! {
+            form.filters.seek #seek role="search" action="/manage/audit" data-live="found" {
+                div.search {
+                    (Icon::Search)
+                    input.input type="search" name="q" value=(text) aria-label=(language.say("Search", "Suchen"))
+                        placeholder=(language.say("A login, a serial, an address, an action", "Ein Login, eine Seriennummer, eine Adresse, eine Aktion"))
+                        autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[text.is_empty()];
+                    kbd aria-hidden="true" { "/" }
+                }
+                label.span {
+                    span.hidden { (language.say("Time", "Zeit")) }
+                    (choice("time", &times, time.code()))
+                }
+                div.days {
+                    (day("from", language.say("From", "Von"), from))
+                    (day("to", language.say("to", "bis"), to))
+                }
+                label.tick {
+                    input type="checkbox" name="looked" value="true" checked[*looked];
+                    span { (language.say("Also what was only looked at", "Auch, was nur angesehen wurde")) }
+                }
+                noscript { button.button { (language.say("Search", "Suchen")) } }
+            }
+        }
+    }
+
+    fn chips(&self, language: Language) -> Markup {
+        html! {
+            nav.chips aria-label=(language.say("Filter", "Filter")) {
+                @for show in Show::ALL {
+                    a.chip href=(self.address(show)) aria-current=[(show == self.search.show).then_some("true")] data-part="found" {
+                        (show.name(language))
+                    }
+                }
+            }
+        }
+    }
+
+    fn buttons(&self, language: Language) -> Markup {
+        // The call shows everything unless it is told not to.
+        let looked = if self.search.looked { "" } else { "looked=false&" };
+        let export = format!(
+            "/audit/search?{}{looked}outform=csv&headers=true&sortorder=desc",
+            self.search.query(self.search.show)
+        );
+        html! {
+            div.buttons {
+                button.button.follow type="button" data-follow aria-pressed="false" { (language.say("Follow", "Mitlesen")) }
+                @if !self.rows.is_empty() {
+                    a.button href=(export) download="audit.csv" { (language.say("Export CSV", "Als CSV exportieren")) }
+                }
+            }
+        }
+    }
+
+    fn nothing(&self, language: Language) -> Markup {
+        html! {
+            div.empty {
+                h2 { (language.say("Nothing fits", "Nichts passt")) }
+                p.soft {
+                    @if self.search.looked {
+                        (language.say("Looked for it in logins, serials, addresses, actions and notes.",
+                            "Gesucht in Logins, Seriennummern, Adressen, Aktionen und Anmerkungen."))
+                    } @else {
+                        (language.say("Lists that somebody only looked at are left out.",
+                            "Listen, die jemand nur angesehen hat, sind ausgelassen."))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The rows of a day, which are not empty.
+fn of_day(language: Language, rows: &[Row]) -> Markup {
+    let Some(when) = rows.first().map(|row| &row.when) else { return html! {} };
+    html! {
+        section.day {
+            h2 {
+                @match when.day {
+                    Day::Today => (language.say("Today", "Heute")),
+                    Day::Yesterday => (language.say("Yesterday", "Gestern")),
+                    Day::ThisYear { .. } | Day::Other { .. } => (when.short(language)),
+                }
+            }
+            ol.trail {
+                @for equal in rows.chunk_by(Row::repeats) {
+                    @match equal {
+                        [only] => (one(language, only)),
+                        several => (folded(language, several)),
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// What stands in the line of a row. `times` says how often it happened.
+fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
+    let words = row.what.words(language);
+    html! {
+        summary {
+            (row.clock())
+            span.who { (row.who) }
+            span.what {
+                (row.what.look().state(&words))
+                @if let Some(times) = times { " " span.soft { (times) } }
+                @if !row.is_proven { " " (StatusStyle::Stop.state(&language.say("not signed", "nicht signiert"))) }
+            }
+            span.about.soft { @if times.is_none() || !row.is_successful_call() { (row.about) } }
+            span.from.soft { (row.client) }
+        }
+    }
+}
+
+fn one(language: Language, row: &Row) -> Markup {
+    html! {
+        li {
+            details {
+                (line(language, row, None))
+                (columns(language, row))
+            }
+        }
+    }
+}
+
+/// Equal rows as one, which opens to them.
+fn folded(language: Language, rows: &[Row]) -> Markup {
+    let (Some(newest), Some(oldest)) = (rows.first(), rows.last()) else { return html! {} };
+    let (count, span) = (rows.len(), span(language, newest.at.saturating_sub(oldest.at)));
+    let times = say!(language, "{count} times in {span}", "{count}-mal in {span}");
+    html! {
+        li {
+            details {
+                (line(language, newest, Some(&times)))
+                ol.trail { @for row in rows { (one(language, row)) } }
+            }
+        }
+    }
+}
+
+/// How long something took.
+fn span(language: Language, seconds: u64) -> String {
+    match seconds {
+        0 | 1 => language.say("one second", "einer Sekunde").to_owned(),
+        2..120 => say!(language, "{seconds} seconds", "{seconds} Sekunden"),
+        120..7200 => say!(language, "{0} minutes", "{0} Minuten", seconds / 60),
+        _ => say!(language, "{0} hours", "{0} Stunden", seconds / 3600),
+    }
+}
+
+/// All columns, and the state of the signature.
+fn columns(language: Language, row: &Row) -> Markup {
+    let (stored, date) = (&row.stored, timestamp(row.stored.at));
+    // The label, the name in exports, and the value.
+    let all: [(&str, &str, &str); 12] = [
+        (language.say("Time", "Zeit"), "date", &date),
+        (language.say("Call", "Aufruf"), "action", &stored.action),
+        (language.say("Details", "Einzelheiten"), "action_detail", &stored.action_detail),
+        (language.say("Notes", "Anmerkungen"), "info", &stored.info),
+        (language.say("Token", "Token"), "serial", &stored.serial),
+        (language.say("Type", "Typ"), "token_type", &stored.token_type),
+        (language.say("User", "Benutzer"), "user", &stored.user),
+        ("Realm", "realm", &stored.realm),
+        ("Administrator", "administrator", &stored.administrator),
+        (language.say("From", "Von"), "client", &stored.client),
+        (language.say("Node", "Knoten"), "linotp_server", &stored.server),
+        (language.say("Request", "Anfrage"), "X-Request-Id", &stored.request_id),
+    ];
+    let link = |code: &str, text: &str| match code {
+        "serial" if !text.contains(' ') => Some(format!("/manage/tokens/{}", encoded(text))),
+        "user" | "client" => Some(format!("/manage/audit?q={}", encoded(text))),
+        _ => None,
+    };
+    html! {
+        dl.facts {
+            @for (name, code, text) in all.into_iter().filter(|(.., text)| !text.is_empty()) {
+                dt { (name) " " code { (code) } }
+                dd { @if let Some(address) = link(code, text) { a href=(address) { (text) } } @else { (text) } }
+            }
+            dt { (language.say("Signature", "Signatur")) " " code { "sig_check" } }
+            dd {
+                @if row.is_proven {
+                    (StatusStyle::Well.state(&language.say("Unchanged since it was written", "Unverändert, seit sie geschrieben wurde")))
+                } @else {
+                    (StatusStyle::Stop.state(&language.say("Changed, or no signature vouches for it", "Verändert, oder keine Signatur bürgt dafür")))
+                    " " code { "tessera audit verify" }
+                }
+            }
+            dt { (language.say("Number", "Nummer")) " " code { "number" } }
+            dd { (row.number) }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn row(at: u64, what: EventKind, serial: &str) -> Row {
+        let exact = format!("2026-12-17T16:20:{:02}.000+00:00", at % 60);
+        Row {
+            number: at,
+            at,
+            when: Timestamp { exact, day: Day::Today, hour: 17, minute: 20 },
+            what,
+            who: "alice@office".to_owned(),
+            about: serial.to_owned(),
+            client: "10.0.0.1".to_owned(),
+            is_proven: true,
+            stored: AuditRowV1 { serial: serial.into(), ..AuditRowV1::default() },
+        }
+    }
+
+    fn page(rows: &[Row], language: Language) -> String {
+        let search = Search { text: "a b".to_owned(), show: Show::Logins, ..Search::default() };
+        let pager = Pager { page: 1, size: 50, total: 3 };
+        AuditPage { search: &search, rows, pager, until: 7 }.show(language).0
+    }
+
+    #[test]
+    fn equal_rows_are_told_as_one() {
+        let wrong = |at| row(at, EventKind::WrongCode, "T1");
+        let rows = [wrong(41), wrong(20), wrong(1), row(0, EventKind::LoggedIn, "T1")];
+        let english = page(&rows, Language::English);
+        assert!(english.contains("3 times in 40 seconds"), "{english}");
+        assert_eq!(english.matches("Logged in").count(), 1);
+        assert!(page(&rows, Language::German).contains("3-mal in 40 Sekunden"));
+        for others in [
+            [wrong(5000), wrong(1)],
+            [wrong(2), row(1, EventKind::WrongCode, "T2")],
+            [wrong(2), Row { who: "bob".to_owned(), ..wrong(1) }],
+            [wrong(2), Row { is_proven: false, ..wrong(1) }],
+        ] {
+            assert!(!page(&others, Language::English).contains("times in"), "{others:?}");
+        }
+    }
+
+    #[test]
+    fn the_same_done_to_many_tokens_is_one_deed() {
+        let disabled = |at, serial: &str, success| {
+            let what = EventKind::Call { path: "admin/disable".to_owned(), by: "admin".to_owned(), success };
+            row(at, what, serial)
+        };
+        let (one, other) = ("T1", "T2");
+        let both = page(&[disabled(2, one, true), disabled(2, other, true)], Language::English);
+        assert!(both.contains("2 times in one second"), "{both}");
+        let refused = page(&[disabled(2, one, false), disabled(2, other, false)], Language::English);
+        assert!(refused.contains("Refused: Token disabled") && !refused.contains("times in"));
+    }
+
+    #[test]
+    fn links_keep_the_search() {
+        let text = page(&[row(1, EventKind::LoggedIn, "T1")], Language::English);
+        for address in [
+            "/manage/audit?q=a%20b&amp;show=refused&amp;",
+            "/audit/search?q=a%20b&amp;show=logins&amp;looked=false&amp;outform=csv",
+        ] {
+            assert!(text.contains(address), "{address}: {text}");
+        }
+        assert!(text.contains("17:20<span class=\"soft\">:01</span>"), "{text}");
+    }
+}

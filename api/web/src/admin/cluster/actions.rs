@@ -1,0 +1,83 @@
+//! What the buttons of the page do with nodes.
+
+use std::time::Duration;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_api_http::say;
+use tessera_api_ops::cluster::{self, leave_cluster, node_param, remove_node};
+use tessera_core::decide::cluster::membership::Ordered;
+use tessera_core::decision::Refusal;
+use tessera_node::RunError;
+
+use super::handler::shown;
+use super::view::PAGE;
+use crate::admin::flash::Flash;
+
+/// How long a comparison may take.
+const COMPARISON: Duration = Duration::from_secs(8);
+
+/// `POST /manage/cluster/remove`: removes a node, or calls off one that has not come yet.
+pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
+    let call = call.audited_as("cluster/remove");
+    let node = node_param(&call)?;
+    let removed = match node == call.shared.node.config().node.id {
+        // It sends its clients elsewhere first.
+        true => leave_cluster(&call).await,
+        false => remove_node(&call, node).await.map(drop),
+    };
+    told(&call, removed, "leave", node).await
+}
+
+/// `POST /manage/cluster/transfer`: lets a node lead.
+pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
+    let call = call.audited_as("cluster/transfer");
+    let node = node_param(&call)?;
+    let handed_over = cluster::transfer_leadership(&call, node).await.map(drop);
+    told(&call, handed_over, "lead", node).await
+}
+
+/// `POST /manage/cluster/snapshot`: lets a node make a snapshot.
+pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
+    let node = node_param(&call)?;
+    call.run_as("cluster/snapshot", Ordered { what: "snapshot ordered".to_owned() }).await?;
+    let begun = call.shared.node.store().snapshot_of(node).await;
+    let begun = begun.map_err(|error| Refusal::Other(error.to_string()).into());
+    told(&call, begun, "snapshot", node).await
+}
+
+/// `POST /manage/cluster/compare`: compares the data of all nodes.
+pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
+    let compared = call.shared.node.store().compare_states(COMPARISON).await.map_err(RunError::from)?;
+    let (mut answered, mut silent) = (Vec::new(), 0);
+    for state in compared {
+        match state.checkpoint {
+            Some(_) => answered.push(state.equal),
+            None => silent += 1,
+        }
+    }
+    // The page itself says which nodes differ.
+    if answered.contains(&false) {
+        return Ok(see_other(PAGE));
+    }
+    let about = match silent {
+        0 => call.page_request.language.say("All nodes", "Alle Knoten"),
+        _ => call.page_request.language.say("The nodes that answered", "Die Knoten, die geantwortet haben,"),
+    };
+    Ok(Flash { what: "compare", about, count: 1 }.back_to(PAGE))
+}
+
+/// Goes back to the page, which tells what was done to the node, or shows it with the reason why not.
+async fn told(call: &Call, done: Result<(), Failure>, what: &str, node: u64) -> Result<Reply, Failure> {
+    match done {
+        Ok(()) => {
+            let about = say!(call.page_request.language, "Node {node}", "Knoten {node}");
+            Ok(Flash { what, about: &about, count: 1 }.back_to(PAGE))
+        }
+        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+            shown(call, Some(&message(&refusal))).await
+        }
+        Err(other) => Err(other),
+    }
+}

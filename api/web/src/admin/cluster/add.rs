@@ -1,0 +1,4 @@
+//! `/manage/cluster/add`: adding a node.
+
+pub(crate) mod handler;
+mod view;

@@ -1,0 +1,155 @@
+//! A new node: its token, the commands for it, and its progress.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::cluster::membership::Invite;
+use tessera_core::record::NodeEntry;
+
+use super::view::{Arrival, NewNode, Progress, Question};
+use crate::admin::cluster::nodes::handler::{ClusterView, Rights};
+use crate::admin::cluster::nodes::view::JoiningNode;
+use crate::admin::context::AdminContext;
+use crate::layout::Section;
+
+/// Longest name of a machine (RFC 1035, 2.3.4).
+const HOST_MAX: usize = 253;
+
+/// `GET /manage/cluster/add`: asks for the new machine, or shows the progress of `node`.
+pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Cluster).await?;
+    if let Some(node) = call.params.number("node")? {
+        let cluster_view = ClusterView::of(&call.shared.node).await;
+        let progress = Progress { node, stage: arrival(&call, &ctx, &cluster_view, node) };
+        let title = ctx.language.say("A new node", "Ein neuer Knoten");
+        return Ok(ctx.page(title, &progress.show(ctx.language, &ctx.csrf), None));
+    }
+    asked(&call, &ctx, None)
+}
+
+/// `POST /manage/cluster/token`: makes the token, and shows the commands with it, once.
+pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Cluster).await?;
+    let host = call.params.text("host").unwrap_or_default().trim().to_owned();
+    if !is_host(&host) {
+        let problem = ctx.language.say(
+            "This is neither the name nor the address of a machine.",
+            "Das ist weder der Name noch die Adresse einer Maschine.",
+        );
+        return asked(&call, &ctx, Some(problem));
+    }
+    let invited = match call
+        .run_as("cluster/token", Invite { replaces: call.params.number("replaces")?, lifetime_seconds: None })
+        .await
+    {
+        Ok(invited) => invited,
+        Err(Failure::Refused { refusal, .. }) => return asked(&call, &ctx, Some(&message(&refusal))),
+        Err(other) => return Err(other),
+    };
+    let config = call.shared.node.config();
+    let members = call.shared.node.store().status().members;
+    // They stand in a command, so what nodes say about themselves has to be an address as well.
+    let peers = members.into_values().map(|member| member.raft_addr).filter(|peer| is_host(peer));
+    let advertised = config.cluster.advertise.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+    let new = NewNode {
+        node: invited.node,
+        token: invited.token.expose(),
+        until: ctx.when(&call, invited.expires_at),
+        host: &host,
+        cluster: &config.cluster.id,
+        peers: &peers.collect::<Vec<_>>(),
+        ports: [advertised.unwrap_or(config.cluster.listen.port()), config.http.listen.port()],
+        is_https: config.http.tls.is_some(),
+        has_secure_cookies: config.session.cookie_secure,
+    };
+    let title = ctx.language.say("Add a node", "Knoten hinzufügen");
+    Ok(ctx.page(title, &new.show(ctx.language, &ctx.csrf), None))
+}
+
+fn asked(call: &Call, ctx: &AdminContext, problem: Option<&str>) -> Result<Reply, Failure> {
+    let question = Question {
+        host: call.params.text("host").unwrap_or_default(),
+        replaces: call.params.number("replaces")?,
+        problem,
+        csrf: &ctx.csrf,
+    };
+    Ok(ctx.page(&question.title(ctx.language), &question.show(ctx.language), None))
+}
+
+fn arrival(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u64) -> Arrival {
+    let rights = Rights { members: true, maintenance: false };
+    let coming: Option<JoiningNode> =
+        cluster_view.coming(call, ctx, rights).into_iter().find(|coming| coming.node == node);
+    match (coming, cluster_view.record.nodes.get(&node)) {
+        (Some(coming), _) => Arrival::Comes(coming),
+        (None, Some(NodeEntry::Member(_))) => {
+            Arrival::Votes(cluster_view.members.tolerates.unwrap_or_default())
+        }
+        (None, _) => Arrival::Gone,
+    }
+}
+
+/// Whether a text is the name or address of a machine, perhaps with a port. Nothing in it means anything to a shell.
+fn is_host(text: &str) -> bool {
+    let is_part =
+        |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '-' | ':' | '[' | ']');
+    (1..=HOST_MAX).contains(&text.len()) && !text.starts_with('-') && text.chars().all(is_part)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use tessera_node::NodeConfig;
+
+    use super::*;
+    use crate::components::Timestamp;
+    use crate::components::timestamp::Day;
+
+    #[test]
+    fn only_machines_get_into_commands() {
+        for (text, expected) in [
+            ("otp4.example.com", true),
+            ("10.1.2.3", true),
+            ("2001:db8::4", true),
+            ("[2001:db8::4]:7580", true),
+            ("", false),
+            ("-oProxyCommand=x", false),
+            ("otp4; rm -r", false),
+            ("$(id)", false),
+            ("otp4\n", false),
+            ("o`id`", false),
+        ] {
+            assert_eq!(is_host(text), expected, "{text}");
+        }
+    }
+
+    /// What the page shows is read by the server as it is meant.
+    #[test]
+    fn the_configuration_of_a_new_node_is_complete() {
+        let peers = ["otp1.example.com:7580".to_owned(), "otp2.example.com:7580".to_owned()];
+        let until = Timestamp { exact: String::new(), day: Day::Today, hour: 1, minute: 2 };
+        let new = NewNode {
+            node: 4,
+            token: "4-abc",
+            until,
+            host: "otp4.example.com",
+            cluster: "7c9e6679-7425-40de-944b-e07fc1f90ae7",
+            peers: &peers,
+            ports: [7580, 8080],
+            is_https: true,
+            has_secure_cookies: true,
+        };
+        let read = |new: &NewNode<'_>| NodeConfig::parse(&new.configuration(), Path::new("/"), []).unwrap();
+        let config = read(&new);
+        assert_eq!((config.node.id, config.cluster.join.as_slice()), (4, peers.as_slice()));
+        assert_eq!(config.cluster.advertise, "otp4.example.com:7580");
+        assert_eq!(config.http.url, "https://otp4.example.com:8080");
+        let plain = read(&NewNode { host: "2001:db8::4", is_https: false, has_secure_cookies: false, ..new });
+        assert_eq!(
+            (plain.cluster.advertise.as_str(), plain.session.cookie_secure),
+            ("[2001:db8::4]:7580", false)
+        );
+        assert!(plain.http.tls.is_none());
+    }
+}

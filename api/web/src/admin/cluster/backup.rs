@@ -1,0 +1,78 @@
+//! A backup as a download. Browsers cannot encrypt it as `tessera backup create` does, so the node does.
+
+use http::header::{CONTENT_DISPOSITION, HeaderValue};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::calendar::DateTime;
+use tessera_core::secret::{SecretText, equal};
+use tessera_core::time::UnixMillis;
+use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
+use tessera_node::backup::{self, BackupSecret, NoBackup};
+
+use super::confirm::{Backup, BackupProblem};
+use crate::admin::context::AdminContext;
+use crate::layout::Section;
+
+/// Browsers save what they do not know.
+const FILE: HeaderValue = HeaderValue::from_static("application/octet-stream");
+
+/// The question for a passphrase.
+pub(crate) fn question(ctx: &AdminContext, problem: Option<BackupProblem>) -> Reply {
+    let question = Backup { characters_min: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
+    ctx.page(ctx.language.say("Back up now", "Jetzt sichern"), &question.show(ctx.language), None)
+}
+
+/// `POST /manage/cluster/backup`.
+pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
+    let mut call = call.audited_as("cluster/backup");
+    let mut typed = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
+    let (passphrase, again) = (typed("passphrase"), typed("again"));
+    let problem = if passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN {
+        Some(BackupProblem::TooShort)
+    } else if !equal(passphrase.expose().as_bytes(), again.expose().as_bytes()) {
+        Some(BackupProblem::Differ)
+    } else {
+        None
+    };
+    let stream = match problem {
+        Some(problem) => Err(problem),
+        None => match call.shared.node.backup(call.caller.clone()).await {
+            Ok(stream) => Ok(stream),
+            Err(NoBackup::Refused(_)) => Err(BackupProblem::Busy),
+            Err(NoBackup::Run(error)) => return Err(error.into()),
+        },
+    };
+    let stream = match stream {
+        Ok(stream) => stream,
+        Err(problem) => {
+            return Ok(question(&AdminContext::open(&call, Section::Cluster).await?, Some(problem)));
+        }
+    };
+    let secret = BackupSecret::Passphrase(passphrase);
+    let reply = Reply::written(FILE, true, move |out| backup::seal(stream, &secret, out));
+    let name = HeaderValue::from_str(&disposition(call.shared.node.store().now()));
+    Ok(match name {
+        Ok(name) => reply.header(CONTENT_DISPOSITION, name),
+        Err(_) => reply,
+    })
+}
+
+/// Gives the file the name that the command would give it.
+fn disposition(at: UnixMillis) -> String {
+    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
+    format!(
+        "attachment; filename=\"tessera-{year:04}{month:02}{day:02}T{hour:02}{minute:02}{second:02}Z.backup\""
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_is_named_as_by_the_command() {
+        let name = disposition(UnixMillis::from_seconds(1_795_316_394));
+        assert_eq!(name, "attachment; filename=\"tessera-20261122T025954Z.backup\"");
+    }
+}

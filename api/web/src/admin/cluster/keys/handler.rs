@@ -1,0 +1,133 @@
+//! The cluster key, and another one in its place.
+
+use std::collections::BTreeSet;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::reply::Reply;
+use tessera_api_http::say;
+use tessera_api_ops::cluster::rotate_key;
+use tessera_core::secret::KeyId;
+use tessera_node::KeyStatus;
+
+use super::view::{Keys, Next, Row};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::layout::Section;
+
+/// `GET /manage/cluster/keys`.
+pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
+    shown(&call, None).await
+}
+
+/// `POST /manage/cluster/keys/rotate`: makes a key that all nodes hold the one in use.
+pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
+    let call = call.audited_as("cluster/keys/rotate");
+    match rotate_key(&call).await {
+        Ok((_, KeyId(key))) => {
+            let about = say!(call.page_request.language, "Key {key}", "Schlüssel {key}");
+            Ok(Flash { what: "switch", about: &about, count: 1 }.back_to("/manage/cluster/keys"))
+        }
+        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+            shown(&call, Some(&message(&refusal))).await
+        }
+        Err(other) => Err(other),
+    }
+}
+
+async fn shown(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(call, Section::Cluster).await?;
+    let status = call.shared.node.key_status().await;
+    let current = status.current.unwrap_or(KeyId(0));
+    let rows = rows(&status);
+    let content = Keys { current: current.0, next: next(&status), rows: &rows, problem, csrf: &ctx.csrf };
+    let title = ctx.language.say("Cluster key", "Cluster-Schlüssel");
+    Ok(ctx.answer(call, title, &content.show(ctx.language)))
+}
+
+/// The keys that a node holds or something needs.
+fn rows(status: &KeyStatus) -> Vec<Row> {
+    let held =
+        || status.nodes.iter().flat_map(|(node, keys)| keys.iter().flatten().map(move |key| (*node, key)));
+    let found = &status.found;
+    let mut keys: BTreeSet<KeyId> = held().map(|(_, (key, _))| *key).collect();
+    keys.extend(found.sealed.keys().chain(found.pins.keys()).chain(&status.current));
+    let row = |key: KeyId| Row {
+        key: key.0,
+        check: held()
+            .find(|(_, (held, _))| *held == key)
+            .map(|(_, (_, check))| check.clone())
+            .unwrap_or_default(),
+        secrets: found.sealed.get(&key).copied().unwrap_or_default(),
+        pins: found.pins.get(&key).copied().unwrap_or_default(),
+        holders: held().filter(|(_, (held, _))| *held == key).map(|(node, _)| node).collect(),
+    };
+    keys.into_iter().map(row).collect()
+}
+
+/// What is to be done next to change the key, or to finish a change.
+fn next(status: &KeyStatus) -> Next {
+    let stale = status.stale();
+    if stale > 0 {
+        return Next::Wait(stale);
+    }
+    let held = || status.nodes.values().flatten().flatten();
+    let current = status.current.unwrap_or(KeyId(0));
+    if let Some((newest, check)) = held().filter(|(key, _)| *key > current).max() {
+        let lacks =
+            |keys: &Vec<(KeyId, String)>| !keys.iter().any(|held| (held.0, &held.1) == (*newest, check));
+        let nodes = status.nodes.iter();
+        let without: Vec<u64> = nodes
+            .clone()
+            .filter(|(_, keys)| keys.as_ref().is_some_and(lacks))
+            .map(|(node, _)| *node)
+            .collect();
+        let silent: Vec<u64> = nodes.filter(|(_, keys)| keys.is_none()).map(|(node, _)| *node).collect();
+        return match without.is_empty() && silent.is_empty() {
+            true => Next::Switch(newest.0),
+            false => Next::Copy { key: newest.0, without, silent },
+        };
+    }
+    let needed: BTreeSet<KeyId> = status.found.needed().collect();
+    match held().map(|(key, _)| *key).filter(|key| *key < current && !needed.contains(key)).min() {
+        Some(former) => Next::Remove(former.0),
+        None => Next::Add,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use tessera_core::decide::cluster::rotation::KeyUse;
+
+    use super::*;
+
+    /// The next step if this key is in use, and the nodes hold these keys, or do not answer.
+    fn step(current: u32, sealed: &[(u32, u64)], nodes: &[Option<&[(u32, &str)]>]) -> Next {
+        let keys = |keys: &[(u32, &str)]| {
+            keys.iter().map(|(key, check)| (KeyId(*key), (*check).to_owned())).collect()
+        };
+        let nodes = (1..).zip(nodes.iter().map(|node| node.map(keys)));
+        let sealed: BTreeMap<KeyId, u64> = sealed.iter().map(|(key, count)| (KeyId(*key), *count)).collect();
+        let found = KeyUse { sealed, ..KeyUse::default() };
+        next(&KeyStatus { current: Some(KeyId(current)), found, nodes: nodes.collect() })
+    }
+
+    #[test]
+    fn each_step_follows_from_what_the_nodes_hold() {
+        let (old, both): (&[_], &[_]) = (&[(1, "a")], &[(1, "a"), (2, "b")]);
+        let copy = |without: &[u64], silent: &[u64]| Next::Copy {
+            key: 2,
+            without: without.to_vec(),
+            silent: silent.to_vec(),
+        };
+        assert_eq!(step(1, &[(1, 5)], &[Some(old), Some(old)]), Next::Add);
+        assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(old), None]), copy(&[2], &[3]));
+        assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(&[(1, "a"), (2, "c")])]), copy(&[1], &[]));
+        assert_eq!(step(1, &[(1, 5)], &[Some(both), Some(both)]), Next::Switch(2));
+        assert_eq!(step(2, &[(1, 3), (2, 2)], &[Some(both), Some(both)]), Next::Wait(3));
+        assert_eq!(step(2, &[(2, 5)], &[Some(both), Some(both)]), Next::Remove(1));
+        assert_eq!(step(2, &[(2, 5)], &[Some(&[(2, "b")])]), Next::Add);
+    }
+}

@@ -1,0 +1,4 @@
+//! The table of nodes.
+
+pub(crate) mod handler;
+pub(crate) mod view;

@@ -1,0 +1,175 @@
+//! The members as this node sees them, in the words of the pages.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use tessera_api_http::call::Call;
+use tessera_core::decide::cluster::membership::nodes;
+use tessera_core::record::{NodeEntry, NodesV1};
+use tessera_node::store::{LocalStatus, NodeStatus, Role};
+use tessera_node::{Condition, Members, Node, Trouble};
+
+use super::view::{self, JoiningNode, Menu, NodeRole, Removal, Stage, State};
+use crate::admin::cluster::view::{PAGE, Votes};
+use crate::admin::cluster::warning::Warning;
+use crate::admin::context::AdminContext;
+
+/// A node that lacks fewer changes is in step: while people log in, there is always one on its way.
+const IN_STEP: u64 = 100;
+
+/// The members, and what is recorded about them.
+pub(crate) struct ClusterView {
+    pub(crate) members: Members,
+    pub(crate) local: LocalStatus,
+    pub(crate) record: Arc<NodesV1>,
+}
+
+/// What the administrator may do with nodes now.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Rights {
+    pub(crate) members: bool,
+    pub(crate) maintenance: bool,
+}
+
+impl ClusterView {
+    /// Asks all members, which takes a second if one does not answer.
+    pub(crate) async fn of(node: &Node) -> Self {
+        let members = node.members().await;
+        Self { members, local: node.store().status(), record: nodes(&*node.store().view()) }
+    }
+
+    /// The members with a vote that do not answer.
+    fn silent(&self) -> Vec<u64> {
+        let silent = self.members.nodes.iter().filter(|(node, _)| node.voter && !node.is_live());
+        silent.map(|(node, _)| node.id).collect()
+    }
+
+    pub(crate) fn votes(&self) -> Votes {
+        let all = self.members.nodes.iter().filter(|(node, _)| node.voter).count();
+        Votes { all, silent: self.silent(), tolerates: self.members.tolerates }
+    }
+
+    pub(crate) fn warnings(&self, rights: Rights) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        if self.members.tolerates.is_some() {
+            if self.local.leader.is_none() || !self.local.quorum {
+                warnings.push(Warning::NoLeader);
+            }
+            // Without a majority the first sentence of the page names them.
+            let silent = self.members.nodes.iter().filter(|(node, _)| !node.is_live());
+            warnings.extend(
+                silent.map(|(node, _)| Warning::Silent { node: node.id, may_replace: rights.members }),
+            );
+        }
+        let differ = self.members.nodes.iter().flat_map(|(node, _)| {
+            node.diverged_from.iter().map(|other| [node.id.min(*other), node.id.max(*other)])
+        });
+        warnings.extend(differ.collect::<BTreeSet<_>>().into_iter().map(Warning::Differ));
+        for (status, condition) in &self.members.nodes {
+            let node = status.id;
+            warnings.extend(tessera_node::troubles(status).into_iter().map(|trouble| match trouble {
+                Trouble::Disk(free) => Warning::Disk { node, free },
+                Trouble::Clock(behind_ms) => Warning::Clock {
+                    node,
+                    seconds: behind_ms.unsigned_abs() / 1000,
+                    is_behind: behind_ms > 0,
+                },
+            }));
+            if matches!(condition, Condition::Leaving(Some(_))) {
+                let silent = self.silent().into_iter().filter(|id| *id != node).collect();
+                warnings.push(Warning::Stuck { node, silent });
+            }
+        }
+        warnings
+    }
+
+    pub(crate) fn nodes(&self, rights: Rights) -> Vec<view::Node> {
+        let all = self.members.nodes.iter();
+        all.map(|(node, condition)| view::Node {
+            id: node.id,
+            address: node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest).to_owned(),
+            is_own: node.id == self.local.node_id,
+            part: part(node, condition),
+            state: state(node),
+            behind: node.lag,
+            version: node.version.clone(),
+            menu: self.menu(node, condition, rights),
+        })
+        .collect()
+    }
+
+    fn menu(&self, node: &NodeStatus, condition: &Condition, rights: Rights) -> Menu {
+        let stays = !matches!(condition, Condition::Leaving(_));
+        let leads = node.role == Some(Role::Leader);
+        Menu {
+            lead: rights.members && stays && node.voter && node.is_live() && !leads,
+            snapshot: rights.maintenance && node.reachable,
+            removal: (rights.members && stays).then(|| self.removal(node.id)),
+        }
+    }
+
+    fn removal(&self, node: u64) -> Removal {
+        if self.members.may_remove(node).is_ok() {
+            return Removal::Possible;
+        }
+        let has_others = self.members.nodes.iter().any(|(other, _)| other.voter && other.id != node);
+        match has_others {
+            true => Removal::TooFew(self.silent().into_iter().filter(|id| *id != node).collect()),
+            false => Removal::IsLast,
+        }
+    }
+
+    /// Nodes that are on their way into the cluster.
+    pub(crate) fn coming(&self, call: &Call, ctx: &AdminContext, rights: Rights) -> Vec<JoiningNode> {
+        let stage = |(node, entry): (&u64, &NodeEntry)| {
+            let stage = self.stage(call, ctx, *node, entry)?;
+            Some(JoiningNode { node: *node, stage, may_change: rights.members })
+        };
+        self.record.nodes.iter().filter_map(stage).collect()
+    }
+
+    fn stage(&self, call: &Call, ctx: &AdminContext, node: u64, entry: &NodeEntry) -> Option<Stage> {
+        match entry {
+            NodeEntry::Expected => Some(Stage::Expected),
+            NodeEntry::Invited(invitation) => {
+                let until = invitation.expires_at;
+                (until > ctx.now).then(|| Stage::Invited(ctx.when(call, until)))
+            }
+            NodeEntry::Member(_) => {
+                let known =
+                    self.members.nodes.iter().map(|(status, _)| status).find(|known| known.id == node);
+                let has = known.map_or((0, 1), |known| (known.applied_index, known.lag));
+                let percent = has.0.saturating_mul(100) / has.0.saturating_add(has.1).max(1);
+                known.is_none_or(|known| !known.voter).then_some(Stage::Receives(percent))
+            }
+            NodeEntry::Retired(_) => None,
+        }
+    }
+
+    /// This page on another node, for whoever removes the one that it comes from.
+    pub(crate) fn page_elsewhere(&self, node: u64) -> Option<String> {
+        let others = self.members.nodes.iter().map(|(status, _)| status);
+        let mut others = others.filter(|other| other.id != node && other.reachable);
+        (node == self.local.node_id).then(|| others.next().map(|other| format!("{}{PAGE}", other.api_url)))?
+    }
+}
+
+const fn part(node: &NodeStatus, condition: &Condition) -> NodeRole {
+    match condition {
+        Condition::Leaving(_) => NodeRole::Leaves,
+        Condition::Joining => NodeRole::Joins,
+        Condition::Settled => match node.role {
+            Some(Role::Leader) => NodeRole::Leads,
+            Some(Role::Follower | Role::Learner) | None => NodeRole::Votes,
+        },
+    }
+}
+
+const fn state(node: &NodeStatus) -> State {
+    match node.reachable {
+        false => State::Silent,
+        true if !node.diverged_from.is_empty() => State::Differs,
+        true if node.lag >= IN_STEP => State::CatchesUp,
+        true => State::InStep,
+    }
+}

@@ -1,0 +1,66 @@
+//! What keeps the data safe, by what this node knows.
+
+use std::time::{Duration, Instant};
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::decide::cluster::rotation::current_key;
+use tessera_core::decision::Refusal;
+
+use super::view::{AuditIntegrity, Safety, StateComparison};
+use crate::admin::cluster::nodes::handler::ClusterView;
+use crate::admin::context::AdminContext;
+
+/// Rows of the audit trail that are checked at a time, …
+const ROWS: usize = 20_000;
+/// … and for how long somebody waits for it.
+const PATIENCE: Duration = Duration::from_secs(4);
+
+pub(crate) async fn found(
+    call: &Call,
+    ctx: &AdminContext,
+    cluster_view: &ClusterView,
+) -> Result<Safety, Failure> {
+    let state = call.shared.node.store().view();
+    Ok(Safety {
+        same: same(call, cluster_view),
+        backup: call.shared.node.last_backup().await.map(|at| ctx.when(call, at)),
+        key: current_key(&*state).map(|(key, _)| key.0),
+        trail: match call.params.number("check")? {
+            Some(from) => checked(call, from).await?,
+            None => AuditIntegrity::Complete(call.shared.node.store().history().status().complete),
+        },
+    })
+}
+
+fn same(call: &Call, cluster_view: &ClusterView) -> StateComparison {
+    let members = || cluster_view.members.nodes.iter().map(|(node, _)| node);
+    if members().any(|node| !node.diverged_from.is_empty()) {
+        StateComparison::No
+    } else if members().count() < 2 {
+        StateComparison::Alone
+    } else if cluster_view.local.checkpoint.is_none() {
+        StateComparison::Unknown
+    } else {
+        StateComparison::Yes(call.shared.node.config().cluster.checkpoint_interval)
+    }
+}
+
+/// Looks at every row from this one on, for as long as somebody may wait.
+async fn checked(call: &Call, mut from: u64) -> Result<AuditIntegrity, Failure> {
+    let begun = Instant::now();
+    loop {
+        let check = call.shared.node.verify_audit(from.max(1), ROWS).await;
+        let check =
+            check.map_err(|error| Refusal::Other(format!("the audit trail cannot be read: {error}")))?;
+        let faults = [check.chain.fault.map(|fault| fault.row()), check.fault.map(|fault| fault.row())];
+        if let Some(first) = faults.into_iter().flatten().min() {
+            return Ok(AuditIntegrity::Broken(first));
+        }
+        let (row, is_newest) = (check.chain.verified.number, check.chain.is_complete());
+        if is_newest || begun.elapsed() > PATIENCE {
+            return Ok(AuditIntegrity::Checked { row, is_newest });
+        }
+        from = row.saturating_add(1);
+    }
+}

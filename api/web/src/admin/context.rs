@@ -1,0 +1,149 @@
+//! The context of every admin page: the administrator's rights, the navigation and the cluster's health.
+
+use maud::Markup;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::reply::{Reply, see_other, web_page};
+use tessera_api_ops::doctor::cache::DoctorCache;
+use tessera_core::decide::admins::permissions::AdminView;
+use tessera_core::decision::Refusal;
+use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::time::UnixMillis;
+use tessera_core::user::RealmName;
+
+use super::flash;
+use super::health::HealthCache;
+use crate::components::{Timestamp, Tone};
+use crate::layout::{AdminLayout, Health, Notice, Section};
+use crate::local_time;
+
+/// What surrounds a page for the administrator who looks at it.
+pub(crate) struct AdminContext {
+    pub(crate) language: Language,
+    pub(crate) csrf: String,
+    /// What the administrator may do.
+    pub(crate) rights: AdminView,
+    /// Cluster time.
+    pub(crate) now: UnixMillis,
+    place: Section,
+    administrator: String,
+    health: Option<Health>,
+    serious_findings: usize,
+}
+
+impl AdminContext {
+    /// Finds out what every page needs to know.
+    pub(crate) async fn open(call: &Call, place: Section) -> Result<Self, Failure> {
+        // By what this node knows, which is at least what the session was checked with. So pages with local access work without a
+        // majority.
+        let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unread)?;
+        let health = match rights.has_anywhere("cluster/read") {
+            true => Some(call.shared.extension::<HealthCache>().health(&call.shared.node).await),
+            false => None,
+        };
+        let serious_findings = match rights.has_anywhere("system/read") {
+            true => call.shared.extension::<DoctorCache>().serious(call).await,
+            false => 0,
+        };
+        Ok(Self {
+            language: call.page_request.language,
+            csrf: call.session.as_ref().map(|session| session.claims.csrf.clone()).unwrap_or_default(),
+            rights,
+            now: call.shared.node.store().now(),
+            place,
+            administrator: call
+                .caller
+                .administrator
+                .as_ref()
+                .map(|who| who.login.clone())
+                .unwrap_or_default(),
+            health,
+            serious_findings,
+        })
+    }
+
+    /// Whether the administrator may do this somewhere: a right such as `admin/enable`.
+    pub(crate) fn may(&self, right: &str) -> bool {
+        self.rights.has_anywhere(right)
+    }
+
+    /// Refuses those who may do this nowhere, for pages whose requests would tell them too late.
+    pub(crate) fn need(&self, right: &str) -> Result<(), Refusal> {
+        let refused = || Refusal::NotAllowed(format!("you do not have the right '{right}'"));
+        self.may(right).then_some(()).ok_or_else(refused)
+    }
+
+    /// The parts of the desk that the administrator may see.
+    fn places(&self) -> Vec<Section> {
+        let needed = |place: &Section| match place {
+            Section::Tokens => "admin/show",
+            Section::Users => "admin/userlist",
+            Section::Audit => "audit/view",
+            Section::Policies | Section::Stores | Section::Messages | Section::Settings => "system/read",
+            Section::Cluster => "cluster/read",
+        };
+        let all = Section::DAILY.into_iter().chain(Section::SET_UP);
+        all.filter(|place| self.may(needed(place))).collect()
+    }
+
+    /// The page.
+    pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
+        let frame = AdminLayout {
+            language: self.language,
+            place: self.place,
+            places: &self.places(),
+            administrator: &self.administrator,
+            csrf: &self.csrf,
+            health: self.health,
+            serious_findings: self.serious_findings,
+            notice,
+        };
+        web_page(frame.page(title, content))
+    }
+
+    /// The page, with what the last form did.
+    pub(crate) fn answer(&self, call: &Call, title: &str, content: &Markup) -> Reply {
+        let (did, about) = (call.params.text("did"), call.params.text("about"));
+        match did.and_then(|what| {
+            flash::message(
+                self.language,
+                &self.csrf,
+                what,
+                about.unwrap_or_default(),
+                call.params.text("count"),
+            )
+        }) {
+            Some((text, undo)) => {
+                self.page(title, content, Some(Notice { tone: Tone::Good, text: &text, undo }))
+            }
+            None => self.page(title, content, None),
+        }
+    }
+
+    /// The realms of users in which the administrator may do anything.
+    pub(crate) fn realms(&self) -> impl Iterator<Item = &RealmName> {
+        let all = self.rights.in_realm.iter();
+        all.filter(|(name, rights)| name.as_str() != ADMIN_REALM && !rights.is_empty()).map(|(name, _)| name)
+    }
+
+    /// Whether the administrator may make tokens of any type.
+    pub(crate) fn may_enroll(&self) -> bool {
+        let mut all = self.rights.in_realm.values().flatten().chain(&self.rights.any_realm);
+        all.any(|right| right.starts_with("admin/init"))
+    }
+
+    /// A moment as the page tells it.
+    pub(crate) fn when(&self, call: &Call, at: UnixMillis) -> Timestamp {
+        local_time::when(&call.shared.node.configuration().zone, self.now, at)
+    }
+}
+
+/// `GET /manage/`: leads to what the administrator works with.
+pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Tokens).await?;
+    match ctx.places().first() {
+        Some(place) => Ok(see_other(place.address())),
+        None => Err(Refusal::NotAllowed("no policy gives you a right yet".to_owned()).into()),
+    }
+}

@@ -1,0 +1,103 @@
+//! The weaknesses of the configuration and the cluster, each with its fix.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+
+use crate::admin::settings::view::Tab;
+use crate::components::status::StatusStyle;
+use crate::components::{Note, Tone};
+
+/// A weakness, in the language of the page.
+#[derive(Clone, Debug)]
+pub(crate) struct Finding {
+    /// The code of the check, as the documentation lists it.
+    pub(crate) code: &'static str,
+    /// False for a warning.
+    pub(crate) is_serious: bool,
+    /// What is wrong.
+    pub(crate) message: String,
+    /// What to do. Commands in it are between backticks.
+    pub(crate) fix: String,
+    /// A command line for the fix.
+    pub(crate) command: Option<String>,
+    /// The page of the object concerned.
+    pub(crate) address: Option<String>,
+}
+
+/// The input of the page.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Doctor<'a> {
+    /// The serious ones first.
+    pub(crate) findings: &'a [Finding],
+}
+
+impl Doctor<'_> {
+    /// The page.
+    pub(crate) fn show(self, language: Language) -> Markup {
+        html! {
+            div.work.person.settings {
+                div.head { h1 { (Tab::Doctor.name(language)) } }
+                (Tab::Doctor.links(language))
+                (self.summary(language))
+                @if !self.findings.is_empty() {
+                    ul.card.findings { @for finding in self.findings { (finding.show(language)) } }
+                }
+            }
+        }
+    }
+
+    fn summary(self, language: Language) -> Markup {
+        let serious = self.findings.iter().filter(|finding| finding.is_serious).count();
+        let (tone, title, text) = if serious > 0 {
+            let text = language.say(
+                "A serious finding means that the second factor can be bypassed, or that logins are about to fail.",
+                "Ein ernster Befund heißt: Der zweite Faktor lässt sich umgehen, oder Anmeldungen drohen auszufallen.",
+            );
+            (
+                Tone::Stop,
+                say!(language, "Fix the serious findings first.", "Beheben Sie zuerst die ernsten Befunde."),
+                text,
+            )
+        } else if self.findings.is_empty() {
+            let text = language.say(
+                "Policies, settings, administrators, RADIUS clients, tokens, certificates, backups and nodes were checked.",
+                "Geprüft wurden Richtlinien, Einstellungen, Administratoren, RADIUS-Clients, Token, Zertifikate, Sicherungen \
+                 und Knoten.",
+            );
+            (Tone::Good, say!(language, "No weaknesses found.", "Keine Schwachstellen gefunden."), text)
+        } else {
+            let text = language.say(
+                "A warning is a risk that you may accept, for example during a rollout.",
+                "Eine Warnung ist ein Risiko, das Sie hinnehmen können, etwa während eines Rollouts.",
+            );
+            (Tone::Warn, say!(language, "Nothing serious found.", "Nichts Ernstes gefunden."), text)
+        };
+        Note { tone, title: &title, text, buttons: None }.answer()
+    }
+}
+
+impl Finding {
+    fn show(&self, language: Language) -> Markup {
+        let severity = match self.is_serious {
+            true => StatusStyle::Stop.state(&language.say("Serious", "Ernst")),
+            false => StatusStyle::Warn.state(&language.say("Warning", "Warnung")),
+        };
+        html! {
+            li {
+                p.about {
+                    (severity)
+                    span.code.soft { (self.code) }
+                    @if let Some(address) = &self.address { a href=(address) { (language.say("Open", "Öffnen")) } }
+                }
+                h3 { (self.message) }
+                p {
+                    @for (position, piece) in self.fix.split('`').enumerate() {
+                        @if position.is_multiple_of(2) { (piece) } @else { code { (piece) } }
+                    }
+                }
+                @if let Some(command) = &self.command { pre { code { (command) } } }
+            }
+        }
+    }
+}

@@ -1,0 +1,321 @@
+//! `/manage/tokens/new`: sets up a token and waits for its first right code.
+
+use maud::Markup;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::page::own_page;
+use tessera_api_http::reply::{Reply, svg_uri};
+use tessera_api_ops::enroll;
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::tokens::enroll::Enrolled;
+use tessera_core::decide::tokens::find::SerialByOtp;
+use tessera_core::decide::tokens::first_code::FirstCode;
+use tessera_core::decide::tokens::invite::Invite;
+use tessera_core::decide::tokens::lifecycle::Assign;
+use tessera_core::decide::tokens::show::{Group, Show};
+use tessera_core::decide::users::userlist::UserList;
+use tessera_core::decision::Refusal;
+use tessera_core::facts::SearchTerm;
+use tessera_core::record::TokenType;
+use tessera_core::secret::SecretText;
+use tessera_core::serial::NextSerial;
+use tessera_core::token::init::{Init, Shown};
+
+use super::devices::{Pairing, Passkey, codes, link};
+use super::view::{Confirm, EnrollForm, EnrollMethod, Scan, shown_once};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::tokens::row::{full_name, person_address};
+use crate::components::token::grouped;
+use crate::components::token::token_address;
+use crate::layout::Section;
+
+/// Tokens in stock that are offered; any other can be typed.
+const STOCK: u64 = 50;
+/// Digits of a code, unless the token has others.
+const DIGITS: u32 = 6;
+
+/// `ANY /manage/tokens/new`.
+pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
+    let action = call.params.owned("action").unwrap_or_default();
+    let done = match action.as_str() {
+        "" => return form(&call, None).await,
+        "create" => create(&mut call).await,
+        "invite" => invite(&mut call).await,
+        "assign" => assign(&call).await,
+        "register" => register(&mut call).await,
+        "confirm" => return first_code(&mut call).await,
+        _ => Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+    };
+    match done {
+        Ok(reply) => Ok(reply),
+        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+            form(&call, Some(&message(&refusal))).await
+        }
+        Err(other) => Err(other),
+    }
+}
+
+/// Who gets the token: login and realm.
+fn owner(call: &Call) -> (String, String) {
+    let user = call.params.text("user").unwrap_or_default().trim();
+    match call.params.filled("realm") {
+        Some(realm) => (user.to_owned(), realm.to_owned()),
+        None => {
+            let (login, realm) = user.rsplit_once('@').unwrap_or((user, ""));
+            (login.to_owned(), realm.to_owned())
+        }
+    }
+}
+
+async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    if !ctx.may_enroll() && !ctx.may("admin/assign") {
+        return Err(
+            Refusal::NotAllowed("you do not have the right to make or assign tokens".to_owned()).into()
+        );
+    }
+    let way = EnrollMethod::of(call.params.text("type").unwrap_or_default());
+    let (login, realm) = owner(call);
+    let person = Contact::find(call, &ctx, &login, &realm).await?;
+    let serial = match call.params.filled("serial") {
+        Some(sent) => sent.to_owned(),
+        None => proposal(call, way).await?,
+    };
+    let stock = if way == EnrollMethod::Stock { stock(call).await? } else { Vec::new() };
+    let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
+    let content = EnrollForm {
+        way,
+        name: &person.name,
+        login: if problem.is_some() && person.name.is_empty() { "" } else { &login },
+        realm: &realm,
+        realms: &realms,
+        serial: &serial,
+        target: if way == EnrollMethod::Email { &person.email } else { &person.mobile },
+        stock: &stock,
+        problem,
+        csrf: &ctx.csrf,
+    };
+    Ok(ctx.answer(call, ctx.language.say("New token", "Neues Token"), &content.show(ctx.language)))
+}
+
+/// A free serial number. The form sends it back, so that a form that is sent twice makes one token.
+async fn proposal(call: &Call, way: EnrollMethod) -> Result<String, Failure> {
+    match TokenType::find(way.code()).filter(|_| way.has_code()) {
+        Some(token_type) => {
+            Ok(call.run_as("admin/check_serial", NextSerial { token_type }).await?.to_string())
+        }
+        None => Ok(String::new()),
+    }
+}
+
+async fn stock(call: &Call) -> Result<Vec<String>, Failure> {
+    let show = Show {
+        groups: Some(vec![Group::Stock]),
+        page: Some("1".to_owned()),
+        page_size: Some(STOCK.to_string()),
+        sort_by: Some("TokenSerialnumber".to_owned()),
+        ..Show::default()
+    };
+    Ok(call
+        .run_as("admin/show", show)
+        .await?
+        .rows
+        .into_iter()
+        .map(|token| token.serial.to_string())
+        .collect())
+}
+
+/// What the user store knows about somebody.
+#[derive(Default)]
+struct Contact {
+    name: String,
+    mobile: String,
+    email: String,
+}
+
+impl Contact {
+    async fn find(call: &Call, ctx: &AdminContext, login: &str, realm: &str) -> Result<Self, Failure> {
+        if login.is_empty() {
+            return Ok(Self::default());
+        }
+        let unknown = Self { name: login.to_owned(), ..Self::default() };
+        if !ctx.may("admin/userlist") {
+            return Ok(unknown);
+        }
+        let term = SearchTerm { field: "username".to_owned(), pattern: login.to_owned() };
+        let user = UserParams { realm: Some(realm.to_owned()), ..UserParams::default() };
+        let found = match call.run_list(UserList { user, terms: vec![term] }).await {
+            Ok((found, _turns)) => found,
+            Err(Failure::Refused { .. }) => return Ok(unknown),
+            Err(other) => return Err(other),
+        };
+        let Some(entry) = found.into_iter().next().map(|user| user.entry) else { return Ok(unknown) };
+        let field = |name: &str| entry.attributes.get(name).cloned().unwrap_or_default();
+        Ok(Self {
+            name: full_name(&field("givenname"), &field("surname"), login),
+            mobile: field("mobile"),
+            email: field("email"),
+        })
+    }
+}
+
+/// The page that a new token leads to.
+fn page_of_owner(login: &str, realm: &str, serial: &str) -> String {
+    if login.is_empty() { token_address(serial) } else { person_address(realm, login) }
+}
+
+async fn create(call: &mut Call) -> Result<Reply, Failure> {
+    let way = EnrollMethod::of(call.params.text("type").unwrap_or_default());
+    let (login, realm) = owner(call);
+    let mut request = Init { verify: way.has_code().then_some(true), ..enroll::read(call)? };
+    let is_known = request.seed.given.is_some();
+    request.seed.generate |= way.has_code() && !is_known;
+    let digits = request.otplen.unwrap_or(DIGITS);
+    let enrolled = call.run_as("admin/init", request).await?;
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    let (serial, language) = (enrolled.serial.as_str(), ctx.language);
+    let back = page_of_owner(&login, &realm, serial);
+    if way.has_code() && is_known {
+        let confirm = Confirm { serial, digits, back: &back, problem: None, csrf: &ctx.csrf };
+        return Ok(ctx.page(language.say("New token", "Neues Token"), &confirm.page(language), None));
+    }
+    if let (true, Some(url)) = (way.has_code(), &enrolled.otpauth_url) {
+        let person = Contact::find(call, &ctx, &login, &realm).await?;
+        let scan = Scan {
+            serial,
+            name: &person.name,
+            image: &svg_uri(url.expose()),
+            url: url.expose(),
+            key: &grouped(url.expose()),
+            digits,
+            back: &back,
+            csrf: &ctx.csrf,
+        };
+        return Ok(ctx.page(language.say("New token", "Neues Token"), &scan.show(language), None));
+    }
+    if let Some(page) = own_key(&enrolled, (&login, &realm), &back, &ctx) {
+        return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
+    }
+    let texts = once(&enrolled);
+    if !texts.is_empty() {
+        let page = shown_once(language, serial, &texts, &back);
+        return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
+    }
+    Ok(Flash { what: "create", about: serial, count: 1 }.back_to(&back))
+}
+
+/// For somebody who is not there.
+async fn invite(call: &mut Call) -> Result<Reply, Failure> {
+    let (login, realm) = owner(call);
+    let request = Invite { token: enroll::read(call)?, sends: true };
+    let made = call.run_as("admin/invite", request).await?;
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    let (until, back) = (ctx.when(call, made.expires_at), person_address(&realm, &login));
+    let page = link(ctx.language, made.link.expose(), made.sent_to.as_deref(), &until, &back);
+    Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
+}
+
+/// The page for devices that make their own key, and for codes on paper.
+fn own_key(enrolled: &Enrolled, owner: (&str, &str), back: &str, ctx: &AdminContext) -> Option<Markup> {
+    let (serial, language) = (enrolled.serial.as_str(), ctx.language);
+    enrolled.detail.iter().find_map(|(name, shown)| match (*name, shown) {
+        ("lse_qr_url", Shown::Pairing(_, _, url)) => {
+            Some(Pairing { serial, image: &svg_uri(url), url, back }.show(language))
+        }
+        ("registerrequest", Shown::Json(wished)) => Some(passkey(serial, wished, owner, None, ctx)),
+        ("codes", Shown::Json(list)) => {
+            let list: Vec<String> = serde_json::from_str(list).ok()?;
+            Some(codes(language, serial, &list, back))
+        }
+        _ => None,
+    })
+}
+
+fn passkey(
+    serial: &str,
+    wished: &str,
+    owner: (&str, &str),
+    problem: Option<&str>,
+    ctx: &AdminContext,
+) -> Markup {
+    let options: serde_json::Value = serde_json::from_str(wished).unwrap_or_default();
+    let domain = options.pointer("/rp/id").and_then(serde_json::Value::as_str).unwrap_or_default();
+    Passkey { serial, wished, domain, owner, problem, csrf: &ctx.csrf }.show(ctx.language)
+}
+
+/// The browser has made a passkey. If it is refused, another one can be made.
+async fn register(call: &mut Call) -> Result<Reply, Failure> {
+    let (login, realm) = owner(call);
+    let request = enroll::read(call)?;
+    let again = Init { attestation: None, ..request.clone() };
+    let problem = match call.run_as("admin/init", request).await {
+        Ok(enrolled) => {
+            let serial = enrolled.serial.as_str();
+            let back = page_of_owner(&login, &realm, serial);
+            return Ok(Flash { what: "create", about: serial, count: 1 }.back_to(&back));
+        }
+        Err(Failure::Refused { refusal, .. }) => message(&refusal),
+        Err(other) => return Err(other),
+    };
+    let enrolled = call.run_as("admin/init", again).await?;
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    let wished = enrolled.detail.iter().find_map(|(_, shown)| match shown {
+        Shown::Json(wished) => Some(wished.as_str()),
+        Shown::Text(_) | Shown::Code(_) | Shown::Pairing(..) => None,
+    });
+    let serial = enrolled.serial.as_str();
+    let page = passkey(serial, wished.unwrap_or_default(), (&login, &realm), Some(&problem), &ctx);
+    Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
+}
+
+/// What the type shows once, besides its serial.
+fn once(enrolled: &Enrolled) -> Vec<(String, String)> {
+    let shown = enroll::texts(enrolled);
+    shown
+        .into_iter()
+        .filter(|(name, text)| name != "serial" && name != "googleurl" && !text.is_empty())
+        .collect()
+}
+
+/// Gives a token from stock to somebody, by its serial or by a code that it shows.
+async fn assign(call: &Call) -> Result<Reply, Failure> {
+    let typed = call.params.text("serial").unwrap_or_default().trim().to_owned();
+    let (login, realm) = owner(call);
+    if login.is_empty() {
+        return Err(Refusal::MissingParameter("user").into());
+    }
+    let is_code = (6..=10).contains(&typed.len()) && typed.bytes().all(|byte| byte.is_ascii_digit());
+    let by_code = match is_code {
+        true => {
+            let otp = Some(SecretText::from(typed.as_str()));
+            let request = SerialByOtp { otp, token_type: None, realm: None, assigned: Some(false) };
+            call.run_as("admin/getSerialByOtp", request).await?.map(|found| found.serial.to_string())
+        }
+        false => None,
+    };
+    let serial = by_code.unwrap_or(typed);
+    let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
+    call.run_as("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
+    Ok(Flash { what: "assign", about: &serial, count: 1 }.back_to(&person_address(&realm, &login)))
+}
+
+/// The first code of the token: it counts from now on, or the field says that the code was wrong.
+async fn first_code(call: &mut Call) -> Result<Reply, Failure> {
+    let otp = call.params.take_secret("otp").unwrap_or_default();
+    let serial = call.params.owned("serial").unwrap_or_default();
+    let back = call.params.text("back").and_then(own_page).unwrap_or("/manage/tokens").to_owned();
+    let digits = call.params.number("digits")?.unwrap_or(DIGITS);
+    if call.run_as("admin/verify", FirstCode { serial: Some(serial.clone()), otp }).await? {
+        return Ok(Flash { what: "create", about: &serial, count: 1 }.back_to(&back));
+    }
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    let language = ctx.language;
+    let problem = language.say(
+        "That code was not right. Wait for the next one and try again.",
+        "Der Code war nicht richtig. Warten Sie auf den nächsten und versuchen Sie es noch einmal.",
+    );
+    let page = Confirm { serial: &serial, digits, back: &back, problem: Some(problem), csrf: &ctx.csrf }
+        .page(language);
+    Ok(ctx.page(language.say("New token", "Neues Token"), &page, None))
+}

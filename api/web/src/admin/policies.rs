@@ -1,0 +1,12 @@
+//! `/manage/policies`: the policy list and editor.
+
+pub(crate) mod action_labels;
+mod conditions;
+mod convert;
+mod draft;
+mod dry_run;
+mod editor;
+pub(crate) mod handler;
+pub(crate) mod import;
+mod templates;
+mod view;

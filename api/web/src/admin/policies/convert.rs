@@ -1,0 +1,78 @@
+//! From what the core says about policies to what pages show.
+
+use tessera_core::policy::catalogue::{self, Definition, Values, definitions};
+use tessera_core::policy::value::Kind;
+use tessera_core::policy::{Fields, Policy, Scope};
+
+use super::draft::actions_of;
+use super::editor::{Action, ValueInput};
+use super::view;
+
+/// A policy in words.
+pub(crate) fn policy(policy: &Policy) -> view::Policy {
+    let Fields { active, scope, action, realm, user, client, time } = &policy.fields;
+    let actions = actions_of(policy.scope, action).into_iter().map(|entry| (entry.key, entry.value));
+    view::Policy {
+        name: policy.name.to_string(),
+        active: *active,
+        scope: scope.to_string(),
+        actions: actions.collect(),
+        user: user.to_string(),
+        realm: realm.to_string(),
+        client: client.to_string(),
+        time: time.to_string(),
+    }
+}
+
+/// The texts in which two versions of a policy differ: name, the one, and the other.
+pub(crate) fn differences(one: &Fields, other: &Fields) -> Vec<(&'static str, String, String)> {
+    let active = |fields: &Fields| if fields.active { "True" } else { "False" }.to_owned();
+    let texts = [
+        ("scope", one.scope.to_string(), other.scope.to_string()),
+        ("action", one.action.to_string(), other.action.to_string()),
+        ("user", one.user.to_string(), other.user.to_string()),
+        ("realm", one.realm.to_string(), other.realm.to_string()),
+        ("client", one.client.to_string(), other.client.to_string()),
+        ("time", one.time.to_string(), other.time.to_string()),
+        ("active", active(one), active(other)),
+    ];
+    texts.into_iter().filter(|(_, one, other)| one != other).collect()
+}
+
+fn action(definition: Option<&Definition>, name: &str, value: String) -> Action {
+    let blank = match definition.map(|known| (known.values, known.kind)) {
+        Some((Values::OneOf(list), _)) => ValueInput::Choice(list),
+        Some((Values::Within(least, most), _)) => ValueInput::Number(Some((least, most))),
+        Some((_, Kind::Int)) => ValueInput::Number(None),
+        Some((_, Kind::Bool)) => ValueInput::Switch,
+        Some((_, Kind::Text | Kind::Set | Kind::IntOrDuration)) => ValueInput::Text,
+        None if matches!(value.as_str(), "true" | "false") => ValueInput::Switch,
+        None => ValueInput::Text,
+    };
+    Action {
+        name: name.to_owned(),
+        value,
+        blank,
+        about: definition.map(Definition::description).unwrap_or_default(),
+        waits_for: definition.and_then(Definition::waits_for).map(catalogue::Feature::name),
+    }
+}
+
+/// The actions of a policy.
+pub(crate) fn actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
+    let entries = actions_of(scope, text).into_iter();
+    let known = |key: &str| scope.and_then(|scope| catalogue::find(scope, key));
+    entries.map(|entry| action(known(&entry.key), &entry.key, entry.value)).collect()
+}
+
+/// The actions of a scope that a policy does not have yet.
+pub(crate) fn offers(scope: Option<Scope>, text: &str) -> Vec<Action> {
+    let Some(scope) = scope else { return Vec::new() };
+    let taken = actions_of(Some(scope), text);
+    let is_free = |name: &str| !taken.iter().any(|entry| entry.key == name);
+    let example =
+        |definition: &Definition| if definition.kind == Kind::Bool { "true" } else { "" }.to_owned();
+    let all = (scope.knows_star() && is_free("*")).then(|| action(None, "*", "true".to_owned()));
+    let others = definitions(scope).filter(|definition| is_free(definition.name));
+    all.into_iter().chain(others.map(|known| action(Some(known), known.name, example(known)))).collect()
+}

@@ -1,0 +1,270 @@
+//! What the form says about a policy. Each text comes from the sentence, unless the text itself was changed.
+
+use std::net::IpAddr;
+
+use tessera_api_http::params::Params;
+use tessera_core::decide::system::policy::Text;
+use tessera_core::decide::system::policy::{SetPolicy, TryPolicy};
+use tessera_core::policy::catalogue::{self, Values};
+use tessera_core::policy::exchange::export;
+use tessera_core::policy::form::{Entry, column, entries};
+use tessera_core::policy::value::Kind;
+use tessera_core::policy::{Fields, Policy, Scope};
+
+use super::editor::{FieldError, OTHER};
+
+/// A policy as it is in the form.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Draft {
+    /// The policy.
+    pub(crate) policy: SetPolicy,
+    /// The stored policy as it was when the form was opened.
+    pub(crate) seen: String,
+    pub(crate) is_new: bool,
+    /// Whether its last action was just added.
+    pub(crate) is_added: bool,
+    /// What is looked for among the actions.
+    pub(crate) find: String,
+    /// Who it is tried out with, and from where.
+    pub(crate) user: String,
+    pub(crate) client: String,
+    /// What is wrong with the form itself.
+    pub(crate) faults: Vec<FieldError>,
+}
+
+fn set(name: &str, fields: &Fields) -> SetPolicy {
+    let some = |text: &str| Some(text.to_owned());
+    SetPolicy {
+        name: some(name),
+        scope: some(&fields.scope),
+        action: some(&fields.action),
+        user: some(&fields.user),
+        realm: some(&fields.realm),
+        client: some(&fields.client),
+        time: some(&fields.time),
+        active: some(if fields.active { "True" } else { "False" }),
+        enforce: false,
+    }
+}
+
+impl Draft {
+    /// A stored policy.
+    pub(crate) fn stored(policy: &Policy) -> Self {
+        Self { policy: set(policy.name.as_str(), &policy.fields), seen: export([policy]), ..Self::default() }
+    }
+
+    /// A new policy like a stored one.
+    pub(crate) fn copy(fields: &Fields, name: &str) -> Self {
+        Self { policy: set(name, fields), is_new: true, ..Self::default() }
+    }
+
+    /// A new policy that lays this down, for everybody where an empty text means everybody.
+    pub(crate) fn begin(scope: &str, action: &str, name: &str) -> Self {
+        let everybody = Scope::find(scope).is_some_and(Scope::completes_empty_fields);
+        let fields = Fields {
+            active: true,
+            scope: scope.into(),
+            action: action.into(),
+            realm: "*".into(),
+            user: if everybody { "*".into() } else { "".into() },
+            client: "*".into(),
+            time: "* * * * * *;".into(),
+        };
+        Self::copy(&fields, name)
+    }
+
+    /// What was sent; `name` is that of a stored policy.
+    pub(crate) fn sent(params: &Params, name: Option<&str>) -> Self {
+        let sent = Sent(params);
+        let text = |name: &str| params.text(name).unwrap_or_default().to_owned();
+        let mut faults = Vec::new();
+        let scope = sent.text("scope", |shown| shown);
+        let known = Scope::find(&scope);
+        let everybody = known.is_some_and(Scope::completes_empty_fields);
+        let or_star = |typed: Option<&str>, shown: String, completes: bool| match typed.map(str::trim) {
+            None => shown,
+            Some("") if completes => "*".to_owned(),
+            Some(typed) => typed.to_owned(),
+        };
+        let action = sent.text("action", |shown| match column(known, &shown, &sent.actions()) {
+            Ok(column) => column,
+            Err(problem) => {
+                let place = Some(Text::Action(problem.0.as_str().into()));
+                faults.push(FieldError { place, reason: problem.to_string() });
+                shown
+            }
+        });
+        let client = text("try_client");
+        if !client.trim().is_empty() && client.trim().parse::<IpAddr>().is_err() {
+            let reason = format!("'{}' is not an address such as 10.1.2.3", client.trim());
+            faults.push(FieldError { place: None, reason });
+        }
+        let policy = SetPolicy {
+            name: Some(name.map_or_else(|| text("name").trim().to_owned(), str::to_owned)),
+            action: Some(action),
+            user: Some(sent.text("user", |shown| or_star(params.text("who"), shown, everybody))),
+            realm: Some(sent.text("realm", |shown| sent.chosen("where", "wheres").unwrap_or(shown))),
+            client: Some(
+                sent.text("client", |shown| or_star(params.text("from"), shown, scope != "notification")),
+            ),
+            time: Some(sent.text("time", |shown| sent.chosen("when", "whens").unwrap_or(shown))),
+            active: Some(sent.text("active", |shown| shown)),
+            scope: Some(scope),
+            enforce: false,
+        };
+        let is_added = params.has("add");
+        let seen = text("seen");
+        Self {
+            policy,
+            seen,
+            is_new: name.is_none(),
+            is_added,
+            find: text("find"),
+            user: text("try_user"),
+            client,
+            faults,
+        }
+    }
+
+    pub(crate) fn name(&self) -> String {
+        self.policy.name.clone().unwrap_or_default()
+    }
+
+    /// Tries it out.
+    pub(crate) fn trial(&self) -> TryPolicy {
+        TryPolicy {
+            policy: self.policy.clone(),
+            is_new: self.is_new,
+            user: self.user.clone(),
+            client: self.client.trim().parse().ok(),
+        }
+    }
+}
+
+/// The fields of the form.
+struct Sent<'a>(&'a Params);
+
+/// Browsers send line ends of their own.
+fn lines(text: &str) -> String {
+    text.replace("\r\n", "\n")
+}
+
+impl Sent<'_> {
+    /// A text: as it was changed, or else what the sentence makes of the one that was shown.
+    fn text(&self, name: &str, sentence: impl FnOnce(String) -> String) -> String {
+        let read = |prefix: &str| self.0.text(&format!("{prefix}.{name}")).map(lines);
+        let shown = read("s").unwrap_or_default();
+        match read("t") {
+            Some(typed) if typed != shown => typed,
+            Some(_) | None => sentence(shown),
+        }
+    }
+
+    /// What was chosen in a menu, or typed because it was not in it.
+    fn chosen(&self, menu: &str, field: &str) -> Option<String> {
+        let chosen = self.0.text(menu)?;
+        let text = if chosen == OTHER { self.0.text(field).unwrap_or_default() } else { chosen };
+        Some(text.trim().to_owned())
+    }
+
+    /// The actions with their values, after what a button does to them.
+    fn actions(&self) -> Vec<Entry> {
+        let dropped = self.0.text("drop").and_then(|place| place.parse().ok());
+        let fields = self.0.iter().filter_map(|(name, value)| {
+            let (place, key) = name.strip_prefix("do.")?.split_once('.')?;
+            Some((place.parse::<usize>().ok()?, Entry { key: key.to_owned(), value: lines(value) }))
+        });
+        let mut fields: Vec<_> = fields.filter(|(place, _)| Some(*place) != dropped).collect();
+        fields.sort_by_key(|(place, _)| *place);
+        let scope = self.0.text("s.scope").and_then(Scope::find);
+        let added =
+            self.0.text("add").map(|key| Entry { key: key.to_owned(), value: first_value(scope, key) });
+        fields.into_iter().map(|(_, entry)| entry).chain(added).collect()
+    }
+}
+
+/// What an action has as its value before somebody chooses one.
+fn first_value(scope: Option<Scope>, key: &str) -> String {
+    let Some(definition) = scope.and_then(|scope| catalogue::find(scope, key)) else {
+        return "true".to_owned();
+    };
+    match (definition.values, definition.kind) {
+        (Values::OneOf(list), _) => list.first().copied().unwrap_or_default().to_owned(),
+        (Values::Within(least, _), _) => least.max(1).to_string(),
+        (Values::Parts(_), _) | (Values::Any, Kind::Text | Kind::Set) => String::new(),
+        (Values::Any, Kind::Bool) => "true".to_owned(),
+        (Values::Any, Kind::Int) => "1".to_owned(),
+        (Values::Any, Kind::IntOrDuration) => "1d".to_owned(),
+    }
+}
+
+/// The actions of a text; none if it cannot be read.
+pub(crate) fn actions_of(scope: Option<Scope>, text: &str) -> Vec<Entry> {
+    entries(scope, text).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+
+    use super::*;
+
+    /// The form of a policy `otppin=1, smstext='a, b'` for everybody in `office`, with these changes.
+    fn sent(changes: &[(&str, &str)]) -> Draft {
+        let mut fields = vec![
+            ("who", ""),
+            ("where", "office"),
+            ("wheres", ""),
+            ("from", ""),
+            ("when", "* * * * * *;"),
+            ("whens", ""),
+            ("do.0.otppin", "1"),
+            ("do.1.smstext", "a, b"),
+        ];
+        for (name, value) in [
+            ("scope", "authentication"),
+            ("action", "otppin=1, smstext='a, b'"),
+            ("user", "*"),
+            ("realm", "office"),
+            ("client", "*"),
+            ("time", "* * * * * *;"),
+            ("active", "True"),
+        ] {
+            fields.push((&*Box::leak(format!("s.{name}").into_boxed_str()), value));
+            fields.push((&*Box::leak(format!("t.{name}").into_boxed_str()), value));
+        }
+        fields.retain(|(name, _)| !changes.iter().any(|(changed, _)| changed == name));
+        fields.extend(changes);
+        let mut form = form_urlencoded::Serializer::new(String::new());
+        form.extend_pairs(fields);
+        Draft::sent(&decode(None, BodyKind::Form, form.finish().as_bytes()).unwrap(), Some("p"))
+    }
+
+    #[test]
+    fn what_nobody_touched_stays_as_it_is() {
+        let policy = sent(&[]).policy;
+        assert_eq!(policy.action.as_deref(), Some("otppin=1, smstext='a, b'"));
+        assert_eq!((policy.user.as_deref(), policy.realm.as_deref()), (Some("*"), Some("office")));
+        assert_eq!((policy.client.as_deref(), policy.active.as_deref()), (Some("*"), Some("True")));
+    }
+
+    #[test]
+    fn sentences_and_texts_change_the_policy_and_texts_win() {
+        let action = |changes: &[(&str, &str)]| sent(changes).policy.action.unwrap();
+        assert_eq!(action(&[("do.0.otppin", "2")]), "otppin=2, smstext='a, b'");
+        assert_eq!(action(&[("drop", "0")]), "smstext='a, b'");
+        assert_eq!(action(&[("add", "autosms")]), "otppin=1, smstext='a, b', autosms");
+        assert_eq!(action(&[("do.0.otppin", "2"), ("t.action", "passthru")]), "passthru");
+        let policy =
+            sent(&[("who", "eve"), ("where", OTHER), ("wheres", "a, b"), ("from", "10.0.0.0/8")]).policy;
+        assert_eq!((policy.user.as_deref(), policy.realm.as_deref()), (Some("eve"), Some("a, b")));
+        assert_eq!(policy.client.as_deref(), Some("10.0.0.0/8"));
+        let both = sent(&[("do.1.smstext", "it's \"x\"")]);
+        assert_eq!(
+            both.faults.first().map(|fault| &fault.place),
+            Some(&Some(Text::Action("smstext".into())))
+        );
+        assert_eq!(sent(&[("try_client", "vpn")]).faults.len(), 1);
+    }
+}

@@ -1,0 +1,353 @@
+//! The settings of a provider, between JSON and the fields of a form.
+
+use serde_json::{Map, Value, json};
+use tessera_api_http::params::{Params, invalid};
+use tessera_core::decision::Refusal;
+use tessera_core::message::class::ProviderClass;
+use tessera_core::message::mask::{is_secret, mask};
+use tessera_core::url::STARS;
+
+use super::fields::fields_of;
+use super::fields::{Field, Input};
+use super::form::{self, Filled};
+
+/// What a new provider begins with.
+pub(crate) fn initial(kind: ProviderClass) -> Value {
+    match kind {
+        ProviderClass::HttpSms => json!({ "SMS_PHONENUMBER_KEY": "phone", "SMS_TEXT_KEY": "sms" }),
+        ProviderClass::RestSms => json!({
+            "PAYLOAD": { "text": "<message>", "to": "<phone>" }, "SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text",
+        }),
+        ProviderClass::SmtpEmail => json!({ "START_TLS": true }),
+        ProviderClass::SmtpSms => json!({ "start_tls": true }),
+        ProviderClass::SmppSms
+        | ProviderClass::DeviceSms
+        | ProviderClass::FileSms
+        | ProviderClass::CustomVoice
+        | ProviderClass::DefaultPush => json!({}),
+    }
+}
+
+/// What a form says about the settings.
+pub(crate) struct Draft {
+    /// All of them as JSON, with the passwords that were typed. Stars stand for those that are stored.
+    pub(crate) config: String,
+    /// Why they cannot be used.
+    pub(crate) problem: Option<Refusal>,
+    /// What the form shows when it comes back.
+    filled: Filled,
+    /// Whether the text was changed.
+    is_text: bool,
+}
+
+impl Draft {
+    /// Reads a form. The text counts if it differs from the one that the form began with, else the fields do.
+    pub(crate) fn read(kind: ProviderClass, params: &Params) -> Self {
+        let sent = params.text("config").unwrap_or_default();
+        let seen = params.text("seen").and_then(|seen| serde_json::from_str(seen).ok());
+        let seen: Value = seen.unwrap_or_else(|| json!({}));
+        let text: Option<Value> = serde_json::from_str(sent).ok();
+        let is_text = text.as_ref() != Some(&seen) && !sent.trim().is_empty();
+        let (config, shown, problem) = match text {
+            Some(text) if is_text => (text.to_string(), text, None),
+            // The request says what is wrong with it, and where.
+            None if is_text => (sent.to_owned(), seen, None),
+            Some(_) | None => {
+                let (filled, problem) = fill(kind, seen, params);
+                (filled.to_string(), filled, problem)
+            }
+        };
+        let mut filled = form(kind, &without_passwords(&shown));
+        let readable = serde_json::from_str(sent).map(|text: Value| pretty(&without_passwords(&text)));
+        filled.json = readable.unwrap_or_else(|_| without_secret_lines(sent));
+        filled.timeout = params.text("timeout").unwrap_or_default().to_owned();
+        filled.to = params.text("to").unwrap_or_default().to_owned();
+        Self { config, problem, filled, is_text }
+    }
+
+    /// The form with what was typed, except passwords, over the settings that are stored now.
+    pub(crate) fn again(self, stored: &Value) -> Filled {
+        let json = if self.is_text { self.filled.json } else { pretty(stored) };
+        Filled { json, seen: stored.to_string(), ..self.filled }
+    }
+}
+
+/// The form for settings as administrators see them.
+pub(crate) fn form(kind: ProviderClass, config: &Value) -> Filled {
+    let value = |field: &Field| {
+        let text = text(config, field);
+        match (matches!(field.input, Input::Secret(_)), text.as_str()) {
+            (false, _) => form::Value::Text(text),
+            (true, "") if find(config, field.name).is_some() => form::Value::TypeAgain,
+            (true, "") => form::Value::Text(text),
+            (true, _) => form::Value::Stored,
+        }
+    };
+    Filled {
+        values: fields_of(kind).iter().map(|field| (field.name, value(field))).collect(),
+        json: pretty(config),
+        seen: config.to_string(),
+        ..Filled::default()
+    }
+}
+
+fn pretty(config: &Value) -> String {
+    serde_json::to_string_pretty(config).unwrap_or_default()
+}
+
+/// The value at a name; behind a dot stands a member.
+fn find<'c>(config: &'c Value, name: &str) -> Option<&'c Value> {
+    name.split('.').try_fold(config, |place, part| place.get(part)).filter(|value| !value.is_null())
+}
+
+fn is_on(config: &Value, name: &str) -> bool {
+    match config.get(name) {
+        Some(Value::Bool(on)) => *on,
+        Some(Value::String(text)) => text.trim().eq_ignore_ascii_case("true"),
+        _ => false,
+    }
+}
+
+fn plain(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// A setting as its field shows it.
+fn text(config: &Value, field: &Field) -> String {
+    let found = find(config, field.name);
+    match (field.input, found) {
+        (Input::Encryption([start, whole]), _) => match (is_on(config, whole), is_on(config, start)) {
+            (true, _) => "tls".to_owned(),
+            (false, true) => "starttls".to_owned(),
+            (false, false) => "none".to_owned(),
+        },
+        (Input::Tick, _) => is_on(config, field.name).to_string(),
+        // Names of methods and logins are known in any case of letters.
+        (Input::Choice(all), Some(value)) => {
+            let value = plain(value);
+            let known = all.iter().find(|(known, _)| known.eq_ignore_ascii_case(&value));
+            known.map_or(value, |(known, _)| (*known).to_owned())
+        }
+        (Input::Choice(all), None) => all.first().map_or("", |(usual, _)| usual).to_owned(),
+        (_, None) => String::new(),
+        (Input::Pairs, Some(Value::Object(members))) => {
+            let lines: Vec<String> =
+                members.iter().map(|(name, value)| format!("{name}: {}", plain(value))).collect();
+            lines.join("\n")
+        }
+        (Input::Json, Some(value)) if !value.is_string() => pretty(value),
+        (_, Some(value)) => plain(value),
+    }
+}
+
+/// Puts what the fields say into the settings. What was not changed keeps its form, whatever it is.
+fn fill(kind: ProviderClass, mut config: Value, params: &Params) -> (Value, Option<Refusal>) {
+    let mut problem = None;
+    for field in fields_of(kind) {
+        let is_tick = field.input == Input::Tick;
+        let Some(sent) = params.text(field.name).or(is_tick.then_some("false")) else { continue };
+        let sent = sent.replace("\r\n", "\n");
+        let sent = sent.trim();
+        if let Input::Secret(account) = field.input {
+            let has_account = params.text(account).is_none_or(|account| !account.trim().is_empty());
+            match (sent, has_account) {
+                ("", true) => {}
+                ("", false) => put(&mut config, field.name, None),
+                _ => put(&mut config, field.name, Some(Value::from(sent))),
+            }
+            continue;
+        }
+        if sent == text(&config, field).trim() {
+            continue;
+        }
+        if let Input::Encryption([start, whole]) = field.input {
+            put(&mut config, start, (sent == "starttls").then_some(Value::Bool(true)));
+            put(&mut config, whole, (sent == "tls").then_some(Value::Bool(true)));
+            continue;
+        }
+        let value = read(field, sent, find(&config, field.name)).unwrap_or_else(|refusal| {
+            problem.get_or_insert(refusal);
+            Some(Value::String(without_secret_lines(sent)))
+        });
+        put(&mut config, field.name, value);
+    }
+    (config, problem)
+}
+
+/// A setting as it was typed; `None` if it was emptied.
+fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Value>, Refusal> {
+    if sent.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(match field.input {
+        Input::Tick => Value::Bool(sent == "true"),
+        Input::Number => {
+            Value::from(sent.parse::<u16>().map_err(|_| invalid(field.name, "a whole number is needed"))?)
+        }
+        Input::Pairs => {
+            let mut members = Map::new();
+            for line in sent.lines().filter(|line| !line.trim().is_empty()) {
+                let (name, value) = line
+                    .split_once(':')
+                    .ok_or_else(|| invalid(field.name, "each line needs a name, a colon and a value"))?;
+                let (name, value) = (name.trim(), value.trim());
+                let same = before.and_then(|before| before.get(name)).filter(|same| plain(same) == value);
+                members.insert(name.to_owned(), same.cloned().unwrap_or_else(|| Value::from(value)));
+            }
+            Value::Object(members)
+        }
+        Input::Json => serde_json::from_str(sent).map_err(|error| {
+            let (line, column) = (error.line(), error.column());
+            invalid(field.name, &format!("it is no JSON (line {line}, column {column})"))
+        })?,
+        Input::Line | Input::Lines | Input::Choice(_) | Input::Secret(_) | Input::Encryption(_) => {
+            Value::from(sent)
+        }
+    }))
+}
+
+/// Sets or removes the value at a name.
+fn put(config: &mut Value, name: &str, value: Option<Value>) {
+    let (place, name) = match name.split_once('.') {
+        Some((object, member)) => {
+            let Some(config) = config.as_object_mut() else { return };
+            (config.entry(object).or_insert_with(|| json!({})), member)
+        }
+        None => (config, name),
+    };
+    let Some(members) = place.as_object_mut() else { return };
+    match value {
+        Some(value) => drop(members.insert(name.to_owned(), value)),
+        None => drop(members.remove(name)),
+    }
+}
+
+/// The settings without the passwords that were typed, which do not go back to the browser. Stars stay: they are none.
+fn without_passwords(config: &Value) -> Value {
+    let mut shown = config.clone();
+    mask(&mut shown);
+    emptied(config, shown)
+}
+
+fn emptied(sent: &Value, shown: Value) -> Value {
+    match (sent, shown) {
+        (Value::Object(sent), Value::Object(shown)) => {
+            let member = |(name, shown): (String, Value)| {
+                let member = sent.get(&name).map_or(Value::Null, |sent| emptied(sent, shown));
+                (name, member)
+            };
+            Value::Object(shown.into_iter().map(member).collect())
+        }
+        (Value::Array(sent), Value::Array(shown)) => {
+            sent.iter().zip(shown).map(|(sent, shown)| emptied(sent, shown)).collect()
+        }
+        (sent, shown) if *sent != shown && shown == STARS => Value::from(""),
+        (_, shown) => shown,
+    }
+}
+
+/// The same for a text that cannot be read: of lines that name a password, only the name stays.
+fn without_secret_lines(text: &str) -> String {
+    let line = |line: &str| match line.split_once(':') {
+        Some((name, value)) if is_secret(line) && !value.contains(STARS) => format!("{name}: "),
+        _ => line.to_owned(),
+    };
+    text.lines().map(line).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+
+    use super::*;
+
+    fn sent(kind: ProviderClass, seen: &Value, fields: &[(&str, &str)]) -> Draft {
+        let config = pretty(seen).replace('\n', "\r\n");
+        let mut body = form_urlencoded::Serializer::new(String::new());
+        body.append_pair("seen", &seen.to_string());
+        if fields.iter().all(|(name, _)| *name != "config") {
+            body.append_pair("config", &config);
+        }
+        body.extend_pairs(fields);
+        Draft::read(kind, &decode(None, BodyKind::Form, body.finish().as_bytes()).unwrap())
+    }
+
+    fn config(draft: &Draft) -> Value {
+        serde_json::from_str(&draft.config).unwrap()
+    }
+
+    #[test]
+    fn a_form_that_comes_back_as_it_was_changes_nothing() {
+        let seen = json!({
+            "URL": "https://gw.example/", "USERNAME": "otp", "PASSWORD": STARS, "MSISDN": "True", "HTTP_Method": "get",
+            "PARAMETER": {"a": 1, "b": "x: y"}, "HEADERS": {"Authorization": STARS}, "SERVER_CERTIFICATE": false, "own": [1],
+        });
+        let form = form(ProviderClass::HttpSms, &seen);
+        let fields: Vec<(&str, &str)> = form
+            .values
+            .iter()
+            .map(|(name, value)| match value {
+                form::Value::Text(text) => (*name, text.as_str()),
+                form::Value::Stored | form::Value::TypeAgain => (*name, ""),
+            })
+            .collect();
+        let draft = sent(ProviderClass::HttpSms, &seen, &fields);
+        assert_eq!((config(&draft), draft.problem), (seen, None));
+    }
+
+    #[test]
+    fn fields_change_settings_and_the_text_wins_if_it_was_changed() {
+        let seen = json!({"START_TLS": true, "SMTP_USER": "otp", "SMTP_PASSWORD": STARS, "SMTP_PORT": 25});
+        let fields = [
+            ("SMTP_SERVER", " mail.example "),
+            ("encryption", "tls"),
+            ("SMTP_PORT", "465"),
+            ("SMTP_USER", "otp"),
+            ("SMTP_PASSWORD", ""),
+        ];
+        let expected = json!({
+            "SMTP_SERVER": "mail.example", "USE_SSL": true, "SMTP_PORT": 465, "SMTP_USER": "otp", "SMTP_PASSWORD": STARS,
+        });
+        assert_eq!(config(&sent(ProviderClass::SmtpEmail, &seen, &fields)), expected);
+        let without_account = [("SMTP_USER", ""), ("SMTP_PASSWORD", "")];
+        let open = json!({"START_TLS": true, "SMTP_PORT": 25});
+        assert_eq!(config(&sent(ProviderClass::SmtpEmail, &seen, &without_account)), open);
+        let text = [("SMTP_PORT", "465"), ("config", r#"{"SMTP_SERVER": "other"}"#)];
+        assert_eq!(config(&sent(ProviderClass::SmtpEmail, &seen, &text)), json!({"SMTP_SERVER": "other"}));
+    }
+
+    #[test]
+    fn members_of_objects_are_settings_too() {
+        let fields = [("twilioConfig.accountSid", "AC1"), ("twilioConfig.authToken", "geheim")];
+        let expected = json!({"twilioConfig": {"accountSid": "AC1", "authToken": "geheim"}});
+        assert_eq!(config(&sent(ProviderClass::CustomVoice, &json!({}), &fields)), expected);
+    }
+
+    #[test]
+    fn no_password_comes_back_to_the_browser() {
+        let seen = json!({"URL": "https://gw.example/", "USERNAME": "me"});
+        for fields in [
+            vec![("USERNAME", "me"), ("PASSWORD", "geheim")],
+            vec![("HEADERS", "X-Token: geheim\nX-Id: 7"), ("URL", "https://me:geheim@gw.example/")],
+            vec![("HEADERS", "X-Token: geheim\nno colon")],
+            vec![("config", r#"{"PASSWORD": "geheim"}"#)],
+            vec![("config", "{\n\"PASSWORD\": \"geheim\",\n\"URL\"")],
+        ] {
+            let draft = sent(ProviderClass::HttpSms, &seen, &fields);
+            assert!(!format!("{:?}", draft.filled).contains("geheim"), "{fields:?}: {:?}", draft.filled);
+        }
+        let typed = sent(ProviderClass::HttpSms, &seen, &[("USERNAME", "me"), ("PASSWORD", "geheim")]);
+        assert_eq!(typed.filled.values.get("PASSWORD"), Some(&form::Value::TypeAgain));
+        assert!(typed.config.contains("geheim"));
+    }
+
+    #[test]
+    fn what_cannot_be_read_is_said_and_kept() {
+        for (name, text, problem) in [("PAYLOAD", "{\"to\":", "column"), ("HEADERS", "no colon", "colon")] {
+            let draft = sent(ProviderClass::RestSms, &json!({}), &[(name, text)]);
+            assert!(draft.problem.unwrap().to_string().contains(problem), "{name}");
+            assert_eq!(draft.filled.values.get(name), Some(&form::Value::Text(text.to_owned())));
+        }
+    }
+}

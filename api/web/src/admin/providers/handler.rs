@@ -1,0 +1,296 @@
+//! `/manage/messages`: message providers.
+
+use serde_json::Value;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::system::provider::{
+    Changed, DelProvider, ListProviders, ListedProvider, Named, SetDefaultProvider, SetProvider,
+    TestProvider, TryProvider,
+};
+use tessera_core::decision::Refusal;
+use tessera_core::facts::ProviderTest;
+use tessera_core::message::class::ProviderClass;
+use tessera_core::record::Channel;
+use tessera_core::secret::SecretText;
+
+use super::config::{self, Draft};
+use super::fields::class_name;
+use super::fields::classes;
+use super::fields::fields_of;
+use super::form::{Filled, Problem, Provider, Tested};
+use super::view::{ProvidersPage, Row, address};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::layout::Section;
+
+/// What a provider may take if nobody says otherwise, in seconds.
+const TIMEOUT: &str = "5";
+
+/// `GET /manage/messages`.
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Messages).await?;
+    let rows: Vec<Row> = call.run_as("system/getProvider", ListProviders).await?.iter().map(row).collect();
+    let page = ProvidersPage { rows: &rows, may_write: ctx.may("system/write") };
+    let title = Section::Messages.name(ctx.language);
+    Ok(ctx.answer(&call, title, &page.show(ctx.language)))
+}
+
+/// `ANY /manage/messages/{type}/{name}`.
+pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
+    if call.params.has("action") {
+        AdminContext::open(&call, Section::Messages).await?.need("system/write")?;
+    }
+    let (channel, name) = (channel(&call)?, call.at("name").to_owned());
+    let all = all(&call, channel).await?;
+    let is_only = all.len() == 1;
+    let found = all.into_iter().find(|provider| provider.name.as_str() == name);
+    let missing = || Refusal::Other(format!("there is no {} provider {name}", channel.name()));
+    let stored = found.ok_or_else(missing)?;
+    let kind = kind(&stored).ok_or_else(|| invalid("class", "this version does not know it"))?;
+    Subject { channel, kind, name, is_only, stored: Some(stored) }.answer(call).await
+}
+
+/// `ANY /manage/messages/{type}/new`.
+pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
+    AdminContext::open(&call, Section::Messages).await?.need("system/write")?;
+    let channel = channel(&call)?;
+    let all = classes(channel);
+    let wanted = call.params.text("kind").unwrap_or_default();
+    let kind = all.iter().find(|kind| class_name(**kind) == wanted).or(all.first());
+    let kind = *kind.ok_or_else(|| invalid("type", "nothing can send it"))?;
+    let name = call.params.text("name").unwrap_or_default().trim().to_owned();
+    Subject { channel, kind, name, is_only: false, stored: None }.answer(call).await
+}
+
+fn channel(call: &Call) -> Result<Channel, Refusal> {
+    let code = call.at("type");
+    Channel::ALL
+        .into_iter()
+        .find(|channel| channel.name() == code)
+        .ok_or_else(|| invalid("type", &format!("'{code}' is none of sms, email, voice, push")))
+}
+
+async fn all(call: &Call, channel: Channel) -> Result<Vec<ListedProvider>, Failure> {
+    let mut all = call.run_as("system/getProvider", ListProviders).await?;
+    all.retain(|provider| provider.channel == channel);
+    Ok(all)
+}
+
+fn config(provider: &ListedProvider) -> Option<Value> {
+    serde_json::from_str(provider.view.config.as_ref()?).ok()
+}
+
+fn row(provider: &ListedProvider) -> Row {
+    let kind = kind(provider);
+    Row {
+        channel: provider.channel,
+        name: provider.name.to_string(),
+        kind,
+        place: kind.zip(config(provider)).map(|(kind, config)| place(kind, &config)).unwrap_or_default(),
+        is_default: provider.view.is_default,
+        needs: provider.needs.clone(),
+    }
+}
+
+/// Where it is, without what only programs care for. The first setting of every kind says it.
+fn place(kind: ProviderClass, config: &Value) -> String {
+    let first = fields_of(kind).first().and_then(|field| config.get(field.name)?.as_str());
+    let first = first.unwrap_or_default();
+    let Some((_, behind)) = first.split_once("://") else { return first.to_owned() };
+    let host = behind.split(['/', '?']).next().unwrap_or_default();
+    host.rsplit('@').next().unwrap_or_default().to_owned()
+}
+
+/// The provider that a page is about.
+struct Subject {
+    channel: Channel,
+    kind: ProviderClass,
+    name: String,
+    is_only: bool,
+    /// `None` for a new one.
+    stored: Option<ListedProvider>,
+}
+
+/// What a button has led to.
+enum Done {
+    Reply(Reply),
+    Tested(Tested),
+    /// Nothing, for this reason.
+    Not(Problem),
+}
+
+impl Subject {
+    async fn answer(self, mut call: Call) -> Result<Reply, Failure> {
+        let Some(action) = call.params.owned("action") else {
+            return self.page(&call, self.form().as_ref(), None, None).await;
+        };
+        // Without the settings in the form, it is about what is stored.
+        let draft = call.params.has("config").then(|| Draft::read(self.kind, &call.params));
+        let (problem, tested) = match self.act(&mut call, &action, draft.as_ref()).await {
+            Ok(Done::Reply(reply)) => return Ok(reply),
+            Ok(Done::Tested(tested)) => (None, Some(tested)),
+            Ok(Done::Not(problem)) => (Some(problem), None),
+            Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+                (Some(Problem::Refused(message(&refusal))), None)
+            }
+            Err(other) => return Err(other),
+        };
+        let form = draft.map(|draft| draft.again(&self.before())).or_else(|| self.form());
+        self.page(&call, form.as_ref(), problem.as_ref(), tested.as_ref()).await
+    }
+
+    /// The settings that a form begins with.
+    fn before(&self) -> Value {
+        match &self.stored {
+            Some(stored) => config(stored).unwrap_or_default(),
+            None => config::initial(self.kind),
+        }
+    }
+
+    /// The form as it begins; `None` if a password protects the definition.
+    fn form(&self) -> Option<Filled> {
+        let timeout = match &self.stored {
+            Some(stored) => {
+                stored.view.config.as_ref()?;
+                stored.view.timeout.clone()
+            }
+            None => TIMEOUT.to_owned(),
+        };
+        Some(Filled { timeout, ..config::form(self.kind, &self.before()) })
+    }
+
+    fn named(&self) -> Named {
+        Named { channel: Some(self.channel.name().to_owned()), name: Some(self.name.clone()), managed: None }
+    }
+
+    async fn act(&self, call: &mut Call, action: &str, draft: Option<&Draft>) -> Result<Done, Failure> {
+        let page = address(self.channel, &self.name);
+        let done = |what, page: &str| Done::Reply(Flash { what, about: &self.name, count: 1 }.back_to(page));
+        match (action, draft) {
+            ("save", Some(draft)) => {
+                if let Some(problem) = self.is_in_the_way(call).await? {
+                    return Ok(Done::Not(problem));
+                }
+                call.run_as("system/setProvider", self.definition(call, draft)?).await?;
+                Ok(done(if self.stored.is_some() { "save" } else { "create" }, &page))
+            }
+            ("test", draft) => {
+                let to = call.params.owned("to").filter(|to| !to.trim().is_empty());
+                let with_message = to.is_some();
+                let ProviderTest { problem, said } = match draft {
+                    Some(draft) => {
+                        call.run_as(
+                            "system/testProvider",
+                            TryProvider { provider: self.definition(call, draft)?, to },
+                        )
+                        .await?
+                    }
+                    None => {
+                        call.run_as("system/testProvider", TestProvider { named: self.named(), to }).await?
+                    }
+                };
+                Ok(Done::Tested(Tested { problem, said, with_message }))
+            }
+            ("default", _) => {
+                changed(call.run_as("system/setDefaultProvider", SetDefaultProvider(self.named())).await?)?;
+                Ok(done("default", &page))
+            }
+            ("remove", _) => {
+                let managed = call.params.take_secret("managed");
+                changed(
+                    call.run_as("system/delProvider", DelProvider(Named { managed, ..self.named() })).await?,
+                )?;
+                Ok(done("remove", "/manage/messages"))
+            }
+            _ => Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+        }
+    }
+
+    /// What the form defines.
+    fn definition(&self, call: &Call, draft: &Draft) -> Result<SetProvider, Refusal> {
+        if let Some(problem) = &draft.problem {
+            return Err(problem.clone());
+        }
+        let class = self.stored.as_ref().map_or(class_name(self.kind), |stored| stored.view.class.as_str());
+        Ok(SetProvider {
+            named: self.named(),
+            class: Some(class.to_owned()),
+            timeout: call.params.owned("timeout").or_else(|| Some(TIMEOUT.to_owned())),
+            config: Some(SecretText::new(draft.config.clone())),
+            default: false,
+        })
+    }
+
+    /// What somebody else has done since the form was opened, and would be overwritten.
+    async fn is_in_the_way(&self, call: &Call) -> Result<Option<Problem>, Failure> {
+        if self.stored.is_none() {
+            let known = all(call, self.channel).await?;
+            let is_taken = known.iter().any(|provider| provider.name.as_str() == self.name);
+            return Ok(is_taken.then_some(Problem::Taken));
+        }
+        let seen = call.params.text("seen").and_then(|seen| serde_json::from_str::<Value>(seen).ok());
+        Ok((seen != Some(self.before())).then_some(Problem::Changed))
+    }
+
+    async fn page(
+        &self,
+        call: &Call,
+        form: Option<&Filled>,
+        problem: Option<&Problem>,
+        tested: Option<&Tested>,
+    ) -> Result<Reply, Failure> {
+        let ctx = AdminContext::open(call, Section::Messages).await?;
+        let page = Provider {
+            channel: self.channel,
+            kind: self.kind,
+            name: &self.name,
+            is_new: self.stored.is_none(),
+            is_default: self.stored.as_ref().is_some_and(|stored| stored.view.is_default),
+            is_only: self.is_only,
+            needs: self.stored.as_ref().map_or(&[], |stored| &stored.needs),
+            form,
+            problem,
+            tested,
+            asks_removal: call.params.text("ask") == Some("remove"),
+            may_write: ctx.may("system/write"),
+            csrf: &ctx.csrf,
+        };
+        Ok(ctx.answer(call, page.title(ctx.language), &page.show(ctx.language)))
+    }
+}
+
+/// Turns a change that was not possible into a refusal, which the page shows.
+fn changed(outcome: Changed) -> Result<(), Refusal> {
+    match outcome {
+        Changed::Yes => Ok(()),
+        Changed::No(problem) => Err(Refusal::Other(problem)),
+    }
+}
+
+fn kind(provider: &ListedProvider) -> Option<ProviderClass> {
+    ProviderClass::find(provider.channel, &provider.view.class)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_list_names_machines_and_no_accounts() {
+        for (kind, config, expected) in [
+            (
+                ProviderClass::HttpSms,
+                json!({"URL": "https://me:x@sms.example:8443/send?key=1"}),
+                "sms.example:8443",
+            ),
+            (ProviderClass::SmtpEmail, json!({"SMTP_SERVER": "mail.example"}), "mail.example"),
+            (ProviderClass::FileSms, json!({}), ""),
+        ] {
+            assert_eq!(place(kind, &config), expected);
+        }
+    }
+}

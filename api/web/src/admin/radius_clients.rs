@@ -1,0 +1,4 @@
+//! `/manage/radius`: RADIUS clients.
+
+pub(crate) mod handler;
+mod view;

@@ -1,0 +1,4 @@
+//! `/manage/reports`: token and user counts over time.
+
+pub(crate) mod handler;
+mod view;

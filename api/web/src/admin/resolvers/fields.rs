@@ -1,0 +1,209 @@
+//! The parameters of user stores as the fields of a form show them, and back.
+
+use std::collections::BTreeMap;
+
+use tessera_api_http::params::{Params, invalid};
+use tessera_core::decide::users::resolver::ResolverView;
+use tessera_core::decision::Refusal;
+
+use super::edit::view::Values;
+use super::view::ResolverType;
+
+/// Parameters that are never shown. What a form does not send of them stays as it is.
+const SECRETS: [&str; 4] = ["BINDPW", "Password", "content", "Users"];
+/// Parameters with an object, which the form shows as lines such as `email = mail`.
+const TABLES: [&str; 2] = ["USERINFO", "Map"];
+
+/// What most LDAP directories need.
+const DIRECTORY: [(&str, &str); 11] = [
+    ("LOGINNAMEATTRIBUTE", "uid"),
+    ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
+    ("LDAPFILTER", "(&(uid=%s)(objectClass=inetOrgPerson))"),
+    ("UIDTYPE", "entryUUID"),
+    (
+        "USERINFO",
+        "username = uid\nsurname = sn\ngivenname = givenName\nemail = mail\nphone = telephoneNumber\nmobile = mobile",
+    ),
+    ("TIMEOUT", "5"),
+    ("SIZELIMIT", "500"),
+    ("EnforceTLS", "True"),
+    ("only_trusted_certs", "True"),
+    ("PROXY", "False"),
+    ("CACERTIFICATE", ""),
+];
+/// What Active Directory needs differently.
+const ACTIVE_DIRECTORY: [(&str, &str); 5] = [
+    ("LOGINNAMEATTRIBUTE", "sAMAccountName"),
+    ("LDAPSEARCHFILTER", "(sAMAccountName=*)(objectClass=user)"),
+    ("LDAPFILTER", "(&(sAMAccountName=%s)(objectClass=user))"),
+    ("UIDTYPE", "objectGUID"),
+    (
+        "USERINFO",
+        "username = sAMAccountName\nsurname = sn\ngivenname = givenName\nemail = mail\nphone = telephoneNumber\nmobile = mobile",
+    ),
+];
+/// A table that was made for this.
+const DATABASE: [(&str, &str); 4] = [
+    ("Driver", "postgresql"),
+    ("Table", "users"),
+    (
+        "Map",
+        "userid = id\nusername = username\npassword = password\nsurname = surname\ngivenname = givenname\nemail = email\nphone = phone\nmobile = mobile",
+    ),
+    ("Limit", "0"),
+];
+
+/// The `type` of a kind in `system/setResolver`.
+pub(crate) const fn type_name(kind: ResolverType) -> &'static str {
+    match kind {
+        ResolverType::ActiveDirectory | ResolverType::Directory => "ldapresolver",
+        ResolverType::Database | ResolverType::People | ResolverType::Administrators => "sqlresolver",
+        ResolverType::File => "passwdresolver",
+    }
+}
+
+/// What a stored definition is, in the words of the pages.
+pub(crate) fn kind(view: &ResolverView) -> ResolverType {
+    let has = |name: &str, value: &str| view.data.get(name).is_some_and(|text| text == value);
+    match view.kind {
+        _ if view.admin => ResolverType::Administrators,
+        "sqlresolver" if view.readonly => ResolverType::People,
+        "sqlresolver" => ResolverType::Database,
+        "ldapresolver" if has("UIDTYPE", "objectGUID") || has("LOGINNAMEATTRIBUTE", "sAMAccountName") => {
+            ResolverType::ActiveDirectory
+        }
+        "ldapresolver" => ResolverType::Directory,
+        _ => ResolverType::File,
+    }
+}
+
+/// Where it is: servers, database or file.
+pub(crate) fn place(view: &ResolverView) -> String {
+    let text = |name: &str| view.data.get(name).map_or("", String::as_str);
+    let all = ["LDAPURI", "fileName", "Connect", "Server", "Database"].map(text);
+    let filled: Vec<&str> = all.into_iter().filter(|text| !text.is_empty()).collect();
+    if view.admin { String::new() } else { filled.join(", ") }
+}
+
+/// What the form of a new store begins with.
+pub(crate) fn preset(kind: ResolverType) -> Values {
+    let owned = |pairs: &[(&str, &str)]| -> Values {
+        pairs.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect()
+    };
+    match kind {
+        ResolverType::Directory => owned(&DIRECTORY),
+        ResolverType::ActiveDirectory => {
+            let mut all = owned(&DIRECTORY);
+            all.extend(owned(&ACTIVE_DIRECTORY));
+            all
+        }
+        ResolverType::Database => owned(&DATABASE),
+        ResolverType::File | ResolverType::People | ResolverType::Administrators => Values::new(),
+    }
+}
+
+/// What the form of a stored definition begins with.
+pub(crate) fn stored(view: &ResolverView) -> Values {
+    let shown = |(name, text): (&String, &String)| {
+        let text = if TABLES.contains(&name.as_str()) { lines(text) } else { text.clone() };
+        (name.clone(), text)
+    };
+    view.data.iter().filter(|(name, _)| !SECRETS.contains(&name.as_str())).map(shown).collect()
+}
+
+/// The same with what was typed.
+pub(crate) fn typed(mut values: Values, params: &Params) -> Values {
+    let sent = params.iter().filter(|(name, _)| !SECRETS.contains(name));
+    values.extend(sent.map(|(name, text)| (name.to_owned(), text.to_owned())));
+    values
+}
+
+/// The parameters for `system/setResolver`. What the form does not show stays as it is stored.
+pub(crate) fn sent(before: &Values, params: &Params) -> Result<BTreeMap<String, String>, Refusal> {
+    let mut all = typed(before.clone(), params);
+    for name in TABLES {
+        if let Some(text) = all.get_mut(name) {
+            *text = table(name, text)?;
+        }
+    }
+    if let Some(servers) = all.get_mut("LDAPURI") {
+        *servers = addresses(servers);
+    }
+    let secrets = params.iter().filter(|(name, _)| SECRETS.contains(name));
+    all.extend(secrets.map(|(name, text)| (name.to_owned(), text.to_owned())));
+    Ok(all)
+}
+
+/// Names of servers become addresses. A text that has only addresses stays as it is, or its password would be needed again.
+fn addresses(text: &str) -> String {
+    let is_name = |server: &str| !server.trim().is_empty() && !server.contains("://");
+    if !text.split(',').any(is_name) {
+        return text.to_owned();
+    }
+    let address = |server: &str| match is_name(server) {
+        true => format!("ldap://{}", server.trim()),
+        false => server.trim().to_owned(),
+    };
+    text.split(',').map(address).collect::<Vec<_>>().join(",")
+}
+
+/// An object as lines; another text as it is.
+fn lines(text: &str) -> String {
+    let object = text.trim().trim_matches('\'');
+    match serde_json::from_str::<BTreeMap<String, String>>(object) {
+        Ok(all) => all.iter().map(|(name, value)| format!("{name} = {value}\n")).collect(),
+        Err(_) => text.to_owned(),
+    }
+}
+
+/// Lines as an object. An object may also be typed as such.
+fn table(name: &str, text: &str) -> Result<String, Refusal> {
+    if text.trim_start().starts_with(['{', '\'']) {
+        return Ok(text.to_owned());
+    }
+    let mut all = BTreeMap::new();
+    for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
+        let Some((field, value)) = line.split_once('=') else {
+            return Err(invalid(name, &format!("'{line}': a line such as email = mail is needed")));
+        };
+        all.insert(field.trim(), value.trim());
+    }
+    serde_json::to_string(&all).map_err(|problem| invalid(name, &problem.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_http::params::BodyKind;
+    use tessera_api_http::params::decode;
+
+    use super::*;
+
+    fn form(body: &str) -> Params {
+        decode(None, BodyKind::Form, body.as_bytes()).unwrap()
+    }
+
+    #[test]
+    fn tables_are_lines_and_back() {
+        let text = "{\"email\":\"mail\",\"username\":\"uid\"}";
+        assert_eq!(lines(text), "email = mail\nusername = uid\n");
+        assert_eq!(table("USERINFO", &lines(text)).unwrap(), text);
+        assert_eq!(table("USERINFO", text).unwrap(), text);
+        assert!(table("USERINFO", "email mail").is_err());
+    }
+
+    #[test]
+    fn names_of_servers_become_addresses() {
+        assert_eq!(addresses("dc1.example, ldaps://dc2.example"), "ldap://dc1.example,ldaps://dc2.example");
+        assert_eq!(addresses("ldap://a, ldap://b"), "ldap://a, ldap://b");
+    }
+
+    #[test]
+    fn what_the_form_does_not_show_stays_and_secrets_are_not_shown_again() {
+        let before = Values::from([("Encoding".to_owned(), "latin1".to_owned())]);
+        let params = form("Table=users&Password=geheim");
+        assert!(!typed(before.clone(), &params).contains_key("Password"));
+        let all = sent(&before, &params).unwrap();
+        assert_eq!((all["Encoding"].as_str(), all["Password"].as_str()), ("latin1", "geheim"));
+        assert!(!sent(&before, &form("fileName=f")).unwrap().contains_key("content"));
+    }
+}

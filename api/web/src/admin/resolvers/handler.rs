@@ -1,0 +1,132 @@
+//! `/manage/stores` and `/manage/realms`: where people come from.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::users::overview::{Everything, Overview};
+use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
+use tessera_core::decide::users::resolver::ResolverView;
+use tessera_core::decision::Refusal;
+use tessera_core::resolver_name::name_of;
+use tessera_core::user::{RealmName, ResolverSpec};
+
+use super::fields;
+use super::view::{NewRealm, Realm, ResolverRow, ResolverType, ResolversPage};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::layout::Section;
+
+/// `ANY /manage/stores`.
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    if call.params.text("action") == Some("realm") {
+        return match make_realm(&call).await {
+            Ok(reply) => Ok(reply),
+            Err(failure) => {
+                let problem = refusal(failure)?.to_string();
+                let given = NewRealm {
+                    name: call.params.owned("realm").unwrap_or_default(),
+                    stores: call.params.list("stores"),
+                    problem: Some(problem),
+                };
+                shown(&call, Some(given)).await
+            }
+        };
+    }
+    let asked = (call.params.text("ask") == Some("realm")).then(NewRealm::default);
+    shown(&call, asked).await
+}
+
+async fn shown(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(call, Section::Stores).await?;
+    let all = call.run_as("system/getResolvers", Overview::default()).await?;
+    let stores: Vec<ResolverRow> =
+        all.resolvers.iter().map(|(view, realms)| store(view, realms, &all)).collect();
+    let realms: Vec<Realm> = all.realms.iter().map(realm_row).collect();
+    let page = ResolversPage {
+        stores: &stores,
+        realms: &realms,
+        may_change: ctx.may("system/write"),
+        kinds: &kinds(&ctx),
+        new_realm: new_realm.as_ref(),
+        csrf: &ctx.csrf,
+    };
+    let title = Section::Stores.name(ctx.language);
+    Ok(ctx.answer(call, title, &page.show(ctx.language)))
+}
+
+/// The kinds of stores that the administrator may add.
+pub(super) fn kinds(ctx: &AdminContext) -> Vec<ResolverType> {
+    let may_import = ctx.may("tools/import_users");
+    ResolverType::NEW.into_iter().filter(|kind| may_import || *kind != ResolverType::People).collect()
+}
+
+fn store(view: &ResolverView, realms: &[RealmName], all: &Everything) -> ResolverRow {
+    ResolverRow {
+        name: view.name.clone(),
+        kind: fields::kind(view),
+        place: fields::place(view),
+        realms: realms.iter().map(ToString::to_string).collect(),
+        answers: !all.silent.contains_key(&view.spec),
+    }
+}
+
+fn realm_row(view: &RealmView) -> Realm {
+    Realm {
+        name: view.name.to_string(),
+        stores: view.resolvers.iter().map(|spec| name_of(spec).to_owned()).collect(),
+        is_default: view.default,
+        is_admin: view.admin,
+    }
+}
+
+/// Makes a realm of the stores that were ticked.
+async fn make_realm(call: &Call) -> Result<Reply, Failure> {
+    let name = new_realm_name(call, "realm").await?;
+    let chosen = call.params.list("stores");
+    let all = call.run_as("system/getResolvers", Overview { asked: Some(String::new()) }).await?;
+    let views = all.resolvers.iter().map(|(view, _)| view);
+    let specs: Vec<&ResolverSpec> =
+        views.filter(|view| chosen.contains(&view.name)).map(|view| &view.spec).collect();
+    if specs.is_empty() {
+        return Err(invalid("stores", "choose at least one").into());
+    }
+    set_realm(call, &name, &specs).await?;
+    Ok(Flash { what: "create", about: name.as_str(), count: 1 }.back_to("/manage/stores"))
+}
+
+/// The name of a realm that does not exist yet: `SetRealm` would replace one that does.
+pub(super) async fn new_realm_name(call: &Call, parameter: &str) -> Result<RealmName, Failure> {
+    let typed = call.params.text(parameter).unwrap_or_default();
+    let name = RealmName::parse(typed).map_err(|problem| invalid(parameter, &problem.to_string()))?;
+    let known = call.run_as("system/getRealms", GetRealms::default()).await?;
+    if known.iter().any(|realm| realm.name == name) {
+        return Err(invalid(parameter, "there is a realm of this name already").into());
+    }
+    Ok(name)
+}
+
+/// Stores the resolvers of a realm, in this order.
+pub(crate) async fn set_realm(call: &Call, name: &RealmName, specs: &[&ResolverSpec]) -> Result<(), Failure> {
+    let list = specs.iter().map(|spec| spec.as_str()).collect::<Vec<_>>().join(",");
+    call.run_as("system/setRealm", SetRealm { realm: Some(name.to_string()), resolvers: Some(list) }).await
+}
+
+/// The refusal that a form can show; missing rights and failures of the cluster have pages of their own.
+pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
+    match failure {
+        Failure::Refused { refusal: Refusal::NotAllowed(_), .. }
+        | Failure::Status { .. }
+        | Failure::Run(_) => Err(failure),
+        Failure::Refused { refusal, .. } | Failure::Unread(refusal) => Ok(refusal),
+    }
+}
+
+/// The names of stores that people can be in, except these.
+pub(crate) fn others(all: &Everything, known: &[&str]) -> Vec<String> {
+    let views = all.resolvers.iter().map(|(view, _)| view);
+    let others = views.filter(|view| {
+        fields::kind(view) != ResolverType::Administrators && !known.contains(&view.name.as_str())
+    });
+    others.map(|view| view.name.clone()).collect()
+}

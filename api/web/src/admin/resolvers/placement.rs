@@ -1,0 +1,93 @@
+//! The name of a new store, and the realm that it is put into when it is saved.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::decide::users::realm::{GetRealms, RealmView};
+use tessera_core::decide::users::resolver::{GetResolver, GetResolvers};
+use tessera_core::decision::Refusal;
+use tessera_core::user::RealmName;
+
+use super::handler::{new_realm_name, set_realm};
+use super::test_result::{NEW_REALM, Placement};
+use super::view::ResolverType;
+
+/// What the first realm is called unless somebody has a better name.
+const FIRST_REALM: &str = "users";
+
+/// What the form proposes, or what was typed. Stores that have a realm keep it.
+pub(crate) async fn placement(
+    call: &Call,
+    kind: ResolverType,
+    stored: Option<&str>,
+    has_realm: bool,
+) -> Result<Placement, Failure> {
+    let params = &call.params;
+    let typed = |name: &str| params.text(name).map(str::to_owned);
+    let name = match (typed("name"), stored) {
+        (Some(name), _) => name,
+        (None, Some(name)) => name.to_owned(),
+        (None, None) => free_name(call, kind).await?,
+    };
+    if has_realm {
+        return Ok(Placement { name, ..Placement::default() });
+    }
+    let mut realms: Vec<RealmView> = call.run_as("system/getRealms", GetRealms::default()).await?;
+    realms.retain(|realm| !realm.admin);
+    realms.sort_by_key(|realm| !realm.default);
+    let proposed = match (stored, realms.first()) {
+        (Some(_), _) => String::new(),
+        (None, Some(realm)) => realm.name.to_string(),
+        (None, None) => NEW_REALM.to_owned(),
+    };
+    let new_realm = if realms.is_empty() { FIRST_REALM } else { "" };
+    Ok(Placement {
+        name,
+        realms: Some(realms.iter().map(|realm| realm.name.to_string()).collect()),
+        realm: typed("realm").unwrap_or(proposed),
+        new_realm: typed("new_realm").unwrap_or_else(|| new_realm.to_owned()),
+        problem: None,
+    })
+}
+
+/// A name that no store has.
+async fn free_name(call: &Call, kind: ResolverType) -> Result<String, Failure> {
+    let name = match kind {
+        ResolverType::ActiveDirectory => "active-directory",
+        ResolverType::Directory => "directory",
+        ResolverType::Database => "database",
+        ResolverType::File => "files",
+        ResolverType::People | ResolverType::Administrators => "people",
+    };
+    let known = call.run_as("system/getResolvers", GetResolvers).await?;
+    let is_free = |name: &String| known.iter().all(|view| view.name != *name);
+    let numbered = (2..=known.len().saturating_add(2)).map(|number| format!("{name}-{number}"));
+    Ok(std::iter::once(name.to_owned()).chain(numbered).find(is_free).unwrap_or_default())
+}
+
+/// The realm that was chosen; checked before anything is saved.
+pub(crate) async fn chosen(call: &Call) -> Result<Option<RealmName>, Failure> {
+    Ok(match call.params.filled("realm") {
+        None => None,
+        Some(NEW_REALM) => Some(new_realm_name(call, "new_realm").await?),
+        Some(known) => Some(RealmName::folded(known)),
+    })
+}
+
+/// Puts a store at the end of a realm, which is made if it does not exist.
+pub(crate) async fn join(call: &Call, realm: &RealmName, store: &str) -> Result<(), Failure> {
+    let view = call.run_as("system/getResolver", GetResolver { resolver: Some(store.to_owned()) }).await?;
+    let view = view.ok_or_else(|| Refusal::UnknownResolver(store.to_owned()))?;
+    let realms = call.run_as("system/getRealms", GetRealms::default()).await?;
+    let known = realms.iter().find(|known| known.name == *realm);
+    let mut specs: Vec<_> = known.map_or_else(Vec::new, |known| known.resolvers.iter().collect());
+    specs.push(&view.spec);
+    set_realm(call, realm, &specs).await
+}
+
+/// Whether a refusal is about the name or the realm, and not about the store.
+pub(crate) fn is_about_place(refusal: &Refusal) -> bool {
+    if let Refusal::InvalidParameter { name, .. } = refusal {
+        return matches!(name.as_str(), "name" | "new_realm" | "resolver");
+    }
+    *refusal == Refusal::MissingParameter("name") || refusal.to_string().ends_with("exists already")
+}

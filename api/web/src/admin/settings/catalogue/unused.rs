@@ -1,0 +1,118 @@
+//! Settings of LinOTP that nothing depends on here.
+
+use super::{COUNT, PIN_CHECK, SOME, SettingSpec, SettingType, known};
+
+/// What LinOTP's dialogs have, and only they use.
+pub(crate) const KEPT: [SettingSpec; 21] = [
+    known(
+        "FailCounterIncOnFalsePin",
+        SettingType::Switch,
+        "True",
+        ["Wrong PINs count", "Falsche PINs zählen"],
+        ["They always do.", "Das tun sie immer."],
+    ),
+    known(
+        "DefaultBlockingTimeout",
+        COUNT,
+        "0",
+        ["Seconds between messages", "Sekunden zwischen Nachrichten"],
+        ["", ""],
+    ),
+    known(
+        "totp.timeWindow",
+        COUNT,
+        "180",
+        ["Seconds that a clock may be off", "Sekunden, die eine Uhr abweichen darf"],
+        ["", ""],
+    ),
+    known(
+        "remote.server",
+        SettingType::Text,
+        "",
+        ["Another LinOTP server", "Anderer LinOTP-Server"],
+        ["", ""],
+    ),
+    known("remote.realm", SettingType::Text, "", ["… its realm", "… sein Realm"], ["", ""]),
+    known("remote.resConf", SettingType::Text, "", ["… its user store", "… seine Benutzerquelle"], ["", ""]),
+    known(
+        "remote.local_checkpin",
+        PIN_CHECK,
+        "0",
+        ["… its PINs are checked", "… seine PINs prüft man"],
+        ["", ""],
+    ),
+    known("radius.server", SettingType::Text, "", ["RADIUS server", "RADIUS-Server"], ["", ""]),
+    known("radius.secret", SettingType::Secret, "", ["… its secret", "… sein Geheimnis"], ["", ""]),
+    known(
+        "radius.local_checkpin",
+        PIN_CHECK,
+        "0",
+        ["… its PINs are checked", "… seine PINs prüft man"],
+        ["", ""],
+    ),
+    known(
+        "yubico.timeout",
+        SettingType::Text,
+        "",
+        ["Timeouts of YubiCloud", "Zeitgrenzen von YubiCloud"],
+        ["", ""],
+    ),
+    known(
+        "Ocra2ChallengeTimeout",
+        SettingType::Text,
+        "",
+        ["Time to sign something", "Zeit, um etwas zu signieren"],
+        ["", ""],
+    ),
+    known(
+        "QRChallengeValidityTime",
+        SOME,
+        "150",
+        ["QR tokens: seconds to answer", "QR-Token: Sekunden für die Antwort"],
+        ["", ""],
+    ),
+    known("QRMaxChallenges", SOME, "4", ["QR tokens: open questions", "QR-Token: offene Fragen"], ["", ""]),
+    known("QRTokenOtpLen", SOME, "8", ["QR tokens: digits", "QR-Token: Ziffern"], ["", ""]),
+    known(
+        "PushChallengeValidityTime",
+        SOME,
+        "150",
+        ["Push tokens: seconds to answer", "Push-Token: Sekunden für die Antwort"],
+        ["", ""],
+    ),
+    known(
+        "PushMaxChallenges",
+        SOME,
+        "4",
+        ["Push tokens: open questions", "Push-Token: offene Fragen"],
+        ["", ""],
+    ),
+    known(
+        "FIDO2ChallengeValidityTime",
+        SOME,
+        "120",
+        ["Passkeys: seconds to answer", "Passkeys: Sekunden für die Antwort"],
+        ["", ""],
+    ),
+    known(
+        "resolver_lookup_cache.enabled",
+        SettingType::Switch,
+        "False",
+        ["Remember user stores", "Benutzerquellen merken"],
+        ["", ""],
+    ),
+    known(
+        "resolver_lookup_cache.expiration",
+        SettingType::Duration,
+        "36h",
+        ["… for how long", "… wie lange"],
+        ["", ""],
+    ),
+    known(
+        "certificates.use_system_certificates",
+        SettingType::Switch,
+        "False",
+        ["Certificates of the system", "Zertifikate des Systems"],
+        ["", ""],
+    ),
+];

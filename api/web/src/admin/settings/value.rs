@@ -1,0 +1,164 @@
+//! Values of settings as fields show them.
+
+use tessera_core::settings::{check, parse_duration};
+
+use super::catalogue::{SettingSpec, SettingType};
+
+/// Switches that only the word `true` turns on.
+const LITERAL: [&str; 5] = [
+    "splitAtSign",
+    "PassOnUserNotFound",
+    "PassOnUserNoToken",
+    "DefaultResetFailCount",
+    "allowSamlAttributes",
+];
+
+/// The units of a duration, in seconds.
+const UNITS: [(u64, &str); 4] = [(86_400, "d"), (3600, "h"), (60, "m"), (1, "s")];
+
+/// A stored text as the field shows it.
+pub(crate) fn shown(known: &SettingSpec, stored: &str) -> String {
+    let text = stored.trim();
+    match known.kind {
+        SettingType::Switch => {
+            let word = text.to_ascii_lowercase();
+            let is_on = word == "true"
+                || (!LITERAL.contains(&known.key) && matches!(word.as_str(), "1" | "yes" | "on"));
+            if is_on { "True" } else { "False" }.to_owned()
+        }
+        SettingType::Duration => parse_duration(text).map_or_else(|| text.to_owned(), duration),
+        SettingType::Choice(options) => {
+            let same = options.iter().find(|(value, _)| value.eq_ignore_ascii_case(text));
+            same.map_or(text, |(value, _)| value).to_owned()
+        }
+        SettingType::Number(..)
+        | SettingType::Text
+        | SettingType::Networks
+        | SettingType::Zone
+        | SettingType::Lines => text.replace("\r\n", "\n"),
+        SettingType::Secret => String::new(),
+    }
+}
+
+/// As short as people write it: `1d 3h`.
+fn duration(seconds: u64) -> String {
+    let mut rest = seconds;
+    let mut parts = Vec::new();
+    for (unit, name) in UNITS {
+        if rest >= unit {
+            parts.push(format!("{}{name}", rest / unit));
+            rest %= unit;
+        }
+    }
+    if parts.is_empty() { "0".to_owned() } else { parts.join(" ") }
+}
+
+/// Whether a setting can have this value.
+pub(crate) fn fits(known: &SettingSpec, typed: &str) -> bool {
+    let is_right = match known.kind {
+        SettingType::Number(least, most) => {
+            typed.parse::<i64>().is_ok_and(|number| (least..=most).contains(&number))
+        }
+        SettingType::Duration => parse_duration(typed).is_some(),
+        SettingType::Switch
+        | SettingType::Text
+        | SettingType::Networks
+        | SettingType::Zone
+        | SettingType::Lines
+        | SettingType::Secret
+        | SettingType::Choice(_) => true,
+    };
+    is_right && check(known.key, typed).is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_core::decide::cluster::bootstrap::initial;
+    use tessera_core::settings::Settings;
+
+    use super::*;
+    use crate::admin::settings::catalogue::find;
+    use crate::admin::settings::catalogue::table::GROUPS;
+
+    #[test]
+    fn stored_texts_are_shown_as_people_write_them() {
+        for (key, stored, expected) in [
+            ("user_lookup_cache.expiration", "64800", "18h"),
+            ("user_lookup_cache.expiration", "P1DT3H4M5S", "1d 3h 4m 5s"),
+            ("user_lookup_cache.expiration", "soon", "soon"),
+            ("DefaultLockEnds", "0", "0"),
+            ("AutoResync", "yes", "True"),
+            ("splitAtSign", "yes", "False"),
+            ("splitAtSign", "TRUE", "True"),
+            ("token.last_access", "true", "True"),
+            ("token.last_access", "%Y", "%Y"),
+            ("yubico.secret", "hidden", ""),
+        ] {
+            assert_eq!(shown(find(key).unwrap(), stored), expected, "{key} {stored}");
+        }
+    }
+
+    #[test]
+    fn values_are_checked_by_what_a_setting_holds() {
+        for (key, typed, expected) in [
+            ("DefaultMaxFailCount", "5", true),
+            ("DefaultMaxFailCount", "0", false),
+            ("DefaultMaxFailCount", "five", false),
+            ("TransactionIdLength", "18", false),
+            ("totp.timeShift", "-30", true),
+            ("DefaultLockEnds", "soon", false),
+            ("client.FORWARDED_PROXY", "proxy.example", false),
+            ("policy_time_zone", "Europe/Berlin", false),
+            ("site_name", "anything", true),
+        ] {
+            assert_eq!(fits(find(key).unwrap(), typed), expected, "{key} {typed}");
+        }
+    }
+
+    /// What a new cluster has, and what counts without an entry, is shown and accepted as it is.
+    #[test]
+    fn the_defaults_are_values_that_fit() {
+        for known in GROUPS.iter().flat_map(|group| group.settings) {
+            for text in [initial(known.key).unwrap_or(known.without), known.without] {
+                let value = shown(known, text);
+                assert!(value.is_empty() || fits(known, &value), "{}: {value}", known.key);
+            }
+        }
+    }
+
+    /// The page says what the server does without an entry.
+    #[test]
+    fn what_counts_without_an_entry_is_what_the_server_takes() {
+        let none = Settings::default();
+        let on = |is_on: bool| if is_on { "True" } else { "False" }.to_owned();
+        for (key, taken) in [
+            ("DefaultOtpLen", none.default_digits().to_string()),
+            ("DefaultMaxFailCount", none.default_fail_count_max().to_string()),
+            ("DefaultCountWindow", none.default_count_window().to_string()),
+            ("DefaultSyncWindow", none.default_sync_window().to_string()),
+            ("DefaultChallengeValidityTime", none.challenge_validity_seconds("Hmac").to_string()),
+            ("AutoResyncTimeout", none.auto_resync_timeout_seconds().to_string()),
+            ("TransactionIdLength", none.transaction_id_length().to_string()),
+            ("totp.timeStep", none.totp_time_step_seconds().to_string()),
+            ("totp.timeWindow", none.totp_time_window_seconds().to_string()),
+            ("pagesize", none.page_size().to_string()),
+            ("totp.hashlib", none.totp_hash().to_owned()),
+            ("hotp.hashlib", none.hotp_hash().to_owned()),
+            ("site_name", none.site_name().to_owned()),
+            ("RADIUS_NAS_IDENTIFIER", none.radius_nas_identifier().to_owned()),
+            ("PrependPin", on(none.prepends_pin())),
+            ("splitAtSign", on(none.split_at_sign())),
+            ("AutoResync", on(none.resyncs_automatically())),
+            ("DefaultResetFailCount", on(none.resets_fail_count())),
+            ("PassOnUserNotFound", on(none.passes_unknown_users())),
+            ("PassOnUserNoToken", on(none.passes_users_without_token())),
+            ("client.X_FORWARDED_FOR", on(none.trusts_x_forwarded_for())),
+            ("client.FORWARDED", on(none.trusts_forwarded())),
+            ("remote.verify_ssl_certificate", on(none.verifies_remote_servers())),
+            ("linotpGetotp.active", on(none.tells_otps())),
+        ] {
+            let known = find(key).unwrap();
+            assert_eq!(shown(known, known.without), taken, "{key}");
+        }
+    }
+}

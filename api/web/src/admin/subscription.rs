@@ -1,0 +1,4 @@
+//! `/manage/subscription`: LinOTP's subscription file.
+
+pub(crate) mod handler;
+mod view;

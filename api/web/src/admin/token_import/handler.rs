@@ -1,0 +1,276 @@
+//! `/manage/tokens/import`: token files. What is in a file is shown before anything is imported, by the code behind
+//! `/admin/loadtokens`. The file is kept nowhere: browsers send it a second time, our script by itself.
+
+use data_encoding::HEXLOWER;
+use serde_json::Value;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, ReadError, Summary, preview};
+use tessera_core::decide::rejected::Rejected;
+use tessera_core::decision::Refusal;
+use tessera_core::import::format::Format;
+use tessera_core::import::guess::guess;
+use tessera_core::import::{ImportError, Skipped};
+use tessera_core::secret::SecretText;
+use tessera_core::user::RealmName;
+use tessera_node::{ImportStopped, Node, RunError};
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::view::{Choices, Done, Import, Preview, Sample};
+use crate::admin::context::AdminContext;
+use crate::layout::Section;
+
+const ADDRESS: &str = "/manage/tokens/import";
+/// Lines that the page about the result names.
+const LINES_MAX: usize = 20;
+
+/// `ANY /manage/tokens/import`.
+pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
+    let mut call = call.audited_as("admin/loadtokens");
+    let ctx = AdminContext::open(&call, Section::Tokens).await?;
+    if !ctx.may("admin/import") {
+        return Err(Refusal::NotAllowed("you do not have the right 'import' for any realm".to_owned()).into());
+    }
+    let Some(action) = call.params.owned("action") else {
+        return Ok(match done(&call.params)? {
+            Some(done) => ctx.answer(&call, title(&ctx), &done.show(ctx.language)),
+            None => Upload::new(&call, &ctx).shown(&call, &ctx, None, None),
+        });
+    };
+    let mut upload = Upload::new(&call, &ctx);
+    let Some(permit) = call.shared.import_permit().await else {
+        let busy = ctx.language.say(
+            "Other files are being imported. Try again in a moment.",
+            "Gerade werden andere Dateien importiert. Versuchen Sie es gleich noch einmal.",
+        );
+        return Ok(upload.shown(&call, &ctx, Some(busy), None));
+    };
+    let opened = match upload.open(&mut call, &ctx).await {
+        Ok(opened) => opened,
+        Err(problem) => return Ok(upload.shown(&call, &ctx, Some(&problem), None)),
+    };
+    // Another file or another realm than was shown is shown first.
+    let ended = if action == "import" && call.params.text("seen") == Some(upload.seen.as_str()) {
+        import(&call, opened, permit).await
+    } else {
+        look(&call, opened, &upload.seen).await.map(|preview| upload.shown(&call, &ctx, None, Some(&preview)))
+    };
+    match ended {
+        Ok(reply) => Ok(reply),
+        Err(ImportStopped::Run(problem)) => Err(problem.into()),
+        Err(ImportStopped::Refused(refusal)) => {
+            let problem = refusal.to_string();
+            if action == "import"
+                && let Err(failure @ Failure::Run(_)) = call.run(Rejected::new(refusal)).await
+            {
+                return Err(failure);
+            }
+            Ok(upload.shown(&call, &ctx, Some(&problem), None))
+        }
+    }
+}
+
+fn title(ctx: &AdminContext) -> &'static str {
+    ctx.language.say("Import tokens", "Token importieren")
+}
+
+/// A file on its way, and how it is to be taken.
+struct Upload {
+    choices: Choices,
+    /// Its name.
+    file: String,
+    /// Stands for the file and the choices.
+    seen: String,
+}
+
+impl Upload {
+    fn new(call: &Call, ctx: &AdminContext) -> Self {
+        let params = &call.params;
+        let text = |name| params.text(name).unwrap_or_default().to_owned();
+        let realm = match params.text("realm") {
+            Some(chosen) => chosen.to_owned(),
+            None => first_realm(call, ctx),
+        };
+        let choices = Choices {
+            format: text("type"),
+            realm,
+            owners: text("owners"),
+            enable: params.text("enable") != Some("false"),
+        };
+        Self { choices, file: String::new(), seen: String::new() }
+    }
+
+    /// Reads the file; the error is for people.
+    async fn open(&mut self, call: &mut Call, ctx: &AdminContext) -> Result<ParsedFile, String> {
+        let language = ctx.language;
+        let (name, content) =
+            call.params.take_file("file").filter(|(_, content)| !content.is_empty()).ok_or_else(|| {
+                language
+                    .say(
+                        "Choose a file. It must not be empty.",
+                        "Wählen Sie eine Datei. Sie darf nicht leer sein.",
+                    )
+                    .to_owned()
+            })?;
+        self.file = name;
+        let text = token_import::text(&call.params, content).map_err(ReadError::into_text)?;
+        let format =
+            Format::find(&self.choices.format).or_else(|| guess(text.expose())).ok_or_else(|| {
+                let (english, german) = (
+                    "No format that is known fits this file. Choose the one your supplier names.",
+                    "Kein bekanntes Format passt zu dieser Datei. Wählen Sie das, das Ihr Lieferant nennt.",
+                );
+                language.say(english, german).to_owned()
+            })?;
+        format.name().clone_into(&mut self.choices.format);
+        let mut options = token_import::options(&mut call.params, format).map_err(ReadError::into_text)?;
+        options.realm =
+            Some(self.choices.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::folded);
+        let node = &call.shared.node;
+        self.seen = fingerprint(node, &text, &options).ok_or("this node has no active cluster key")?;
+        token_import::open(node, options, text).await.map_err(|problem| problem.to_string())
+    }
+
+    fn shown(
+        &self,
+        call: &Call,
+        ctx: &AdminContext,
+        problem: Option<&str>,
+        preview: Option<&Preview>,
+    ) -> Reply {
+        let content = Import {
+            choices: &self.choices,
+            realms: &realms(ctx),
+            file: &self.file,
+            problem,
+            preview,
+            is_forgotten: !call.page_request.is_part,
+            csrf: &ctx.csrf,
+        };
+        ctx.answer(call, title(ctx), &content.show(ctx.language))
+    }
+}
+
+/// What stands for a file and what is done with it. It reveals nothing about the secrets.
+fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Option<String> {
+    let keyring = node.keyring();
+    let file = HEXLOWER.encode(&keyring.fingerprint(text.expose().as_bytes()).ok()?);
+    let ImportOptions { format, options, realm, owners, enable } = options;
+    let realm = realm.as_ref().map_or("", |realm| realm.as_str());
+    let (hash, start) = (&options.hashlib, &options.start_date);
+    let all = format!("{file} {} {} {enable} {realm} {hash} {start}", format.name(), owners.name());
+    keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))
+}
+
+/// The realms in which the administrator may import, and none if they may do so everywhere.
+fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
+    let right = "admin/import";
+    let none = ctx
+        .rights
+        .any_realm
+        .contains(right)
+        .then(|| (String::new(), ctx.language.say("None yet", "Noch keiner").to_owned()));
+    let allowed = ctx.realms().filter(|realm| ctx.rights.has_in(right, std::slice::from_ref(*realm)));
+    none.into_iter().chain(allowed.map(|realm| (realm.to_string(), realm.to_string()))).collect()
+}
+
+/// The default realm if the administrator may import there.
+fn first_realm(call: &Call, ctx: &AdminContext) -> String {
+    let realms = realms(ctx);
+    let default = call.shared.node.configuration().settings.default_realm();
+    let is_default = |code: &str| default.as_ref().is_some_and(|default| default.as_str() == code);
+    let chosen = realms.iter().find(|(code, _)| is_default(code)).or(realms.first());
+    chosen.map(|(code, _)| code.clone()).unwrap_or_default()
+}
+
+/// Lines that are no tokens, or cannot be read, by their numbers.
+fn left_out(skipped: &[Skipped], failed: &[ImportError]) -> Vec<(usize, String)> {
+    let skipped = skipped.iter().map(|skipped| (skipped.place, skipped.reason.to_owned()));
+    let mut all: Vec<_> =
+        skipped.chain(failed.iter().map(|error| (error.place, error.problem.clone()))).collect();
+    all.sort();
+    all
+}
+
+fn number(count: usize) -> u64 {
+    u64::try_from(count).unwrap_or(u64::MAX)
+}
+
+/// Finds out what an import would do.
+async fn look(call: &Call, opened: ParsedFile, seen: &str) -> Result<Preview, ImportStopped> {
+    let ParsedFile { job, skipped, failed, has_owners } = opened;
+    let mut summary = Summary { failed, ..Summary::default() };
+    call.shared.node.try_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
+    let Summary { imported, unchanged, replaced, failed, .. } = summary;
+    Ok(Preview {
+        fresh: number(imported - unchanged - replaced),
+        replaced: number(replaced),
+        unchanged: number(unchanged),
+        troubles: left_out(&skipped, &failed),
+        first: preview::first_of(&job.rows).iter().map(sample).collect(),
+        has_owners,
+        seen: seen.to_owned(),
+    })
+}
+
+fn sample(token: &Value) -> Sample {
+    let text = |name: &str| token.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
+    let number = |name: &str| token.get(name).and_then(Value::as_u64);
+    Sample {
+        line: number("line").unwrap_or_default(),
+        serial: text("serial"),
+        token_type: text("type"),
+        digits: number("digits"),
+        step: number("time_step"),
+        hash: text("hash"),
+        user: text("user"),
+        has_pin: token.get("has_pin").and_then(Value::as_bool).unwrap_or_default(),
+    }
+}
+
+/// Imports the tokens. Our script reads a line for each batch; without it, the page about the result follows at the end.
+async fn import(
+    call: &Call,
+    opened: ParsedFile,
+    permit: OwnedSemaphorePermit,
+) -> Result<Reply, ImportStopped> {
+    if call.params.text("report") == Some("lines") {
+        return Ok(token_import::stream_progress(call, opened, false, permit));
+    }
+    let ParsedFile { job, skipped, failed, .. } = opened;
+    let (node, caller) = (call.shared.node.clone(), call.caller.clone());
+    let import = token_import::Import { node, job, dry_run: false, caller, permit };
+    let mut summary = Summary { failed, ..Summary::default() };
+    // On its own task, the import goes on if somebody leaves the page.
+    let running = tokio::spawn(async move {
+        import.run(&mut |reports| summary.add(reports)).await?;
+        Ok::<_, ImportStopped>(summary)
+    });
+    let summary = running.await.map_err(|_| RunError::Unavailable)??;
+    let Summary { imported, unchanged, replaced, failed, .. } = summary;
+    let left = left_out(&skipped, &failed);
+    let lines: Vec<String> = left.iter().take(LINES_MAX).map(|(line, _)| line.to_string()).collect();
+    Ok(see_other(&format!(
+        "{ADDRESS}?created={}&replaced={replaced}&unchanged={unchanged}&left={}&lines={}",
+        imported - unchanged - replaced,
+        left.len(),
+        lines.join(",")
+    )))
+}
+
+/// What an import has done, from the address that follows it. There are only numbers in it, so that nobody can put a text of
+/// their own on our page.
+fn done(params: &Params) -> Result<Option<Done>, Refusal> {
+    let Some(created) = params.number("created")? else { return Ok(None) };
+    let number = |name| params.number(name).map(Option::unwrap_or_default);
+    let lines = params.text("lines").unwrap_or_default().split(',');
+    Ok(Some(Done {
+        created,
+        replaced: number("replaced")?,
+        unchanged: number("unchanged")?,
+        lines: lines.filter_map(|line| line.parse().ok()).take(LINES_MAX).collect(),
+        left_out: number("left")?,
+    }))
+}

@@ -1,0 +1,175 @@
+//! What the buttons of token pages do.
+
+use std::collections::BTreeMap;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{self, Params};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::rights::selection::Selection;
+use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
+use tessera_core::decide::tokens::losttoken::LostToken;
+use tessera_core::decide::tokens::resync::Resync;
+use tessera_core::decide::tokens::set::{Change, Set};
+use tessera_core::decide::tokens::set_validity::SetValidity;
+use tessera_core::decide::tokens::token_realm::SetTokenRealms;
+use tessera_core::decide::tokens::trial::{Tried, TryCode};
+use tessera_core::decision::Refusal;
+use tessera_core::secret::SecretText;
+
+use super::detail::Settings;
+use crate::local_time::utc_seconds;
+
+/// What needs no further answers.
+pub(crate) async fn to_one(call: &Call, action: &str, serial: &str) -> Result<(), Failure> {
+    let selection = Selection::serial(serial);
+    match action {
+        "unlock" => call.run_as("admin/reset", Reset { selection }).await.map(drop),
+        "enable" => call.run_as("admin/enable", SetActive { selection, active: true }).await.map(drop),
+        "disable" => call.run_as("admin/disable", SetActive { selection, active: false }).await.map(drop),
+        "unassign" => call
+            .run_as("admin/unassign", Unassign { serial: Some(serial.to_owned()), pin: None })
+            .await
+            .map(drop),
+        "remove" => {
+            let request = Remove { serials: vec![serial.to_owned()], user: UserParams::default() };
+            call.run_as("admin/remove", request).await.map(drop)
+        }
+        _ => Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+    }
+}
+
+/// Gives the token to somebody.
+pub(crate) async fn assign(call: &Call, serial: &str) -> Result<(), Failure> {
+    let user = call.user();
+    if user.user.trim().is_empty() {
+        return Err(Refusal::MissingParameter("user").into());
+    }
+    call.run_as("admin/assign", Assign { serials: vec![serial.to_owned()], user, pin: None }).await.map(drop)
+}
+
+/// Sets the PIN in front of the code.
+pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure> {
+    let pin = call.params.take_secret("pin").unwrap_or_default();
+    let request = Set { selection: Selection::serial(serial), changes: vec![Change::Pin(pin)] };
+    call.run_as("admin/set", request).await.map(drop)
+}
+
+/// Says whether a code is right; what is wrong with it is a refusal, which the page shows beside the field.
+pub(crate) async fn try_code(call: &mut Call, serial: &str) -> Result<(), Failure> {
+    let otp = call.params.take_secret("code").unwrap_or_else(|| SecretText::from(""));
+    let language = call.page_request.language;
+    let problem = match call.run_as("admin/getSerialByOtp", TryCode { serial: serial.into(), otp }).await? {
+        Tried::Right => return Ok(()),
+        Tried::Earlier => language.say(
+            "This is an earlier code of the device. It was used already, or a later one was.",
+            "Das ist ein früherer Code des Geräts. Er wurde schon benutzt, oder ein späterer.",
+        ),
+        Tried::OutOfStep => language.say(
+            "It is a code of this device, but the device is out of step. Two codes put it right: see “Codes refused”.",
+            "Es ist ein Code dieses Geräts, aber das Gerät geht falsch. Zwei Codes stellen es nach: siehe „Codes abgelehnt“.",
+        ),
+        Tried::Wrong => language.say(
+            "This device does not show such a code. Is it the right one, and the right account in the app?",
+            "So einen Code zeigt dieses Gerät nicht. Ist es das richtige, und das richtige Konto in der App?",
+        ),
+    };
+    Err(Refusal::Other(problem.to_owned()).into())
+}
+
+/// Finds the place of the device by two codes.
+pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failure> {
+    let mut otp = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
+    let (otp1, otp2) = (otp("otp1"), otp("otp2"));
+    call.run_as("admin/resync", Resync { selection: Selection::serial(serial), otp1, otp2, challenges: None })
+        .await
+}
+
+/// Replaces a lost token.
+pub(crate) async fn replace(
+    call: &Call,
+    serial: &str,
+) -> Result<tessera_core::decide::tokens::losttoken::Replacement, Failure> {
+    let request = LostToken {
+        serial: Some(serial.to_owned()),
+        kind: call.params.owned("type"),
+        email: call.params.owned("email"),
+        mobile: call.params.owned("mobile"),
+    };
+    call.run_as("admin/losttoken", request).await
+}
+
+/// Changes the settings that the form shows differently from what is stored.
+pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result<(), Failure> {
+    let params = &call.params;
+    let changes = changes(params, stored)?;
+    if !changes.is_empty() {
+        call.run_as("admin/set", Set { selection: Selection::serial(serial), changes }).await?;
+    }
+    let limits = limits(params, stored)?;
+    if !limits.is_empty() {
+        call.run_as(
+            "admin/setValidity",
+            SetValidity { serials: vec![serial.to_owned()], parameters: limits },
+        )
+        .await?;
+    }
+    let mut realms = params.list("realms[]");
+    realms.extend(params.list("realms"));
+    realms.sort_unstable();
+    let before: Vec<&str> = stored.realms.split(", ").filter(|realm| !realm.is_empty()).collect();
+    if realms != before {
+        let realms = Some(realms.join(","));
+        call.run_as("admin/tokenrealm", SetTokenRealms { serial: Some(serial.to_owned()), realms }).await?;
+    }
+    Ok(())
+}
+
+fn changes(params: &Params, stored: &Settings) -> Result<Vec<Change>, Refusal> {
+    let target = stored.target.as_ref();
+    let step = stored.step.clone().unwrap_or_default();
+    let shown = [
+        ("description", stored.description.clone()),
+        ("maxfailcount", stored.fails_max.to_string()),
+        ("otplen", stored.digits.to_string()),
+        ("counterwindow", stored.window.to_string()),
+        ("syncwindow", stored.sync_window.to_string()),
+        ("timestep", step),
+        (
+            "phone",
+            target.filter(|(name, _)| name == "phone").map(|(_, text)| text.clone()).unwrap_or_default(),
+        ),
+    ];
+    let differs = |(name, before): &(&'static str, String)| {
+        params.text(name).filter(|sent| sent.trim() != before).map(|sent| (*name, sent.trim().to_owned()))
+    };
+    let parsed = shown.iter().filter_map(differs).map(|(name, text)| Change::parse(name, &text));
+    Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
+}
+
+/// Limits that were changed, by the names of `admin/setValidity`. An empty field removes one.
+fn limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>, Refusal> {
+    let mut limits = BTreeMap::new();
+    let unlimited = || "unlimited".to_owned();
+    for (name, before) in
+        [("countauthmax", &stored.logins_max), ("countauthsuccessmax", &stored.successes_max)]
+    {
+        if let Some(sent) = params.text(name).map(str::trim).filter(|sent| sent != before) {
+            limits.insert(name.to_owned(), if sent.is_empty() { unlimited() } else { sent.to_owned() });
+        }
+    }
+    for (field, name, before) in
+        [("starts", "validityperiodstart", &stored.starts), ("ends", "validityperiodend", &stored.ends)]
+    {
+        if let Some(sent) = params.text(field).map(str::trim).filter(|sent| sent != before) {
+            let limit = match sent {
+                "" => unlimited(),
+                _ => utc_seconds(sent)
+                    .ok_or_else(|| params::invalid(field, "a date and a time are needed"))?
+                    .to_string(),
+            };
+            limits.insert(name.to_owned(), limit);
+        }
+    }
+    Ok(limits)
+}

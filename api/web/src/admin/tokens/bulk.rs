@@ -1,0 +1,4 @@
+//! Actions on several tokens at once.
+
+pub(crate) mod handler;
+mod view;

@@ -1,0 +1,84 @@
+//! What is done to several tokens at once: to those that were ticked, or to all that a search finds.
+
+use std::sync::Arc;
+
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::page::own_page;
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_core::decision::Refusal;
+use tessera_node::RunError;
+use tessera_node::telemetry::request_span;
+use tracing::Instrument as _;
+
+use super::view::{Deletion, NUMBER_FROM};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::tokens::actions;
+use crate::admin::tokens::handler::Search;
+use crate::layout::Section;
+
+/// How many are changed at a time. The cluster packs them into one entry of its log.
+const TOGETHER: usize = 32;
+/// The most that one click changes. Wild cards on the command line have no limit.
+const TOKENS_MAX: u64 = 10_000;
+/// The most that one look into the list returns.
+const LOOK: u64 = 1000;
+
+/// Does what a button below the list says.
+pub(crate) async fn answer(call: Call, action: &str) -> Result<Reply, Failure> {
+    let back = call.params.text("back").and_then(own_page).unwrap_or("/manage/tokens").to_owned();
+    let all = call.params.is_set("all");
+    let serials = if all { found(&call).await? } else { call.params.list("serial") };
+    if serials.is_empty() {
+        return Ok(see_other(&back));
+    }
+    let typed = call.params.text("number").unwrap_or_default().trim().replace(['.', ','], "");
+    let is_sure = serials.len() < NUMBER_FROM || typed == serials.len().to_string();
+    if action == "ask-remove" || (action == "remove" && !is_sure) {
+        let ctx = AdminContext::open(&call, Section::Tokens).await?;
+        let question = Deletion {
+            serials: &serials,
+            search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
+            is_wrong: action == "remove",
+            back: &back,
+            csrf: &ctx.csrf,
+        };
+        let title = ctx.language.say("Delete tokens", "Token löschen");
+        return Ok(ctx.page(title, &question.show(ctx.language), None));
+    }
+    let count = serials.len();
+    let (call, action) = (Arc::new(call), Arc::<str>::from(action));
+    let what = Arc::clone(&action);
+    // On its own task it goes on if somebody leaves the page.
+    let running = async move {
+        let each = |serial: String| {
+            let (call, action) = (Arc::clone(&call), Arc::clone(&action));
+            async move { actions::to_one(&call, &action, &serial).await }
+        };
+        stream::iter(serials).map(each).buffer_unordered(TOGETHER).try_collect::<()>().await
+    };
+    tokio::spawn(running.instrument(request_span()))
+        .await
+        .map_err(|_| Failure::Run(RunError::Unavailable))??;
+    Ok(Flash { what: &what, about: "", count }.back_to(&back))
+}
+
+/// The serials of all tokens that the search of the form finds.
+async fn found(call: &Call) -> Result<Vec<String>, Failure> {
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    let mut serials = Vec::new();
+    for page in 1.. {
+        let found = Search::run(call, &ctx, (page, LOOK)).await?.page;
+        if found.tokens > TOKENS_MAX {
+            let problem = format!("more than {TOKENS_MAX} tokens fit; narrow the search");
+            return Err(Refusal::Other(problem).into());
+        }
+        serials.extend(found.rows.iter().map(|row| row.serial.to_string()));
+        if page >= found.pages {
+            break;
+        }
+    }
+    Ok(serials)
+}

@@ -1,0 +1,324 @@
+//! `/manage/tokens`: the list, and one token beside it.
+
+use std::time::Duration;
+
+use maud::Markup;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::{Failure, message};
+use tessera_api_http::page::own_page;
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_core::audit::search::Column;
+use tessera_core::decide::tokens::find::SerialByOtp;
+use tessera_core::decide::tokens::show::{Group, Groups, Show, TokenPage, TokenRow};
+use tessera_core::decide::users::people::{FindPeople, People, Person};
+use tessera_core::decision::Refusal;
+use tessera_core::secret::SecretText;
+use tessera_core::settings::LastAccess;
+use tessera_core::user::{RealmName, Serial};
+
+use super::detail::{Dialog, Token, replacement};
+use super::row::{self, full_name, person_address};
+use super::view::{Filter, Found, TokenPermissions, Tokens};
+use super::{actions, bulk};
+use crate::admin::audit::events;
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::components::pager::Pager;
+use crate::components::pager::page_number;
+use crate::components::token::token_address;
+use crate::layout::Section;
+
+/// Rows on a page.
+const ROWS: u64 = 15;
+/// People shown above the tokens.
+const PEOPLE: usize = 5;
+/// How long tokens wait for people while somebody types. A slow directory comes after them.
+const PEOPLE_WAIT: Duration = Duration::from_millis(250);
+/// From this length on a text is looked for among people: one letter fits nearly everybody.
+const NAME_MIN: usize = 2;
+
+/// `ANY /manage/tokens`.
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    if let Some(action) = call.params.owned("action") {
+        return bulk::handler::answer(call, &action).await;
+    }
+    let ctx = AdminContext::open(&call, Section::Tokens).await?;
+    let found = Search::run(&call, &ctx, (page_number(&call.params), ROWS)).await?;
+    if let Some(address) = found.only_hit(&call) {
+        return Ok(see_other(&address));
+    }
+    Ok(found.page(&call, &ctx, None, ""))
+}
+
+/// `ANY /manage/tokens/{serial}`.
+pub(crate) async fn one(mut call: Call) -> Result<Reply, Failure> {
+    let serial = call.at("serial").to_owned();
+    let back = call.params.text("back").and_then(own_page).unwrap_or_default().to_owned();
+    let Some(action) = call.params.owned("action") else { return shown(&call, &serial, &back, None).await };
+    match act_on_one(&mut call, &serial, &action, &back).await {
+        Ok(reply) => Ok(reply),
+        Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => {
+            shown(&call, &serial, &back, Some((Dialog::of(&action), message(&refusal)))).await
+        }
+        Err(other) => Err(other),
+    }
+}
+
+async fn act_on_one(call: &mut Call, serial: &str, action: &str, back: &str) -> Result<Reply, Failure> {
+    let own = token_address(serial);
+    let page = if back.is_empty() { own.as_str() } else { back };
+    match action {
+        "pin" => actions::set_pin(call, serial).await?,
+        "assign" => actions::assign(call, serial).await?,
+        "resync" => {
+            if !actions::resync(call, serial).await? {
+                return Err(
+                    Refusal::Other("these are not two codes in a row of this token".to_owned()).into()
+                );
+            }
+        }
+        "try" => actions::try_code(call, serial).await?,
+        "lost" => {
+            let replaced = actions::replace(call, serial).await?;
+            let ctx = AdminContext::open(call, Section::Tokens).await?;
+            let password = if replaced.token_type == "pw" { replaced.password.expose() } else { "" };
+            let page =
+                replacement(ctx.language, replaced.serial.as_str(), password, &replaced.end_date, page);
+            return Ok(ctx.page(ctx.language.say("Lost token", "Verlorenes Token"), &page, None));
+        }
+        "edit" => {
+            let stored = token(call, serial).await?;
+            actions::edit(call, serial, &row::settings(&stored)).await?;
+        }
+        _ => actions::to_one(call, action, serial).await?,
+    }
+    let page = if action == "remove" && back.is_empty() { "/manage/tokens" } else { page };
+    Ok(Flash { what: action, about: serial, count: 1 }.back_to(page))
+}
+
+/// One token, with its owner's name.
+async fn token(call: &Call, serial: &str) -> Result<TokenRow, Failure> {
+    let show = Show {
+        serial: Some(serial.replace('*', "")),
+        user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
+        ..Show::default()
+    };
+    let found = call.run_as("admin/show", show).await?;
+    found.rows.into_iter().next().ok_or_else(|| Refusal::UnknownSerial(serial.to_owned()).into())
+}
+
+async fn shown(
+    call: &Call,
+    serial: &str,
+    back: &str,
+    problem: Option<(Dialog, String)>,
+) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    let about = [(Column::Serial, serial)];
+    let (token, happened, found) = tokio::try_join!(
+        token(call, serial),
+        events::newest(call, &ctx, &about, false),
+        Box::pin(Search::run(call, &ctx, (page_number(&call.params), ROWS))),
+    )?;
+    let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
+    let (ask, problem) = match problem {
+        Some((ask, text)) => (ask, Some(text)),
+        None => (call.params.text("ask").map(Dialog::of).unwrap_or_default(), None),
+    };
+    let pane = Token {
+        serial: token.serial.as_str(),
+        owner: row::owner(&token).as_ref(),
+        kind: row::row(call, &ctx, &token).kind,
+        state: row::state(ctx.now, &token),
+        active: token.active,
+        locked_until: token.locked_until.map(|until| ctx.when(call, until)),
+        fails: token.fail_count,
+        created: ctx.when(call, token.created_at),
+        events: happened.as_deref(),
+        settings: &row::settings(&token),
+        ask,
+        problem: problem.as_deref(),
+        realms: &realms,
+        may: may(&ctx, Some(&token.realms)),
+        back,
+        csrf: &ctx.csrf,
+    }
+    .pane(ctx.language);
+    Ok(found.page(call, &ctx, Some(&pane), serial))
+}
+
+/// What the administrator may do with tokens of these realms, or with any at all.
+pub(crate) fn may(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
+    let has = |action: &str| {
+        let right = format!("admin/{action}");
+        realms.map_or_else(|| ctx.may(&right), |realms| ctx.rights.has_in(&right, realms))
+    };
+    TokenPermissions {
+        enroll: ctx.may_enroll(),
+        import: ctx.may("admin/import"),
+        reset: has("reset"),
+        enable: has("enable"),
+        disable: has("disable"),
+        unassign: has("unassign"),
+        remove: has("remove"),
+        edit: has("set"),
+        set_pin: has("setOTPPIN"),
+        try_code: has("getserial"),
+        resync: has("resync"),
+        lost: has("losttoken"),
+        assign: has("assign"),
+    }
+}
+
+/// What the list shows.
+pub(super) struct Search {
+    query: String,
+    filter: Filter,
+    people: People,
+    /// Whether the user stores are still being asked.
+    is_early: bool,
+    pub(super) page: TokenPage,
+    /// The token that shows the code that was typed.
+    by_code: Option<Serial>,
+}
+
+impl Search {
+    /// Finds what the parameters ask for, on this page of so many rows.
+    pub(super) async fn run(
+        call: &Call,
+        ctx: &AdminContext,
+        (page, size): (u64, u64),
+    ) -> Result<Self, Failure> {
+        let params = &call.params;
+        // A form on a page about one token has other fields.
+        let query = params.text("q").unwrap_or_default().trim().to_owned();
+        let filter = params.text("show").map(Filter::of).unwrap_or_default();
+        let by_code = by_code(call, ctx, &query).await?;
+        let asks_stores = query.chars().count() >= NAME_MIN && ctx.may("admin/userlist");
+        let finding = async {
+            match asks_stores {
+                true => call.run_as("admin/userlist", FindPeople { text: query.clone(), realm: None }).await,
+                false => Ok(People::default()),
+            }
+        };
+        let found = match call.page_request.is_part && !params.is_set("wait") {
+            true => tokio::time::timeout(PEOPLE_WAIT, finding).await.ok().transpose()?,
+            false => Some(finding.await?),
+        };
+        let (is_early, people) = (found.is_none(), found.unwrap_or_default());
+        let show = Show {
+            serial: by_code.as_ref().map(ToString::to_string),
+            filter: Some(query.clone()).filter(|_| by_code.is_none()),
+            named: people.found.iter().map(|person| person.owner.clone()).collect(),
+            groups: Some(groups(filter)),
+            sort_by: Some("State".to_owned()),
+            page: Some(page.to_string()),
+            page_size: Some(size.to_string()),
+            any_page: true,
+            user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
+            ..Show::default()
+        };
+        let page = call.run_as("admin/show", show).await?;
+        Ok(Self { query, filter, people, is_early, page, by_code })
+    }
+
+    /// Where Enter leads if only one person or token can be meant. While one types, the list stays.
+    fn only_hit(&self, call: &Call) -> Option<String> {
+        if self.query.is_empty() || call.page_request.is_part {
+            return None;
+        }
+        if let Some(serial) = &self.by_code {
+            return Some(token_address(serial.as_str()));
+        }
+        let is_meant = |person: &&Person| person.entry.login.eq_ignore_ascii_case(&self.query);
+        let person = match self.people.found.as_slice() {
+            [only] => Some(only),
+            several => Some(several.iter().filter(is_meant).collect::<Vec<_>>())
+                .filter(|meant| meant.len() == 1)
+                .and_then(|meant| meant.first().copied()),
+        };
+        if let Some(person) = person {
+            return Some(person_address(person.realm.as_str(), &person.entry.login));
+        }
+        match self.page.rows.as_slice() {
+            [only] if self.people.found.is_empty() => Some(token_address(only.serial.as_str())),
+            _ => None,
+        }
+    }
+
+    fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Markup>, open: &str) -> Reply {
+        let language = ctx.language;
+        let rows: Vec<_> = self.page.rows.iter().map(|token| row::row(call, ctx, token)).collect();
+        let people: Vec<Found> = self.people.found.iter().take(PEOPLE).map(found).collect();
+        let content = Tokens {
+            query: &self.query,
+            filter: self.filter,
+            counts: counts(self.page.groups),
+            people: &people,
+            silent: &self.people.silent,
+            is_early: self.is_early,
+            rows: &rows,
+            pager: Pager { page: self.page.page, size: ROWS, total: self.page.tokens },
+            open,
+            are_logins_dated: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
+            lacks_people: lacks_people(ctx),
+            may: may(ctx, None),
+            csrf: &ctx.csrf,
+        };
+        let title = if open.is_empty() { language.say("Tokens", "Token") } else { open };
+        ctx.answer(call, title, &content.show(language, pane))
+    }
+}
+
+/// Whether the first thing to do is to connect a user store.
+pub(crate) fn lacks_people(ctx: &AdminContext) -> bool {
+    ctx.realms().next().is_none() && ctx.may("system/write")
+}
+
+/// The token that shows a code, if the text can be one.
+async fn by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<Serial>, Failure> {
+    let is_code = (6..=10).contains(&query.len()) && query.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_code || !ctx.may("admin/getserial") {
+        return Ok(None);
+    }
+    let request =
+        SerialByOtp { otp: Some(SecretText::from(query)), token_type: None, realm: None, assigned: None };
+    match call.run_as("admin/getSerialByOtp", request).await {
+        Ok(found) => Ok(found.map(|found| found.serial)),
+        // The right may hold in some realms only, or several tokens show the code.
+        Err(Failure::Refused { .. }) => Ok(None),
+        Err(other) => Err(other),
+    }
+}
+
+pub(crate) fn found(person: &Person) -> Found {
+    let entry = &person.entry;
+    let field = |name: &str| entry.attributes.get(name).map_or("", String::as_str);
+    Found {
+        name: full_name(field("givenname"), field("surname"), &entry.login),
+        login: format!("{}@{}", entry.login, person.realm),
+        address: person_address(person.realm.as_str(), &entry.login),
+    }
+}
+
+fn groups(filter: Filter) -> Vec<Group> {
+    match filter {
+        Filter::All => Vec::new(),
+        Filter::Locked => vec![Group::Locked],
+        Filter::Disabled => vec![Group::Disabled],
+        Filter::Ending => vec![Group::Ending],
+        Filter::Unused => vec![Group::Unused],
+        Filter::Stock => vec![Group::Stock],
+    }
+}
+
+fn counts(groups: Groups) -> [u64; 6] {
+    Filter::ALL.map(|filter| match groups_of(filter) {
+        None => groups.sum(),
+        Some(group) => groups.of(group),
+    })
+}
+
+fn groups_of(filter: Filter) -> Option<Group> {
+    groups(filter).first().copied()
+}

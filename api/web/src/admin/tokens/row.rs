@@ -1,0 +1,120 @@
+//! Tokens as the pages show them.
+
+use tessera_api_http::call::Call;
+use tessera_core::calendar::{DateTime, parse_validity};
+use tessera_core::decide::tokens::show::{Group, TokenRow};
+use tessera_core::record::{InfoValue, TokenType};
+use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::time::UnixMillis;
+
+use super::detail::Settings;
+use super::view::{Owner, Row};
+use crate::admin::context::AdminContext;
+use crate::components::form::encoded;
+use crate::components::token::token_address;
+use crate::components::token::{State, TokenTypeLabel};
+
+/// What the pages want to know of an owner.
+pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
+
+const DAY: u64 = 86_400;
+
+/// The page about a user.
+pub(crate) fn person_address(realm: &str, login: &str) -> String {
+    format!("/manage/users/{}/{}", encoded(realm), encoded(login))
+}
+
+pub(crate) fn row(call: &Call, ctx: &AdminContext, token: &TokenRow) -> Row {
+    Row {
+        serial: token.serial.to_string(),
+        address: token_address(token.serial.as_str()),
+        owner: owner(token),
+        kind: TokenTypeLabel::of(token.token_type, token.serial.as_str()),
+        state: state(ctx.now, token),
+        last: token.last_success_at.map(|at| ctx.when(call, at)),
+    }
+}
+
+/// A name as people say it, or the login.
+pub(crate) fn full_name(given: &str, surname: &str, login: &str) -> String {
+    let name = format!("{} {}", given.trim(), surname.trim());
+    if name.trim().is_empty() { login.to_owned() } else { name.trim().to_owned() }
+}
+
+pub(crate) fn owner(token: &TokenRow) -> Option<Owner> {
+    token.owner.as_ref()?;
+    let field = |wanted: &str| {
+        let fields = &token.user.fields;
+        fields.iter().find(|(name, _)| name == wanted).map_or("", |(_, text)| text.as_str())
+    };
+    let login = token.user.username.as_str();
+    let realms: Vec<&str> = token.realms.iter().map(|realm| realm.as_str()).collect();
+    let home = realms.iter().find(|realm| **realm != ADMIN_REALM).or(realms.first());
+    Some(Owner {
+        name: full_name(field("givenname"), field("surname"), login),
+        realm: realms.join(", "),
+        address: home.map(|realm| person_address(realm, login)).unwrap_or_default(),
+    })
+}
+
+fn is_connected(token: &TokenRow) -> bool {
+    TokenType::find(token.token_type).is_none_or(|found| found.rules().is_connected(&token.info.0))
+}
+
+pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {
+    match token.group {
+        Group::Locked => State::Locked,
+        Group::Disabled if !is_connected(token) => State::Unconnected,
+        Group::Disabled => State::Disabled,
+        Group::Stock => State::InStock,
+        Group::Unused => State::NeverUsed,
+        Group::Ready => State::Ready,
+        Group::Ending => match text(token, "validity_period_end").and_then(parse_validity) {
+            Some(end) if end >= now => State::EndsIn((end.seconds() - now.seconds()) / DAY),
+            _ => State::Ended,
+        },
+    }
+}
+
+fn text<'t>(token: &'t TokenRow, key: &str) -> Option<&'t str> {
+    match token.info.0.get(key)? {
+        InfoValue::Text(text) => Some(text),
+        InfoValue::Integer(_) | InfoValue::Json(_) => None,
+    }
+}
+
+fn number(token: &TokenRow, key: &str) -> Option<String> {
+    match token.info.0.get(key)? {
+        InfoValue::Text(text) => Some(text.to_string()),
+        InfoValue::Integer(number) => Some(number.to_string()),
+        InfoValue::Json(_) => None,
+    }
+}
+
+/// A limit of the validity as a field of the form shows it.
+fn local(token: &TokenRow, key: &str) -> String {
+    let Some(at) = text(token, key).and_then(parse_validity) else { return String::new() };
+    let DateTime { year, month, day, hour, minute, .. } = DateTime::of(at);
+    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}")
+}
+
+pub(crate) fn settings(token: &TokenRow) -> Settings {
+    let realms: Vec<&str> = token.realms.iter().map(|realm| realm.as_str()).collect();
+    let target = ["phone", "email_address"]
+        .into_iter()
+        .find_map(|key| Some((key.to_owned(), text(token, key)?.to_owned())));
+    Settings {
+        description: token.description.clone(),
+        realms: realms.join(", "),
+        digits: token.digits,
+        fails_max: token.fail_count_max,
+        window: token.count_window,
+        sync_window: token.sync_window,
+        logins_max: number(token, "count_auth_max").unwrap_or_default(),
+        successes_max: number(token, "count_auth_success_max").unwrap_or_default(),
+        starts: local(token, "validity_period_start"),
+        ends: local(token, "validity_period_end"),
+        step: number(token, "timeStep"),
+        target,
+    }
+}

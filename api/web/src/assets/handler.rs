@@ -1,0 +1,33 @@
+//! Styles and scripts.
+
+use http::header::{ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, HeaderValue, VARY};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+
+use super::{Asset, SCRIPTS, STYLES};
+
+/// `GET /static/tessera.css`.
+pub(crate) async fn styles(call: Call) -> Result<Reply, Failure> {
+    Ok(asset(&call, &STYLES))
+}
+
+/// `GET /static/tessera.js`.
+pub(crate) async fn scripts(call: Call) -> Result<Reply, Failure> {
+    Ok(asset(&call, &SCRIPTS))
+}
+
+fn asset(call: &Call, asset: &'static Asset) -> Reply {
+    // During an upgrade another node may have made the page, and its version of this file is not ours.
+    let is_ours = call.params.text("v") == Some(asset.version.as_str());
+    let age = if is_ours { "public, max-age=31536000, immutable" } else { "no-store" };
+    let kind = HeaderValue::from_static(asset.media_type);
+    let reply = if call.page_request.accepts_gzip && !asset.gzip.is_empty() {
+        Reply::new(kind, asset.gzip.as_slice()).header(CONTENT_ENCODING, HeaderValue::from_static("gzip"))
+    } else {
+        Reply::new(kind, asset.text.as_str())
+    };
+    reply
+        .header(VARY, HeaderValue::from_name(ACCEPT_ENCODING))
+        .header(CACHE_CONTROL, HeaderValue::from_static(age))
+}

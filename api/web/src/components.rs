@@ -1,0 +1,16 @@
+//! What pages are made of.
+
+pub(crate) mod breadcrumbs;
+pub(crate) mod event;
+pub(crate) mod form;
+mod icon;
+mod note;
+pub(crate) mod pager;
+pub(crate) mod status;
+pub(crate) mod timestamp;
+pub(crate) mod token;
+
+pub(crate) use self::form::{Form, button, field, hidden};
+pub(crate) use self::icon::Icon;
+pub(crate) use self::note::{Note, Tone};
+pub(crate) use self::timestamp::Timestamp;

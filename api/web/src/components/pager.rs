@@ -1,0 +1,53 @@
+//! From page to page of a list.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::params::Params;
+use tessera_api_http::say;
+
+use super::Icon;
+
+/// A page of a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Pager {
+    /// This page, from 1.
+    pub(crate) page: u64,
+    /// Rows on a full page.
+    pub(crate) size: u64,
+    /// Rows on all pages.
+    pub(crate) total: u64,
+}
+
+impl Pager {
+    /// Where the page is in the list, with links to its neighbours. `address` ends where the number of the page belongs.
+    pub(crate) fn links(&self, language: Language, address: &str) -> Markup {
+        let first = self.page.saturating_sub(1).saturating_mul(self.size).saturating_add(1);
+        let last = self.page.saturating_mul(self.size).min(self.total);
+        let total = language.number(self.total);
+        let pages = self.total.div_ceil(self.size.max(1));
+        let link = |to: u64, exists: bool, icon: Icon, text: &str| {
+            html! {
+                @if exists {
+                    a.button.round href={ (address) (to) } aria-label=(text) data-part="found" { (icon) }
+                } @else {
+                    span.button.round.gone aria-hidden="true" { (icon) }
+                }
+            }
+        };
+        html! {
+            @if self.total > 0 {
+                span { (say!(language, "{first}–{last} of {total}", "{first}–{last} von {total}")) }
+            }
+            @if pages > 1 {
+                nav.buttons aria-label=(language.say("Pages", "Seiten")) {
+                    (link(self.page.saturating_sub(1), self.page > 1, Icon::Left, language.say("Previous page", "Vorige Seite")))
+                    (link(self.page + 1, self.page < pages, Icon::Right, language.say("Next page", "Nächste Seite")))
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn page_number(params: &Params) -> u64 {
+    params.text("page").and_then(|page| page.parse().ok()).unwrap_or(1).max(1)
+}

@@ -1,0 +1,117 @@
+//! Moments, in words and in the zone that the site has set.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+
+/// The day of a moment, as seen from now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Day {
+    /// Today.
+    Today,
+    /// Yesterday.
+    Yesterday,
+    /// Another day of this year.
+    ThisYear {
+        /// Counted from 1.
+        month: u8,
+        /// Of the month.
+        day: u8,
+    },
+    /// A day of another year.
+    Other {
+        /// The year.
+        year: u16,
+        /// Counted from 1.
+        month: u8,
+        /// Of the month.
+        day: u8,
+    },
+}
+
+/// A moment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Timestamp {
+    /// In UTC, ISO 8601.
+    pub(crate) exact: String,
+    /// The day.
+    pub(crate) day: Day,
+    /// The hour.
+    pub(crate) hour: u8,
+    /// The minute.
+    pub(crate) minute: u8,
+}
+
+const MONTHS: [[&str; 2]; 12] = [
+    ["Jan", "Jan."],
+    ["Feb", "Feb."],
+    ["Mar", "März"],
+    ["Apr", "Apr."],
+    ["May", "Mai"],
+    ["Jun", "Juni"],
+    ["Jul", "Juli"],
+    ["Aug", "Aug."],
+    ["Sep", "Sept."],
+    ["Oct", "Okt."],
+    ["Nov", "Nov."],
+    ["Dec", "Dez."],
+];
+
+fn date(language: Language, month: u8, day: u8) -> String {
+    let [english, german] = MONTHS.get(usize::from(month).saturating_sub(1)).copied().unwrap_or_default();
+    say!(language, "{day} {english}", "{day}. {german}")
+}
+
+impl Timestamp {
+    fn clock(&self) -> String {
+        format!("{:02}:{:02}", self.hour, self.minute)
+    }
+
+    /// As short as it can be in a table: the time today, else the day.
+    pub(crate) fn short(&self, language: Language) -> Markup {
+        let text = match self.day {
+            Day::Today => self.clock(),
+            Day::Yesterday => language.say("yesterday", "gestern").to_owned(),
+            Day::ThisYear { month, day } => date(language, month, day),
+            Day::Other { year, month, day } => format!("{} {year}", date(language, month, day)),
+        };
+        self.element(&text)
+    }
+
+    /// Day and time.
+    pub(crate) fn long(&self, language: Language) -> Markup {
+        let clock = self.clock();
+        let text = match self.day {
+            Day::Today => clock,
+            Day::Yesterday => say!(language, "Yesterday {clock}", "Gestern {clock}"),
+            Day::ThisYear { month, day } => format!("{} {clock}", date(language, month, day)),
+            Day::Other { year, month, day } => format!("{} {year} {clock}", date(language, month, day)),
+        };
+        self.element(&text)
+    }
+
+    fn element(&self, text: &str) -> Markup {
+        html! { time datetime=(self.exact) title=(self.exact) { (text) } }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn days_are_told_as_people_do() {
+        let when = |day| Timestamp { exact: "2026-12-17T16:20:00Z".to_owned(), day, hour: 17, minute: 5 };
+        for (day, short, long) in [
+            (Day::Today, ">17:05<", ">17:05<"),
+            (Day::Yesterday, ">yesterday<", ">Yesterday 17:05<"),
+            (Day::ThisYear { month: 12, day: 3 }, ">3 Dec<", ">3 Dec 17:05<"),
+            (Day::Other { year: 2024, month: 5, day: 31 }, ">31 May 2024<", ">31 May 2024 17:05<"),
+        ] {
+            assert!(when(day).short(Language::English).0.contains(short), "{short}");
+            assert!(when(day).long(Language::English).0.contains(long), "{long}");
+        }
+        let german = when(Day::ThisYear { month: 3, day: 3 }).long(Language::German).0;
+        assert!(german.contains(">3. März 17:05<") && german.contains("2026-12-17T16:20:00Z"));
+    }
+}

@@ -1,0 +1,4 @@
+//! Error pages.
+
+pub(crate) mod handler;
+mod view;

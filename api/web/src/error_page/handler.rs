@@ -1,0 +1,71 @@
+//! Failures as pages.
+
+use http::StatusCode;
+use tessera_api_http::error::{self, UNNUMBERED};
+use tessera_api_http::page::{ErrorPages, PageRequest};
+use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
+use tessera_core::decision::Refusal;
+
+use super::view::{ErrorKind, ErrorPage};
+use crate::layout::MinimalLayout;
+
+/// The error pages, for the request pipeline.
+pub const ERROR_PAGES: ErrorPages = ErrorPages { refused, failed: explained };
+
+/// The page for a request that was refused.
+pub(crate) fn refused(page_request: &PageRequest, refusal: &Refusal) -> Reply {
+    let (kind, status) = match refusal {
+        Refusal::NoSession => return page_request.to_login().ending(ReplyOutcome::Refused),
+        Refusal::StaleFactor => return page_request.redirect_via("confirm").ending(ReplyOutcome::Refused),
+        Refusal::NotAllowed(_) if page_request.is_in_portal => (ErrorKind::NotOffered, StatusCode::FORBIDDEN),
+        Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
+        Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::Missing, StatusCode::NOT_FOUND),
+        Refusal::MissingParameter(_)
+        | Refusal::InvalidParameter { .. }
+        | Refusal::Usage(_)
+        | Refusal::SeedGivenAndGenerated
+        | Refusal::AmbiguousSerial(_)
+        | Refusal::SeveralTokens
+        | Refusal::UnknownTokenType(_)
+        | Refusal::TokenTypeMismatch { .. }
+        | Refusal::UnknownOwner { .. }
+        | Refusal::AmbiguousUser(_)
+        | Refusal::UnknownResolver(_)
+        | Refusal::NoSelection
+        | Refusal::NoRelyingParty
+        | Refusal::Unsupported { .. }
+        | Refusal::KeyReused(_)
+        | Refusal::Other(_)
+        | Refusal::TooManyTokens(_)
+        | Refusal::TooManyTokensOfType(_)
+        | Refusal::RealmFull(_)
+        | Refusal::SentTooOften(_)
+        | Refusal::UnfitPin(_)
+        | Refusal::PolicyName(_) => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
+    };
+    let number = Some(error::code(refusal)).filter(|number| *number != UNNUMBERED).unwrap_or_default();
+    page(page_request, kind, &refusal.to_string(), number).status(status).ending(ReplyOutcome::Refused)
+}
+
+/// Gives a page to failures that have only a status.
+pub(crate) fn explained(page_request: &PageRequest, reply: Reply) -> Reply {
+    let kind = match reply.status {
+        StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Unknown,
+        StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Defect,
+        _ => return reply,
+    };
+    page(page_request, kind, "", 0).status(reply.status).ending(reply.ending)
+}
+
+fn page(page_request: &PageRequest, kind: ErrorKind, detail: &str, number: i32) -> Reply {
+    // A page that is refused would be refused again.
+    let back = if page_request.posts || kind == ErrorKind::Unknown {
+        page_request.own_or_home(&page_request.address)
+    } else {
+        page_request.home()
+    };
+    let fault = ErrorPage { kind, detail, number, request: &page_request.request, back };
+    let frame = MinimalLayout { language: page_request.language, site: "Tessera", home: page_request.home() };
+    let (title, _) = fault.words(page_request.language);
+    web_page(frame.page(title, &fault.show(page_request.language)))
+}

@@ -1,0 +1,354 @@
+//! What surrounds every page: the desk of administrators, and the calm frame for one thing at a time.
+
+use maud::{DOCTYPE, Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+
+use crate::assets::{SCRIPTS, STYLES};
+use crate::components::status::StatusStyle;
+use crate::components::{Form, Icon, Tone, hidden};
+
+/// A part of the desk, as its navigation names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Section {
+    /// Tokens.
+    Tokens,
+    /// Users.
+    Users,
+    /// Policies.
+    Policies,
+    /// The audit trail.
+    Audit,
+    /// User stores and realms.
+    Stores,
+    /// Message providers.
+    Messages,
+    /// Settings, administrators, API keys, reports, subscription.
+    Settings,
+    /// Nodes, keys, backups.
+    Cluster,
+}
+
+impl Section {
+    /// What one works with every day.
+    pub(crate) const DAILY: [Self; 4] = [Self::Tokens, Self::Users, Self::Policies, Self::Audit];
+    /// What is set up once.
+    pub(crate) const SET_UP: [Self; 4] = [Self::Stores, Self::Messages, Self::Settings, Self::Cluster];
+
+    const fn icon(self) -> Icon {
+        match self {
+            Self::Tokens => Icon::Token,
+            Self::Users => Icon::People,
+            Self::Policies => Icon::Shield,
+            Self::Audit => Icon::Lines,
+            Self::Stores => Icon::Store,
+            Self::Messages => Icon::Message,
+            Self::Settings => Icon::Sliders,
+            Self::Cluster => Icon::Cluster,
+        }
+    }
+
+    /// The class of its pages. Their styles count only below it, so that two parts of the desk can use the same names.
+    const fn class(self) -> &'static str {
+        match self {
+            Self::Tokens => "in-tokens",
+            Self::Users => "in-users",
+            Self::Policies => "in-policies",
+            Self::Audit => "in-audit",
+            Self::Stores => "in-stores",
+            Self::Messages => "in-messages",
+            Self::Settings => "in-settings",
+            Self::Cluster => "in-cluster",
+        }
+    }
+
+    /// The letter that leads there after `g`.
+    const fn key(self) -> &'static str {
+        match self {
+            Self::Tokens => "t",
+            Self::Users => "u",
+            Self::Policies => "p",
+            Self::Audit => "a",
+            Self::Stores => "s",
+            Self::Messages => "m",
+            Self::Settings => "e",
+            Self::Cluster => "c",
+        }
+    }
+
+    /// Its address.
+    pub(crate) const fn address(self) -> &'static str {
+        match self {
+            Self::Tokens => "/manage/tokens",
+            Self::Users => "/manage/users",
+            Self::Policies => "/manage/policies",
+            Self::Audit => "/manage/audit",
+            Self::Stores => "/manage/stores",
+            Self::Messages => "/manage/messages",
+            Self::Settings => "/manage/settings",
+            Self::Cluster => "/manage/cluster",
+        }
+    }
+
+    /// Its name.
+    pub(crate) const fn name(self, language: Language) -> &'static str {
+        match self {
+            Self::Tokens => language.say("Tokens", "Token"),
+            Self::Users => language.say("Users", "Benutzer"),
+            Self::Policies => language.say("Policies", "Richtlinien"),
+            Self::Audit => language.say("Audit trail", "Protokoll"),
+            Self::Stores => language.say("User stores", "Benutzerquellen"),
+            Self::Messages => language.say("Messages", "Nachrichten"),
+            Self::Settings => language.say("Settings", "Einstellungen"),
+            Self::Cluster => language.say("Cluster", "Cluster"),
+        }
+    }
+}
+
+/// How the cluster is, in a few words.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Health {
+    /// Nodes that are members.
+    pub(crate) nodes: usize,
+    /// How many may fail; `None` if there is no majority.
+    pub(crate) tolerates: Option<usize>,
+    /// Whether something else needs attention.
+    pub(crate) has_warnings: bool,
+}
+
+impl Health {
+    fn show(self, language: Language) -> Markup {
+        let Self { nodes, tolerates, has_warnings } = self;
+        let text = match (nodes, tolerates) {
+            (1, Some(_)) => language.say("1 node", "1 Knoten").to_owned(),
+            (_, Some(0)) => {
+                say!(language, "{nodes} nodes, none may fail", "{nodes} Knoten, keiner darf ausfallen")
+            }
+            (_, Some(1)) => {
+                say!(language, "{nodes} nodes, 1 may fail", "{nodes} Knoten, 1 darf ausfallen")
+            }
+            (_, Some(spare)) => {
+                say!(language, "{nodes} nodes, {spare} may fail", "{nodes} Knoten, {spare} dürfen ausfallen")
+            }
+            (_, None) => language.say("No majority of nodes", "Keine Mehrheit der Knoten").to_owned(),
+        };
+        let look = match tolerates {
+            None => StatusStyle::Stop,
+            Some(_) if has_warnings => StatusStyle::Warn,
+            Some(0) if nodes > 1 => StatusStyle::Warn,
+            Some(_) => StatusStyle::Well,
+        };
+        look.state(&text)
+    }
+}
+
+/// What was just done, with a way back.
+#[derive(Clone, Debug)]
+pub(crate) struct Notice<'a> {
+    /// Whether it worked.
+    pub(crate) tone: Tone,
+    /// One sentence.
+    pub(crate) text: &'a str,
+    /// The button that takes it back.
+    pub(crate) undo: Option<Markup>,
+}
+
+/// The frame of the administrators' pages.
+#[derive(Clone, Debug)]
+pub(crate) struct AdminLayout<'a> {
+    /// The language of the page.
+    pub(crate) language: Language,
+    /// Where the page belongs.
+    pub(crate) place: Section,
+    /// What the administrator may see.
+    pub(crate) places: &'a [Section],
+    /// The administrator's login.
+    pub(crate) administrator: &'a str,
+    /// The session's secret for forms.
+    pub(crate) csrf: &'a str,
+    /// How the cluster is, for those who may know.
+    pub(crate) health: Option<Health>,
+    /// How many serious weaknesses the doctor has found; 0 for those who may not know.
+    pub(crate) serious_findings: usize,
+    /// What was just done.
+    pub(crate) notice: Option<Notice<'a>>,
+}
+
+/// A whole page, whose body has these classes and this content.
+pub(crate) fn document(language: Language, title: &str, site: &str, class: &str, body: &Markup) -> String {
+    let page = html! {
+        (DOCTYPE)
+        html lang=(language.code()) {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (title) " – " (site) }
+                link rel="icon" href="data:,";
+                link rel="stylesheet" href=(STYLES.address());
+                // A slow device would paint what it has read so far, and then move it.
+                link rel="expect" href="#page-end" blocking="render";
+                script type="module" src=(SCRIPTS.address()) {}
+            }
+            body class=(class) { (skip(language)) (body) template #page-end {} }
+        }
+    };
+    page.into_string()
+}
+
+/// The first thing that a keyboard reaches.
+fn skip(language: Language) -> Markup {
+    html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
+}
+
+/// The mark beside the name.
+pub(crate) fn mark() -> Markup {
+    html! {
+        svg viewBox="0 0 22 22" aria-hidden="true" {
+            @for (class, x, y) in [("t2", "1", "1"), ("t1", "12", "1"), ("t3", "1", "12"), ("t2", "12", "12")] {
+                rect.(class) x=(x) y=(y) width="9" height="9" rx="2" {}
+            }
+        }
+    }
+}
+
+impl AdminLayout<'_> {
+    /// The page: title, and everything beside the navigation.
+    pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
+        let language = self.language;
+        let main = html! {
+            main.sheet.(self.place.class()) #main tabindex="-1" {
+                (self.notice())
+                (content)
+            }
+        };
+        document(language, title, "Tessera", "desk", &html! { (self.side()) (main) (self.shortcuts()) })
+    }
+
+    /// All keys, which `?` shows.
+    fn shortcuts(&self) -> Markup {
+        let language = self.language;
+        let everywhere = [
+            ("/", language.say("search", "suchen")),
+            ("?", language.say("these keys", "diese Tasten")),
+            ("Esc", language.say("close", "schließen")),
+        ];
+        let in_lists = [
+            ("↑ ↓", language.say("move", "bewegen")),
+            (
+                "x",
+                language.say("select; with Shift all in between", "auswählen; mit Umschalt alle dazwischen"),
+            ),
+            ("↵", language.say("open", "öffnen")),
+        ];
+        let line = |(key, does): (&str, &str)| html! { dt { kbd { (key) } } dd { (does) } };
+        html! {
+            section.card.shortcuts #shortcuts popover aria-label=(language.say("Keys", "Tasten")) {
+                h2 { (language.say("Keys", "Tasten")) }
+                dl.facts {
+                    @for key in everywhere { (line(key)) }
+                    @for place in self.places { dt { kbd { "g" } " " kbd { (place.key()) } } dd { (place.name(language)) } }
+                }
+                h3 { (language.say("In lists", "In Listen")) }
+                dl.facts { @for key in in_lists { (line(key)) } }
+                label.tick { input type="checkbox" checked; (language.say("Use these keys", "Diese Tasten verwenden")) }
+            }
+        }
+    }
+
+    fn notice(&self) -> Markup {
+        html! {
+            div.notice #notice role="status" {
+                @if let Some(notice) = &self.notice {
+                    p.(notice.tone.class()) {
+                        span { (notice.text) }
+                        @if let Some(undo) = &notice.undo { (undo) }
+                    }
+                }
+            }
+        }
+    }
+
+    fn side(&self) -> Markup {
+        let language = self.language;
+        let links = |places: &[Section]| {
+            html! {
+                @for place in places.iter().filter(|place| self.places.contains(place)) {
+                    a href=(place.address()) data-key=(place.key()) aria-current=[(*place == self.place).then_some("page")] {
+                        (place.icon()) (place.name(language))
+                    }
+                }
+            }
+        };
+        let sets_up = Section::SET_UP.iter().any(|place| self.places.contains(place));
+        html! {
+            header.side {
+                a.brand href="/manage/" { (mark()) "Tessera" }
+                button.button.round.menu-button type="button" popovertarget="menu"
+                    aria-label=(language.say("Menu", "Menü")) { (Icon::Menu) }
+                div.menu #menu popover {
+                    nav aria-label=(language.say("Main", "Hauptmenü")) {
+                        div { (links(&Section::DAILY)) }
+                        @if sets_up {
+                            div {
+                                h2 { (language.say("Set up", "Einrichten")) }
+                                (links(&Section::SET_UP))
+                            }
+                        }
+                    }
+                    (self.foot())
+                }
+            }
+        }
+    }
+
+    fn foot(&self) -> Markup {
+        let language = self.language;
+        let other = if language == Language::English { Language::German } else { Language::English };
+        html! {
+            div.foot {
+                (alarm(language, self.serious_findings))
+                @if let Some(health) = self.health { a href="/manage/cluster" { (health.show(language)) } }
+                form method="post" action="/manage/logout" {
+                    (hidden("csrf_token", self.csrf))
+                    span.soft { (self.administrator) " · " }
+                    button.plain { (language.say("sign out", "abmelden")) }
+                }
+                (Form { action: "/manage/language", csrf: self.csrf }
+                    .around("", &html! { button.plain name="language" value=(other.code()) lang=(other.code()) { (other.name()) } }))
+            }
+        }
+    }
+}
+
+/// The frame for one thing at a time: signing in, errors.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct MinimalLayout<'a> {
+    /// The language of the page.
+    pub(crate) language: Language,
+    /// The name of the site.
+    pub(crate) site: &'a str,
+    /// Where its name leads.
+    pub(crate) home: &'a str,
+}
+
+impl MinimalLayout<'_> {
+    /// The page.
+    pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
+        let body = html! {
+            header { a.brand href=(self.home) { (mark()) (self.site) } }
+            main #main tabindex="-1" { (content) }
+            footer {}
+        };
+        document(self.language, title, self.site, "calm", &body)
+    }
+}
+
+/// The link to the page that the navigation shows while there are serious findings.
+fn alarm(language: Language, serious: usize) -> Markup {
+    let text = match serious {
+        1 => say!(language, "1 serious finding", "1 ernster Befund"),
+        _ => say!(language, "{serious} serious findings", "{serious} ernste Befunde"),
+    };
+    html! { @if serious > 0 { a href="/manage/doctor" { (StatusStyle::Stop.state(&text)) } } }
+}

@@ -1,0 +1,72 @@
+//! Moments in the zone of the site.
+
+use tessera_api_http::call::Call;
+use tessera_core::audit::search::timestamp;
+use tessera_core::calendar::DateTime;
+use tessera_core::time::UnixMillis;
+use tessera_core::zone::Zone;
+
+use crate::components::Timestamp;
+use crate::components::timestamp::Day;
+
+const DAY: u64 = 86_400;
+
+/// A moment as people tell it now.
+pub(crate) fn when(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
+    let (today, moment) = (zone.moment(now), zone.moment(at));
+    let yesterday = zone.moment(UnixMillis::from_seconds(now.seconds().saturating_sub(DAY)));
+    let date = |of: &tessera_core::zone::Moment| (of.year, of.month, of.day);
+    let small = |number: u64| u8::try_from(number).unwrap_or_default();
+    let (month, day) = (small(moment.month), small(moment.day));
+    let seen = match date(&moment) {
+        same if same == date(&today) => Day::Today,
+        before if before == date(&yesterday) => Day::Yesterday,
+        (year, ..) if year == today.year => Day::ThisYear { month, day },
+        (year, ..) => Day::Other { year: u16::try_from(year).unwrap_or(u16::MAX), month, day },
+    };
+    Timestamp { exact: timestamp(at), day: seen, hour: small(moment.hour), minute: small(moment.minute) }
+}
+
+/// The same by the clock and zone of the node.
+pub(crate) fn format_timestamp(call: &Call, at: UnixMillis) -> Timestamp {
+    let node = &call.shared.node;
+    when(&node.configuration().zone, node.store().now(), at)
+}
+
+/// The seconds since 1970 of what a field for date and time sends (`2026-12-31T23:59`), in UTC.
+pub(crate) fn utc_seconds(text: &str) -> Option<u64> {
+    let (date, time) = text.split_once('T')?;
+    let mut parts = date.split('-').map(|part| part.parse().ok());
+    let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
+    let mut parts = time.split(':').map(|part| part.parse().ok());
+    let (hour, minute) = (parts.next()??, parts.next()??);
+    Some(DateTime { year, month, day, hour, minute, second: 0 }.instant()?.seconds())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// 2026-12-17 23:30 UTC is half past midnight of the next day in Berlin.
+    #[test]
+    fn days_begin_when_they_do_at_the_site() {
+        let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        let at = UnixMillis::from_seconds(1_797_550_200);
+        let seen = |now: u64| when(&zone, UnixMillis::from_seconds(now), at);
+        let soon = seen(1_797_550_200 + 3600);
+        assert_eq!((soon.day, soon.hour, soon.minute), (Day::Today, 0, 30));
+        assert!(soon.exact.starts_with("2026-12-17T23:30:00"), "{}", soon.exact);
+        assert_eq!(seen(1_797_550_200 + DAY).day, Day::Yesterday);
+        assert_eq!(seen(1_797_550_200 + 5 * DAY).day, Day::ThisYear { month: 12, day: 18 });
+        assert_eq!(seen(1_797_550_200 + 40 * DAY).day, Day::Other { year: 2026, month: 12, day: 18 });
+    }
+
+    #[test]
+    fn fields_for_date_and_time_are_read() {
+        // `date -u -d 2026-11-21T20:30 +%s`
+        assert_eq!(utc_seconds("2026-11-21T20:30"), Some(1_795_293_000));
+        for text in ["", "2026-11-21", "2026-13-01T00:00", "soon", "2026-11-21T25:00"] {
+            assert_eq!(utc_seconds(text), None, "{text}");
+        }
+    }
+}

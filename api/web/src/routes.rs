@@ -1,0 +1,123 @@
+//! The routes of all pages.
+
+use tessera_api_http::endpoint::{Access, DECIDED, Methods, SESSION, local, to};
+use tessera_api_http::router::RouteTable;
+use tessera_core::policy::catalogue::{access, cluster};
+
+use crate::admin;
+use crate::assets;
+use crate::selfservice;
+
+/// Adds the pages of the admin UI and of the self-service portal.
+pub fn routes(table: RouteTable) -> RouteTable {
+    selfservice(admin(table))
+}
+
+/// The web pages of administrators.
+fn admin(table: RouteTable) -> RouteTable {
+    use Access::Open;
+    use Methods::{Any, Get, Post};
+
+    table
+        .add_page("/static/tessera.css", Get, Open, assets::handler::styles)
+        .add_page("/static/tessera.js", Get, Open, assets::handler::scripts)
+        .add_page("/manage/login", Any, Open, admin::login::handler::login)
+        .add_page("/manage/logout", Post, SESSION, admin::login::handler::logout)
+        .add_page("/manage/language", Post, Open, admin::login::handler::language)
+        .add_page("/manage/", Get, SESSION, admin::context::start)
+        .add_page("/manage/tokens", Any, DECIDED, admin::tokens::handler::list)
+        .add_page("/manage/tokens/new", Any, DECIDED, admin::enroll::handler::enroll)
+        .add_page("/manage/tokens/{serial}", Any, DECIDED, admin::tokens::handler::one)
+        .add_page("/manage/users", Get, DECIDED, admin::users::handler::list)
+        .add_page("/manage/users/{realm}/{login}", Any, DECIDED, admin::users::handler::one)
+        .add_page("/manage/audit", Get, to(&access::VIEW), admin::audit::handler::list)
+        .add_upload_page("/manage/tokens/import", Any, DECIDED, admin::token_import::handler::page)
+        .add_page("/manage/stores", Any, DECIDED, admin::resolvers::handler::list)
+        .add_page("/manage/stores/new", Any, DECIDED, admin::resolvers::edit::handler::new)
+        .add_page("/manage/stores/{name}", Any, DECIDED, admin::resolvers::edit::handler::one)
+        .add_page("/manage/realms/{name}", Any, DECIDED, admin::realms::handler::one)
+        .add_page("/manage/messages", Get, to(&access::READ), admin::providers::handler::list)
+        .add_page("/manage/messages/{type}/new", Any, DECIDED, admin::providers::handler::create)
+        .add_page("/manage/messages/{type}/{name}", Any, DECIDED, admin::providers::handler::one)
+        .add_page("/manage/reports", Any, DECIDED, admin::reports::handler::page)
+        .add_page("/manage/settings", Any, DECIDED, admin::settings::handler::settings)
+        .add_page("/manage/administrators", Any, DECIDED, admin::administrators::handler::administrators)
+        .add_page("/manage/keys", Any, DECIDED, admin::api_keys::handler::keys)
+        .add_page("/manage/subscription", Any, DECIDED, admin::subscription::handler::subscription)
+        .add_page("/manage/radius", Any, DECIDED, admin::radius_clients::handler::page)
+        .add_page("/manage/doctor", Get, to(&access::READ), admin::doctor::handler::page)
+        .add_page("/manage/cluster", Get, local(&cluster::READ), admin::cluster::handler::page)
+        .add_page("/manage/cluster/add", Get, local(&cluster::MEMBERS), admin::cluster::add::handler::page)
+        .add_page("/manage/cluster/token", Post, to(&cluster::MEMBERS), admin::cluster::add::handler::invite)
+        .add_page("/manage/cluster/remove", Post, to(&cluster::MEMBERS), admin::cluster::actions::remove)
+        .add_page("/manage/cluster/transfer", Post, to(&cluster::MEMBERS), admin::cluster::actions::transfer)
+        .add_page(
+            "/manage/cluster/snapshot",
+            Post,
+            to(&cluster::MAINTENANCE),
+            admin::cluster::actions::snapshot,
+        )
+        .add_page(
+            "/manage/cluster/compare",
+            Post,
+            to(&cluster::MAINTENANCE),
+            admin::cluster::actions::compare,
+        )
+        .add_page("/manage/cluster/backup", Post, to(&cluster::BACKUP), admin::cluster::backup::download)
+        .add_page("/manage/cluster/keys", Get, to(&cluster::KEYS), admin::cluster::keys::handler::page)
+        .add_page(
+            "/manage/cluster/keys/rotate",
+            Post,
+            to(&cluster::KEYS),
+            admin::cluster::keys::handler::rotate,
+        )
+        .add_page("/manage/policies", Get, to(&access::READ), admin::policies::handler::list)
+        .add_page("/manage/policies/new", Any, DECIDED, admin::policies::handler::new)
+        .add_page("/manage/policies/import", Any, DECIDED, admin::policies::import::handler::import)
+        .add_page("/manage/policies/{name}", Any, DECIDED, admin::policies::handler::one)
+}
+
+/// The portal, or LinOTP's application in its place, and the pages that test a login.
+fn selfservice(mut table: RouteTable) -> RouteTable {
+    use Access::{Open, User};
+    use Methods::{Any, Get, Post};
+
+    // They would be a way round it.
+    if !table.shared.settings.is_disabled("/validate/check") {
+        table = selfservice::test_login::handler::PATHS.iter().fold(table, |table, path| {
+            table.add_page(path, Any, Open, selfservice::test_login::handler::page)
+        });
+    }
+    // What a link needs is there in any case.
+    let table = table
+        .add_page("/selfservice/link", Any, Open, selfservice::link::link)
+        .add_page("/selfservice/ready", Get, Open, selfservice::link::ready)
+        .add_page("/selfservice/help", Get, Open, selfservice::login::handler::help)
+        .add_page("/selfservice/language", Post, Open, admin::login::handler::language)
+        .add_page("/selfservice/logout", Post, User, selfservice::login::handler::logout)
+        .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify::verify)
+        .add_page("/selfservice/waiting", Get, User, selfservice::confirm::waiting);
+    if table.shared.settings.selfservice_dir.is_some() {
+        let table = table.add_page("/selfservice/", Get, Open, selfservice::linotp_app::start).add_page(
+            "/selfservice/login",
+            Get,
+            Open,
+            selfservice::linotp_app::start,
+        );
+        return selfservice::linotp_app::PATHS
+            .iter()
+            .fold(table, |table, path| table.add_page(path, Get, Open, selfservice::linotp_app::file));
+    }
+    table
+        .add_page("/selfservice/login", Any, Open, selfservice::login::handler::login)
+        .add_page("/selfservice/confirm", Any, User, selfservice::confirm::confirm)
+        .add_page("/selfservice/", Get, User, selfservice::home::handler::home)
+        .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::choice)
+        .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::one)
+        .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::one)
+        .add_page("/selfservice/lost", Get, User, selfservice::recovery::handler::lost)
+        .add_page("/selfservice/moved", Get, User, selfservice::recovery::handler::moved)
+        .add_page("/selfservice/refused", Any, User, selfservice::recovery::handler::refused)
+        .add_page("/selfservice/pin", Any, User, selfservice::recovery::handler::pin)
+        .add_page("/selfservice/history", Get, User, selfservice::history::handler::page)
+}

@@ -1,0 +1,20 @@
+//! The self-service portal under `/selfservice/`. Handlers run the same requests as `/userservice`, under the same names in the
+//! audit log.
+//!
+//! A form names its action in the field `do`. The reply is a redirect, unless it contains something that must not be fetched twice.
+
+pub(crate) mod confirm;
+mod context;
+pub(crate) mod enroll;
+pub(crate) mod history;
+pub(crate) mod home;
+mod layout;
+pub(crate) mod link;
+pub(crate) mod linotp_app;
+pub(crate) mod login;
+mod pin;
+pub(crate) mod recovery;
+mod second_factor;
+pub(crate) mod test_login;
+pub(crate) mod token;
+pub(crate) mod verify;

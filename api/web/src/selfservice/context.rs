@@ -1,0 +1,148 @@
+//! The context of every self-service page: the user's account, and helpers for forms and errors.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::reply::{Reply, see_other, web_page};
+use tessera_api_http::user_session::UserCookie;
+use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount};
+use tessera_core::decide::selfservice::entrance::{Entrance, ShowEntrance};
+use tessera_core::decision::Refusal;
+use tessera_core::record::Stage;
+
+use super::layout::{FormError, HOME, PortalLayout, PortalPage, Viewer};
+
+/// What every page in a session needs to know.
+pub(crate) struct PortalContext {
+    pub(super) account: Box<Account>,
+    pub(super) language: Language,
+    csrf: String,
+}
+
+impl PortalContext {
+    /// For pages that need a complete session.
+    pub(super) async fn open(call: &Call) -> Result<Self, Failure> {
+        Self::also_at(call, Stage::Complete).await
+    }
+
+    /// For pages that also serve another stage.
+    pub(super) async fn also_at(call: &Call, stage: Stage) -> Result<Self, Failure> {
+        let account = call.run_in_session("context", ShowAccount).await?;
+        match account.stage {
+            Stage::Password if stage != Stage::Password => Err(refused(Refusal::StaleFactor)),
+            Stage::Invited if stage != Stage::Invited => Err(refused(Refusal::NoSession)),
+            Stage::Password | Stage::Invited | Stage::Complete => {
+                let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
+                Ok(Self { account, language: call.page_request.language, csrf })
+            }
+        }
+    }
+
+    /// Asks for the second factor before a form is filled in, not after it.
+    pub(super) fn need_fresh(&self) -> Result<(), Failure> {
+        if self.account.is_stale { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
+    }
+
+    pub(super) fn reader(&self) -> Viewer<'_> {
+        Viewer { language: self.language, csrf: &self.csrf }
+    }
+
+    /// What the user is called.
+    pub(super) fn name(&self) -> &str {
+        let user = &self.account.user;
+        user.entry
+            .attributes
+            .get("givenname")
+            .map(|name| name.trim())
+            .filter(|name| !name.is_empty())
+            .unwrap_or(&user.login)
+    }
+
+    pub(super) fn token(&self, serial: &str) -> Result<&OwnToken, Failure> {
+        among(&self.account.tokens, serial)
+    }
+
+    pub(super) fn page(&self, call: &Call, sheet: &PortalPage) -> Reply {
+        let frame = PortalLayout {
+            is_signed_in: self.account.stage == Stage::Complete,
+            ..portal_layout(call, &self.account.entrance)
+        };
+        web_page(frame.page(self.reader(), sheet))
+    }
+}
+
+pub(super) fn among<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t OwnToken, Failure> {
+    let found = tokens.iter().find(|token| token.row.serial.as_str() == serial);
+    found.ok_or_else(|| refused(Refusal::UnknownSerial(serial.to_owned())))
+}
+
+fn portal_layout<'a>(call: &'a Call, entrance: &'a Entrance) -> PortalLayout<'a> {
+    PortalLayout {
+        site: entrance.site.as_deref().unwrap_or("Tessera"),
+        did: call.params.text("did").unwrap_or_default(),
+        footer: entrance.footer.as_deref(),
+        imprint: entrance.imprint.as_deref(),
+        privacy: entrance.privacy.as_deref(),
+        ..PortalLayout::default()
+    }
+}
+
+/// A page for which nobody has to be signed in.
+pub(super) async fn public(
+    call: &Call,
+    sheet: &(dyn Fn(Viewer<'_>, &Entrance) -> PortalPage + Sync),
+) -> Result<Reply, Failure> {
+    let (entrance, reader) =
+        (call.run(ShowEntrance).await?, Viewer { language: call.page_request.language, csrf: "" });
+    Ok(web_page(portal_layout(call, &entrance).page(reader, &sheet(reader, &entrance))))
+}
+
+/// What a form wants; nothing for a link.
+pub(super) fn form_action(call: &Call) -> String {
+    call.params.owned("do").filter(|_| call.page_request.posts).unwrap_or_default()
+}
+
+/// Goes home, where it is told what was done.
+pub(super) fn done(what: &str) -> Reply {
+    see_other(&format!("{HOME}?did={what}"))
+}
+
+/// A refusal of a page, which is no row of the audit trail.
+pub(super) const fn refused(refusal: Refusal) -> Failure {
+    Failure::Refused { refusal, id: 1 }
+}
+
+pub(super) fn need(is_allowed: bool) -> Result<(), Failure> {
+    if is_allowed { Ok(()) } else { Err(refused(Refusal::NotAllowed(String::new()))) }
+}
+
+/// A refusal that the form can explain; any other failure has a page of its own.
+pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
+    let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
+    if matches!(refusal, Refusal::NoSession | Refusal::StaleFactor | Refusal::NotAllowed(_)) {
+        Err(failure)
+    } else if matches!(refusal, Refusal::UnfitPin(_)) {
+        Ok(FormError::Pin)
+    } else if matches!(refusal, Refusal::SentTooOften(_)) {
+        Ok(FormError::TooOften)
+    } else if matches!(
+        refusal,
+        Refusal::TooManyTokens(_) | Refusal::TooManyTokensOfType(_) | Refusal::RealmFull(_)
+    ) {
+        Ok(FormError::TooMany)
+    } else {
+        Ok(FormError::Other(refusal.to_string()))
+    }
+}
+
+/// The page to go on to.
+pub(super) fn next(call: &Call) -> &str {
+    // A session may have ended on one of these, and nobody wants to go back there.
+    let is_step = |address: &str| {
+        ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
+            .iter()
+            .any(|step| address.starts_with(step))
+    };
+    call.page_request
+        .own_or_home(call.params.text("next").filter(|address| !is_step(address)).unwrap_or_default())
+}

@@ -1,0 +1,4 @@
+//! `/selfservice/new`: token enrollment.
+
+pub(crate) mod handler;
+pub(crate) mod view;

@@ -1,0 +1,54 @@
+//! `GET /selfservice/history`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_api_ops::audit::history;
+use tessera_api_ops::audit::last_login::LOGINS;
+use tessera_core::audit::search::{Column, Filter, Pattern, Query};
+
+use super::view;
+use crate::admin::audit::events;
+use crate::components::event::Event;
+use crate::selfservice::context::PortalContext;
+
+/// Rows on the page.
+const ROWS: u64 = 40;
+
+/// What is told besides logins: signing in here, and whatever changes how somebody gets in.
+const CHANGES: [&str; 18] = [
+    "validate/check_t",
+    "validate/check_yubikey",
+    "userservice/login",
+    "userservice/auth",
+    "userservice/enroll",
+    "userservice/link",
+    "userservice/delete",
+    "admin/init",
+    "admin/invite",
+    "admin/remove",
+    "admin/losttoken",
+    "*/assign",
+    "*/unassign",
+    "*/enable",
+    "*/disable",
+    "*/reset",
+    "*/resync",
+    "*/setpin",
+];
+
+pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
+    let portal = PortalContext::open(&call).await?;
+    let filter = Filter::is(Column::Action, LOGINS.into_iter().chain(CHANGES).map(Pattern::glob).collect());
+    let (rows, _) =
+        history::own_rows(&call, Query { filter, descending: true, take: ROWS, ..Query::default() }).await?;
+    let event = |row| {
+        let event = events::event(&call, row);
+        match portal.token(&event.serial) {
+            Ok(token) => Event { serial: portal.way(&call, token).name(portal.language).to_owned(), ..event },
+            Err(_) => event,
+        }
+    };
+    let events: Vec<Event> = rows.into_iter().map(event).collect();
+    Ok(portal.page(&call, &view::show(portal.reader(), &events)))
+}

@@ -1,0 +1,56 @@
+//! LinOTP's own self-service application, served from a folder (`http.selfservice_dir`) as its container does.
+
+use http::StatusCode;
+use http::header::{CONTENT_SECURITY_POLICY, HeaderValue};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, plain_page, see_other};
+
+/// The application brings inline styles and scripts.
+const POLICY: HeaderValue = HeaderValue::from_static("frame-ancestors 'none'");
+
+/// Its paths: there is a build for each language.
+pub(crate) const PATHS: [&str; 4] =
+    ["/selfservice/en/", "/selfservice/de/", "/selfservice/en/{*file}", "/selfservice/de/{*file}"];
+
+/// `GET /selfservice/`.
+pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
+    Ok(see_other(&format!("/selfservice/{}/", call.page_request.language.code())))
+}
+
+/// A file of the application. What the site has in `custom-assets` goes first; paths that name no file are its views.
+pub(crate) async fn file(call: Call) -> Result<Reply, Failure> {
+    let missing = || Ok(plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL."));
+    let language = if call.caller.action.starts_with("selfservice/de/") { "de" } else { "en" };
+    let name = Some(call.at("file")).filter(|name| name.contains('.')).unwrap_or("index.html");
+    let is_inside = name.split(['/', '\\']).all(|part| !part.is_empty() && !part.starts_with('.'));
+    let Some(folder) = call.shared.settings.selfservice_dir.as_ref().filter(|_| is_inside) else {
+        return missing();
+    };
+    let custom = folder.join("custom-assets");
+    let own =
+        name.strip_prefix("assets/").map(|asset| [custom.join(language).join(asset), custom.join(asset)]);
+    for path in own.into_iter().flatten().chain([folder.join(language).join(name)]) {
+        if let Ok(content) = tokio::fs::read(path).await {
+            return Ok(Reply::new(HeaderValue::from_static(media_type(name)), content)
+                .header(CONTENT_SECURITY_POLICY, POLICY));
+        }
+    }
+    missing()
+}
+
+fn media_type(name: &str) -> &'static str {
+    match name.rsplit('.').next().unwrap_or_default() {
+        "html" => "text/html; charset=utf-8",
+        "js" | "mjs" => "text/javascript; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "json" => "application/json",
+        "md" | "txt" | "yaml" => "text/plain; charset=utf-8",
+        "svg" => "image/svg+xml",
+        "png" => "image/png",
+        "jpg" | "jpeg" => "image/jpeg",
+        "ico" => "image/x-icon",
+        "woff2" => "font/woff2",
+        _ => "application/octet-stream",
+    }
+}

@@ -1,0 +1,98 @@
+//! `/selfservice/login`, `logout` and `help`.
+
+use serde_json::json;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_core::decide::login::passkey::CheckPasskey;
+use tessera_core::decide::selfservice::session::SignOut;
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
+use tessera_core::decide::stored::sessions::Door;
+use tessera_core::decision::Refusal;
+use tessera_core::record::{Stage, TokenType};
+use tessera_core::user::RealmName;
+
+use super::view::{self, FirstStep};
+use crate::components::form::encoded;
+use crate::selfservice::context::{PortalContext, next, public};
+use crate::selfservice::enroll;
+use crate::selfservice::layout::FormError;
+
+/// `ANY /selfservice/login`.
+pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
+    if !call.page_request.posts {
+        return form(&call, None).await;
+    }
+    let params = &mut call.params;
+    let otp = params.take_secret("otp").unwrap_or_default();
+    let (credentials, error) = match params.take_secret("password") {
+        Some(password) => {
+            let login = params.owned("username").unwrap_or_default();
+            (
+                Credentials::Password(Typed { login, realm: params.owned("realm"), password, otp }),
+                FormError::Credentials,
+            )
+        }
+        None => (
+            Credentials::Passkey(CheckPasskey {
+                transaction_id: params.owned("transaction"),
+                answer: otp,
+                ..CheckPasskey::default()
+            }),
+            FormError::Passkey,
+        ),
+    };
+    let Some((issued, stage)) = call.sign_in("login", SignIn { door: Door::Portal, credentials }).await?
+    else {
+        return Ok(form(&call, Some(&error)).await?.ending(ReplyOutcome::Rejected));
+    };
+    let reply = if stage == Stage::Complete {
+        welcome(&mut call).await?
+    } else {
+        // As with all challenges: the right answer makes up for it.
+        see_other(&format!("/selfservice/confirm?next={}", encoded(next(&call))))
+            .ending(ReplyOutcome::Rejected)
+    };
+    Ok(call.with_portal_cookie(reply, Some(&issued)))
+}
+
+/// Whoever has nothing yet gets the code to scan at once.
+async fn welcome(call: &mut Call) -> Result<Reply, Failure> {
+    let account = PortalContext::open(call).await?.account;
+    if account.tokens.is_empty() && !account.is_stale && account.may_add(TokenType::Totp) {
+        return enroll::handler::begin(call, TokenType::Totp.name()).await;
+    }
+    Ok(see_other(next(call)))
+}
+
+async fn form(call: &Call, error: Option<&FormError>) -> Result<Reply, Failure> {
+    public(call, &|reader, entrance| {
+        let realms: Vec<&str> = entrance.realms.iter().flatten().map(RealmName::as_str).collect();
+        let passkey = entrance.passkey.as_ref().map(|asked| {
+            let request = json!({ "challenge": asked.challenge, "rpId": asked.rp_id, "userVerification": asked.user_verification });
+            (request.to_string(), asked.challenge.as_str())
+        });
+        let page = FirstStep {
+            login: call.params.text("username").unwrap_or_default(),
+            next: next(call),
+            realms: &realms,
+            realm: call.params.filled("realm").or(entrance.default_realm.as_ref().map(RealmName::as_str)).unwrap_or_default(),
+            has_code_field: entrance.wants_factor && entrance.has_code_field,
+            passkey: passkey.as_ref().map(|(request, transaction)| (request.as_str(), *transaction)),
+            error,
+        };
+        page.show(reader)
+    })
+    .await
+}
+
+/// `POST /selfservice/logout`.
+pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
+    call.run_as("userservice/logout", SignOut(call.presented().ok_or(Refusal::NoSession)?)).await?;
+    Ok(call.with_portal_cookie(see_other("/selfservice/login?did=leave"), None))
+}
+
+/// `GET /selfservice/help`.
+pub(crate) async fn help(call: Call) -> Result<Reply, Failure> {
+    public(&call, &|reader, entrance| view::help(reader, entrance.helpdesk.as_deref())).await
+}

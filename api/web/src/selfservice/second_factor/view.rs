@@ -1,0 +1,171 @@
+//! The form that asks for a second factor: a code, a passkey, or the word of a phone.
+
+use maud::{Markup, html};
+use tessera_core::decide::selfservice::pin_rule::PinRule;
+
+use crate::components::form::encoded;
+use crate::components::{field, hidden};
+use crate::selfservice::layout::{FormError, Viewer, error_note};
+use crate::selfservice::pin;
+
+/// What is asked for.
+#[derive(Clone, Debug)]
+pub(crate) enum FactorInput {
+    /// A code. It is sent by itself at this many digits; never if that is 0.
+    Code(u32),
+    /// Any text: a password, or what a key types.
+    Text,
+    /// The phone answers by itself.
+    Phone {
+        /// What the server says about it.
+        prompt: String,
+        /// The code to scan, as an image in an address (`data:`).
+        image: Option<String>,
+        /// Whether a code of the phone can be typed.
+        takes_code: bool,
+    },
+    /// The phone has to send its key first.
+    Pairing(String),
+    /// The browser signs this request.
+    Passkey(String),
+    /// The browser makes a passkey of this description.
+    NewPasskey(String),
+    /// Nothing yet: a button poses the challenge.
+    Challenge,
+}
+
+/// The form.
+#[derive(Clone, Debug)]
+pub(crate) struct Question {
+    /// Where it is sent.
+    pub(crate) address: String,
+    /// The token; empty for any.
+    pub(crate) serial: String,
+    /// The challenge; may be empty.
+    pub(crate) transaction: String,
+    /// What its owner calls the token; may be empty.
+    pub(crate) name: String,
+    /// What is asked for.
+    pub(crate) wanted: FactorInput,
+    /// The rule for the PIN, if one has to be chosen as well.
+    pub(crate) pin: Option<PinRule>,
+    /// Why the last answer was refused.
+    pub(crate) error: Option<FormError>,
+    /// Whether it finishes a new token. A wrong code then leaves the rest of the page, and the code to scan, in place.
+    pub(crate) finishes: bool,
+}
+
+impl Question {
+    pub(crate) fn show(&self, reader: Viewer<'_>, button: &str) -> Markup {
+        let (mut wait, mut sign, mut make, mut does) = (None, None, None, "answer");
+        match &self.wanted {
+            FactorInput::Phone { .. } => wait = Some("/selfservice/waiting".to_owned()),
+            FactorInput::Pairing(serial) => {
+                (wait, does) = (Some(format!("/selfservice/waiting?serial={}", encoded(serial))), "ask");
+            }
+            FactorInput::Passkey(request) => sign = Some(request),
+            FactorInput::NewPasskey(wished) => (make, does) = (Some(wished), "register"),
+            FactorInput::Challenge => does = "ask",
+            FactorInput::Code(_) | FactorInput::Text => {}
+        }
+        let stays = self.finishes && matches!(self.wanted, FactorInput::Code(_));
+        let begins = sign.or(make).is_some() && self.pin.is_none() && self.error.is_none();
+        html! {
+            form.question #confirm method="post" action=(self.address) data-part=[stays.then_some("confirm")]
+                data-wait=[wait] data-sign=[sign] data-passkey=[make] data-at-once[begins] {
+                (hidden("csrf_token", reader.csrf)) (hidden("do", does))
+                (hidden("serial", &self.serial)) (hidden("transaction", &self.transaction))
+                (error_note(reader, self.error.as_ref()))
+                @if let Some(rule) = &self.pin { (pin::input(rule, reader, reader.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
+                (self.fields(reader, button))
+            }
+        }
+    }
+
+    fn fields(&self, reader: Viewer<'_>, class: &str) -> Markup {
+        let wide = |text: &str| html! { button.button.wide.(class) { (text) } };
+        html! {
+            @match &self.wanted {
+                FactorInput::Code(digits) => (self.code(reader, *digits, class)),
+                FactorInput::Text => {
+                    (field("otp", if self.name.is_empty() { "Code" } else { &self.name }, "", None,
+                        &html! { input.input #otp type="password" name="otp" autocomplete="off" required autofocus; }))
+                    (wide(reader.say("Confirm", "Bestätigen")))
+                }
+                FactorInput::Phone { prompt, image, takes_code } => {
+                    @if let Some(image) = image {
+                        p { (reader.say("Scan this with the app on your phone.", "Scannen Sie das mit der App auf Ihrem Handy.")) }
+                        img.qr.large src=(image) alt=(reader.say("Code to scan", "Code zum Scannen"));
+                    } @else {
+                        p { (reader.say("Open the app on your phone and confirm.", "Öffnen Sie die App auf Ihrem Handy und bestätigen Sie.")) }
+                        @if !prompt.is_empty() { p { (reader.say("Press ", "Drücken Sie ")) b.secret { (prompt) } } }
+                    }
+                    @if *takes_code {
+                        (field("otp", reader.say("Code, if your phone shows one", "Code, falls Ihr Handy einen zeigt"), "", None,
+                            &html! { input.input #otp name="otp" inputmode="numeric" autocomplete="off"; }))
+                    }
+                    (wide(reader.say("I have confirmed it", "Ich habe bestätigt")))
+                }
+                FactorInput::Pairing(_) => (wide(reader.say("I have scanned it", "Ich habe gescannt"))),
+                FactorInput::Passkey(_) => { (hidden("otp", "")) (passkey_errors(reader)) (wide(reader.say("Use my passkey", "Passkey verwenden"))) }
+                FactorInput::NewPasskey(_) => {
+                    (hidden("attestationResponse", "")) (passkey_errors(reader))
+                    (wide(reader.say("Create the passkey", "Passkey anlegen")))
+                }
+                FactorInput::Challenge => (wide(reader.say("Ask me", "Anfrage senden"))),
+            }
+        }
+    }
+
+    fn code(&self, reader: Viewer<'_>, digits: u32, class: &str) -> Markup {
+        let name = &self.name;
+        // On a phone the focus would scroll the code to scan out of sight.
+        let has_focus = !self.finishes;
+        html! {
+            div {
+                label.label for="otp" { "Code" @if !name.is_empty() && !self.finishes { span.soft { " · " (name) } } }
+                div.try {
+                    input.input.digits #otp name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits)
+                        aria-describedby="otp-help" required autofocus[has_focus];
+                    button.button.(class) { (if self.finishes { reader.say("Finish", "Fertig") } else { reader.say("Confirm", "Bestätigen") }) }
+                }
+                p.soft.small.hint #otp-help {
+                    (reader.say("Without a PIN in front.", "Ohne PIN davor."))
+                    @if digits > 0 { " " (reader.say("It is checked as soon as it is complete.", "Er wird geprüft, sobald er vollständig ist.")) }
+                }
+            }
+        }
+    }
+}
+
+/// What can go wrong in the browser, hidden until it does.
+pub(crate) fn passkey_errors(reader: Viewer<'_>) -> Markup {
+    let snags = [
+        (
+            "InvalidStateError",
+            reader.say("This device has your passkey already.", "Dieses Gerät hat Ihren Passkey schon."),
+        ),
+        (
+            "SecurityError",
+            reader.say(
+                "Passkeys do not work under this address. Tell your helpdesk.",
+                "Unter dieser Adresse funktionieren keine Passkeys. Sagen Sie es Ihrem Helpdesk.",
+            ),
+        ),
+        (
+            "NotAllowedError",
+            reader.say(
+                "It was cancelled, or took too long. Try again.",
+                "Es wurde abgebrochen oder hat zu lange gedauert. Versuchen Sie es noch einmal.",
+            ),
+        ),
+        (
+            "",
+            reader.say("This browser cannot use passkeys.", "Dieser Browser kann keine Passkeys verwenden."),
+        ),
+    ];
+    html! {
+        @for (name, text) in snags { p.problem role="alert" hidden data-problem=(name) { (text) } }
+        noscript { p.soft.small { (reader.say("Passkeys need JavaScript.", "Passkeys brauchen JavaScript.")) } }
+    }
+}

@@ -1,0 +1,4 @@
+//! `/auth`: pages that test a login.
+
+pub(crate) mod handler;
+mod view;

@@ -1,0 +1,125 @@
+//! `/auth`: pages that send a login as any client does, and tell nothing but the verdict.
+
+use std::sync::Arc;
+
+use http::StatusCode;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome, svg_uri, web_page};
+use tessera_core::decide::login::validate::{Check, Verdict};
+use tessera_core::decide::selfservice::prove::answers_online;
+use tessera_core::record::{Key, Record, TokenType};
+use tessera_core::secret::{SecretText, equal};
+use tessera_core::state::StateRead as _;
+
+use super::view::TestLogin;
+use crate::selfservice::layout::{PortalLayout, Viewer};
+
+/// LinOTP's pages. All but the first three ask for the PIN and pose a challenge.
+pub(crate) const PATHS: [&str; 8] = [
+    "/auth/",
+    "/auth/index",
+    "/auth/index3",
+    "/auth/challenge-response",
+    "/auth/challenge_response",
+    "/auth/qrtoken",
+    "/auth/pushtoken",
+    "/auth/ocra2",
+];
+
+/// `ANY /auth/…`.
+pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
+    let address = format!("/{}", call.caller.action);
+    let posed = own_challenge(&call).await?;
+    if !call.page_request.posts && call.params.has("ticket") {
+        let waits = posed.is_some_and(|posed| posed.open);
+        return Ok(Reply::empty(
+            if waits { StatusCode::NO_CONTENT } else { StatusCode::OK },
+            ReplyOutcome::Ok,
+        ));
+    }
+    let (verdict, ending) = match posed {
+        _ if !call.page_request.posts => (None, ReplyOutcome::Ok),
+        // The phone has answered. Asking again must not pay for guesses, as a success does.
+        Some(posed) if !posed.open => {
+            (Some(Verdict { accepted: posed.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
+        }
+        _ => {
+            let verdict = check(&mut call).await?;
+            let ending = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
+            (Some(verdict), ending)
+        }
+    };
+    let asked = verdict.as_ref().and_then(|verdict| verdict.challenges().first());
+    let code = asked.and_then(|asked| {
+        asked.seed().or(Some(asked.message.as_str()).filter(|message| message.contains("://")))
+    });
+    let on_phone = asked.filter(|asked| TokenType::find(asked.token_type).is_some_and(answers_online));
+    let ticket = on_phone.and_then(|asked| ticket(&call, asked.transaction_id.as_str())).unwrap_or_default();
+    let (image, wait) = (
+        code.map(svg_uri),
+        on_phone.map(|asked| format!("{address}?transactionid={}&ticket={ticket}", asked.transaction_id)),
+    );
+    let page = TestLogin {
+        address: &address,
+        user: call.params.text("user").unwrap_or_default(),
+        has_three_fields: address == "/auth/index3",
+        takes_data: PATHS.iter().skip(3).any(|path| *path == address),
+        accepted: verdict.as_ref().filter(|_| asked.is_none()).map(|verdict| verdict.accepted),
+        challenge: asked.map(|asked| {
+            (
+                asked.transaction_id.as_str(),
+                if code == Some(&asked.message) { "" } else { asked.message.as_str() },
+            )
+        }),
+        image: image.as_deref(),
+        wait: wait.as_deref(),
+        ticket: &ticket,
+    };
+    let reader = Viewer { language: call.page_request.language, csrf: "" };
+    Ok(web_page(
+        PortalLayout { site: "Tessera", is_alone: true, ..PortalLayout::default() }
+            .page(reader, &page.show(reader)),
+    )
+    .ending(ending))
+}
+
+async fn check(call: &mut Call) -> Result<Verdict, Failure> {
+    let mut parts = ["pass", "otp"].map(|name| call.params.take_secret(name).unwrap_or_default());
+    if !call.shared.node.configuration().settings.prepends_pin() {
+        parts.reverse();
+    }
+    let request = Check {
+        user: call.user(),
+        pass: Some(SecretText::new(parts.iter().map(SecretText::expose).collect())),
+        transaction_id: call.params.owned("transactionid"),
+        options: call.params.owned("data").map(|text| ("data".to_owned(), text)).into_iter().collect(),
+        ..Check::default()
+    };
+    match call.run_as("validate/check", request).await {
+        Err(Failure::Refused { .. }) => Ok(Verdict::default()),
+        checked => checked,
+    }
+}
+
+/// Stands for the PIN while a page waits for a phone, so that the PIN need not be in the page.
+fn ticket(call: &Call, transaction: &str) -> Option<String> {
+    let print = call.shared.node.keyring().fingerprint(format!("test login {transaction}").as_bytes());
+    Some(tessera_core::base64url::encode(&print.ok()?))
+}
+
+/// The challenge that the request has a ticket for.
+async fn own_challenge(call: &Call) -> Result<Option<Arc<tessera_core::record::ChallengeV1>>, Failure> {
+    let (Some(id), Some(sent)) = (call.params.filled("transactionid"), call.params.filled("ticket")) else {
+        return Ok(None);
+    };
+    if !ticket(call, id).is_some_and(|right| equal(right.as_bytes(), sent.as_bytes())) {
+        return Ok(None);
+    }
+    let state = call.shared.node.store().barrier().await.map_err(|error| Failure::Run(error.into()))?;
+    let Some(Record::Challenge(posed)) = state.record(&Key::Challenge(id.into())).map(|slot| slot.record)
+    else {
+        return Ok(None);
+    };
+    Ok(Some(posed))
+}

@@ -1,0 +1,127 @@
+//! `/selfservice/tokens/{serial}`: one way to log in.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::selfservice::change::{Change, ChangeToken};
+use tessera_core::decide::usage::limits::Obstacle;
+use tessera_core::policy::catalogue::selfservice::{
+    DELETE, DISABLE, ENABLE, RESET, SET_DESCRIPTION, SET_MOTP_PIN, UNASSIGN, VERIFY,
+};
+use tessera_core::record::TokenType;
+use tessera_core::token_info;
+
+use super::view::{TokenCard, TokenPage};
+use crate::components::token::State;
+use crate::local_time;
+use crate::selfservice::context::{PortalContext, done, form_action, form_error};
+
+impl PortalContext {
+    /// A token in the words of the pages.
+    pub(crate) fn way(&self, call: &Call, token: &OwnToken) -> TokenCard {
+        let state = match token.obstacle {
+            _ if !token.is_finished() => State::Unconnected,
+            None if token.codes_left == Some(0) => State::Ended,
+            None | Some(Obstacle::OutOfScope) => State::Ready,
+            Some(Obstacle::Inactive) => State::Disabled,
+            Some(Obstacle::Locked) => State::Locked,
+            Some(Obstacle::NotYetValid) => State::NotYet,
+            Some(Obstacle::RealmMismatch) => State::Forbidden,
+            Some(Obstacle::CountExceeded | Obstacle::SuccessCountExceeded | Obstacle::Expired) => {
+                State::Ended
+            }
+        };
+        let target =
+            ["phone", "email_address"].into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
+        // Trying a recovery code would use it up.
+        let is_tried = token.works() && token.codes_left.is_none() && self.account.may(&VERIFY);
+        let is_finishable =
+            token.is_awaited || (!token.is_finished() && self.account.types.contains(&token.token_type));
+        TokenCard {
+            serial: token.row.serial.to_string(),
+            description: token.row.description.clone(),
+            token_type: token.answers_as.name(),
+            target: target.map(partly_hidden).unwrap_or_default(),
+            state,
+            used: token.row.last_success_at.map(|at| local_time::format_timestamp(call, at)),
+            codes_left: token.codes_left,
+            may_try: (is_tried || is_finishable) && token.answers_as != TokenType::U2f,
+        }
+    }
+
+    /// Some of the user's tokens. One that is being set up is none of them yet.
+    pub(crate) fn ways(&self, call: &Call, is_wanted: &dyn Fn(&OwnToken) -> bool) -> Vec<TokenCard> {
+        let tokens = self.account.tokens.iter().filter(|token| !token.is_pending && is_wanted(token));
+        tokens.map(|token| self.way(call, token)).collect()
+    }
+}
+
+/// Enough of a number or an address for its owner to recognise it. Whoever has only the password sees it too.
+fn partly_hidden(target: &str) -> String {
+    match target.split_once('@') {
+        Some((name, domain)) => format!("{}•••@{domain}", name.chars().take(1).collect::<String>()),
+        None => format!(
+            "•••{}",
+            target.chars().skip(target.chars().count().saturating_sub(2)).collect::<String>()
+        ),
+    }
+}
+
+/// `ANY /selfservice/tokens/{serial}`.
+pub(crate) async fn one(mut call: Call) -> Result<Reply, Failure> {
+    let (serial, wanted) = (call.at("serial").to_owned(), form_action(&call));
+    let change = match wanted.as_str() {
+        "rename" => Some((
+            "setdescription",
+            Change::Describe(call.params.text("description").map(|text| text.trim().to_owned())),
+        )),
+        "pin" => Some(("setmpin", Change::DevicePin(call.params.take_secret("pin")))),
+        "reset" => Some(("reset", Change::Reset)),
+        "enable" => Some(("enable", Change::Enable)),
+        "disable" => Some(("disable", Change::Disable)),
+        "block" => Some(("disable", Change::Block)),
+        "unassign" => Some(("unassign", Change::Unassign(None))),
+        "delete" => Some(("delete", Change::Delete)),
+        _ => None,
+    };
+    let mut problem = None;
+    if let Some((name, change)) = change {
+        match call.run_in_session(name, ChangeToken { serial: Some(serial.clone()), change }).await {
+            Ok(_) => return Ok(done(&wanted)),
+            Err(failure) => problem = Some(form_error(failure)?),
+        }
+    }
+    let portal = PortalContext::open(&call).await?;
+    let (account, token) = (&portal.account, portal.token(&serial)?);
+    let possible = [
+        ("rename", &SET_DESCRIPTION, true),
+        ("pin", &SET_MOTP_PIN, token.token_type == TokenType::Motp),
+        ("reset", &RESET, token.obstacle == Some(Obstacle::Locked)),
+        ("enable", &ENABLE, !token.row.active && token.is_finished()),
+        ("disable", &DISABLE, token.row.active),
+        ("unassign", &UNASSIGN, true),
+        ("delete", &DELETE, true),
+    ];
+    let may: Vec<&str> = possible
+        .into_iter()
+        .filter(|(_, right, fits)| *fits && account.may(right))
+        .map(|(what, ..)| what)
+        .collect();
+    let page = TokenPage {
+        way: &portal.way(&call, token),
+        may: &may,
+        may_resume: account.may(&ENABLE),
+        is_last: token.works() && account.tokens.iter().filter(|other| other.works()).count() == 1,
+        may_add: !portal.offers().is_empty(),
+        error: problem.as_ref(),
+    };
+    let sheet = match call.params.text("ask").filter(|what| may.contains(what)) {
+        Some(what @ ("delete" | "unassign" | "disable")) => {
+            portal.need_fresh()?;
+            page.ask(portal.reader(), what)
+        }
+        _ => page.show(portal.reader()),
+    };
+    Ok(portal.page(&call, &sheet))
+}
