@@ -1,8 +1,10 @@
 //! The audit trail: one row per request, part of the request's own transaction.
 
+pub mod reason;
 pub mod seal;
 pub mod search;
 
+use crate::audit::reason::FailureReason;
 use crate::audit::seal::SealV1;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -51,7 +53,24 @@ const TOKENS_MAX: usize = 4000;
 /// Characters of a free text.
 const TEXT_MAX: usize = 1000;
 
+/// The `action_detail` of a login that was answered with a challenge.
+pub(crate) const CHALLENGE_CREATED: &str = "challenge created";
+/// The `action_detail` of a sign-in whose password was right and that needs a second factor.
+pub const SECOND_FACTOR_NEEDED: &str = "second factor needed";
+
 impl AuditRowV1 {
+    /// Why the login failed; `None` for a success, a challenge, or a row that states no reason.
+    #[must_use]
+    pub fn failure_reason(&self) -> Option<FailureReason> {
+        if self.success { None } else { FailureReason::from_detail(&self.action_detail) }
+    }
+
+    /// Whether the request was answered with a challenge or a prompt for the second factor.
+    #[must_use]
+    pub fn asks_for_second_factor(&self) -> bool {
+        matches!(&*self.action_detail, CHALLENGE_CREATED | SECOND_FACTOR_NEEDED)
+    }
+
     /// The row with over-long texts cut and ending in `…`, because clients choose how long they are.
     #[must_use]
     pub(crate) fn bounded(mut self) -> Self {
@@ -134,7 +153,7 @@ impl Login {
         };
         let result = if row.success {
             Self::ACCEPTED
-        } else if &*row.action_detail == "challenge created" {
+        } else if &*row.action_detail == CHALLENGE_CREATED {
             "challenged"
         } else {
             Self::REJECTED

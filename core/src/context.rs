@@ -2,6 +2,7 @@
 
 use crate::audit::AuditRowV1;
 use crate::audit::HistoryRow;
+use crate::audit::reason::FailureReason;
 use crate::decision::{Defect, Effect, LoginSubject, Stop};
 use crate::facts::RemoteReply;
 use crate::facts::ResolverTest;
@@ -213,6 +214,17 @@ impl Context<'_> {
             return Ok(Ok(()));
         }
         Ok(Err(answer.problem(asked)?.to_owned()))
+    }
+
+    /// Records why a login failed in the audit row's `action_detail`, after any notes from the user look-up.
+    pub(crate) fn note_failure(&mut self, reason: FailureReason) {
+        self.note_failure_with(reason, "");
+    }
+
+    /// Like [`Self::note_failure`], for a reason whose sentence has a variable part.
+    pub(crate) fn note_failure_with(&mut self, reason: FailureReason, value: &str) {
+        self.audit.action_detail =
+            format!("{}{}", self.audit.action_detail, reason.sentence_with(value)).into();
     }
 
     /// Adds a sentence to the audit row's `info`.

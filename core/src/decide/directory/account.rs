@@ -7,6 +7,7 @@ use std::borrow::Cow;
 
 use super::user::KnownUser;
 use super::{UserLookup, resolver_ref, unavailable, user_by_login, user_in};
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::facts::Question;
@@ -81,13 +82,13 @@ impl Barred {
     /// Writes the reason to the audit row.
     pub(crate) fn note(self, cx: &mut Context<'_>) {
         let reason = match self {
-            Self::Disabled => "the account is disabled in the directory",
-            Self::Expired => "the account has expired in the directory",
-            Self::Deleted => "User not found",
-            Self::Unverified => "no answer from the user store",
+            Self::Disabled => FailureReason::AccountDisabled,
+            Self::Expired => FailureReason::AccountExpired,
+            Self::Deleted => FailureReason::UnknownUser,
+            Self::Unverified => FailureReason::ResolverUnavailable,
         };
-        if !cx.audit.action_detail.ends_with(reason) {
-            cx.audit.action_detail = format!("{}{reason}", cx.audit.action_detail).into();
+        if !cx.audit.action_detail.ends_with(reason.sentence()) {
+            cx.note_failure(reason);
         }
     }
 }

@@ -1,8 +1,23 @@
 //! Checks the submitted text against a list of tokens.
 //!
-//! Every token of the list gets one finding: it took no part, its OTP was right, it is to be challenged, only its PIN was
-//! right, or nothing matched. Nothing is written until all tokens have been checked. At the end, [`outcome`] decides what the
-//! findings mean together.
+//! Each usable token is checked as a [`TokenInCheck`] and becomes a [`CheckedToken`] with one [`CheckResult`]. An
+//! [`Interruption`] defers a token, skips it, or stops the request. After all tokens have been checked, [`outcome`] combines
+//! the results. The first row that applies to any token decides the login:
+//!
+//! | Result        | Meaning                                             | Login                   | Fail counter        |
+//! |---------------|-----------------------------------------------------|-------------------------|---------------------|
+//! | `Valid`       | PIN and OTP are right                               | accepted, if only one   | reset, if accepted  |
+//! | `Confirmed`   | the user confirmed on the phone                     | accepted                | unchanged           |
+//! | `Declined`    | the user declined on the phone                      | rejected                | unchanged           |
+//! | `Challenged`  | the request asks for a challenge                    | challenged              | unchanged           |
+//! | `WrongOtp`    | the PIN is right and the OTP is wrong               | rejected                | these tokens        |
+//! | `Undecided`   | the phone has not confirmed                         | rejected                | `WrongAnswer` only  |
+//! | `Unanswered`  | a remote server or the resolver did not answer      | rejected                | `WrongAnswer` only  |
+//! | `WrongAnswer` | the answer to a challenge is wrong                  | rejected                | all tokens          |
+//! | `Invalid`     | nothing matches                                     | rejected                | all tokens          |
+//!
+//! `Deferred` is temporary: the token needs a remote server, which [`others`] asks after the local tokens have been checked.
+//! A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
 
 mod input;
 mod others;
@@ -10,6 +25,7 @@ mod outcome;
 mod phone;
 mod preference;
 mod replay;
+mod state;
 mod target;
 
 use std::collections::BTreeMap;
@@ -17,6 +33,8 @@ use std::sync::Arc;
 
 use super::exceed::retire;
 use super::validate::{UsedToken, Verdict};
+use crate::audit::CHALLENGE_CREATED;
+use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
@@ -27,104 +45,23 @@ use crate::decide::pin::{PinCheck, Split};
 use crate::decide::usage::last_access;
 use crate::decide::usage::limits::{Obstacle, Occasion, UsageLimits, find_obstacle};
 use crate::decide::usage::lock;
-use crate::decision::{Defect, Refusal, Stop};
+use crate::decision::{Refusal, Stop};
 use crate::facts::Answer;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Key, Record, TokenV1, UsageV1};
-use crate::secret::SealError;
 use crate::time::UnixMillis;
-use crate::token::{
-    Answered, Answering, Attempt, Decline, Modes, Posed, Proof, TokenFault, TokenRules, Verification,
-    remember,
-};
+use crate::token::{Answered, Answering, Attempt, Modes, TokenFault, Verification, remember};
 use crate::user::Serial;
 
-use crate::token::forward::{self, Target};
+use crate::token::forward;
 pub(crate) use input::Login;
 pub(crate) use outcome::detail;
 use preference::Preference;
+use state::{CheckResult, CheckedToken, Interruption, TokenInCheck};
 
 /// Whether a request says what a challenge should be about.
 fn has_input(options: &BTreeMap<String, String>) -> bool {
     options.contains_key("data") || options.contains_key("challenge")
-}
-
-/// What the check of a token showed.
-enum Finding {
-    Valid {
-        proof: Proof,
-        lengths: Option<Vec<(String, u32)>>,
-        answered: Option<StoredChallenge>,
-    },
-    /// With the challenge of the server that decides, if that server asked for one.
-    Challenged(Option<Posed>),
-    PinMatching,
-    /// The PIN was right, but the server that knows the OTPs has not answered for this one. Or the OTP was right, but the user
-    /// store does not check the password.
-    Unanswered,
-    /// It was accepted on the phone, and this login may go on; with the challenge's data from then on.
-    Confirmed(StoredChallenge, String),
-    /// Nothing was decided on the phone yet, or it was declined.
-    Undecided(Option<StoredChallenge>),
-    /// Its owner declines on the phone.
-    Declined {
-        answered: StoredChallenge,
-        reason: Decline,
-    },
-    /// An OTP for one of its challenges was wrong.
-    WrongAnswer,
-    /// An outside server has to be asked about the OTP, and has not answered yet.
-    Open,
-    Invalid,
-}
-
-/// A token that takes part.
-struct Candidate {
-    serial: Serial,
-    token: Arc<TokenV1>,
-    usage: Arc<UsageV1>,
-    /// The token whose OTPs it uses, if it has none of its own.
-    target: Option<Target>,
-    limits: UsageLimits,
-    finding: Finding,
-    /// Whether its device was copied.
-    is_copied: bool,
-}
-
-impl Candidate {
-    /// The rules of the token whose OTPs are checked.
-    fn otp_rules(&self) -> &'static dyn TokenRules {
-        self.target.as_ref().map_or(&self.token, |target| &target.token).token_type.rules()
-    }
-}
-
-/// A token while it is being checked.
-struct Subject<'t> {
-    serial: &'t Serial,
-    token: &'t TokenV1,
-    usage: Arc<UsageV1>,
-    target: Option<Target>,
-    is_copied: bool,
-}
-
-impl Subject<'_> {
-    /// The token whose OTPs are checked.
-    fn otp_token(&self) -> &TokenV1 {
-        self.target.as_ref().map_or(self.token, |target| &target.token)
-    }
-
-    fn rules(&self) -> &'static dyn TokenRules {
-        self.otp_token().token_type.rules()
-    }
-
-    fn is_challenged_by_pin(&self) -> bool {
-        self.target.is_some() || self.rules().profile().is_challenged_by_pin
-    }
-
-    /// Whether the PIN is checked here; that of a forward token always is.
-    fn checks_pin(&self) -> bool {
-        self.token.token_type.rules().checks_pin(self.token)
-    }
 }
 
 /// Checks a login against tokens, in their order.
@@ -186,7 +123,7 @@ pub(crate) fn trigger(
     }
     let challenge = challenge::create(cx, &tokens, auth, options)?;
     crate::decide::rights::selection::note_serials(cx, serials);
-    detail(cx, "challenge created");
+    detail(cx, CHALLENGE_CREATED);
     let token = match serials {
         [only] => cx.view.token(only).map(|token| UsedToken::noted(cx, only, token.token_type)),
         _ => None,
@@ -201,9 +138,9 @@ struct Round<'a> {
     preference: Preference,
     pins: PinCheck<'a>,
     stamp: Option<UnixMillis>,
-    candidates: Vec<Candidate>,
+    candidates: Vec<CheckedToken>,
     /// Why the last token that took no part was skipped.
-    skipped: Option<&'static str>,
+    skipped: Option<FailureReason>,
     /// Whether servers that know the OTPs of some tokens may be asked yet.
     may_ask: bool,
 }
@@ -221,31 +158,39 @@ impl<'a> Round<'a> {
                 if !retire(cx, self.login.auth.user, serial, &token, obstacle)? {
                     self.skip(cx, (serial, &token), usage, obstacle)?;
                 } else {
-                    self.skipped = obstacle.text().or(self.skipped);
+                    self.skipped = obstacle.reason().or(self.skipped);
                 }
                 return Ok(());
             }
             Err(fault) => Err(fault),
         };
-        let mut subject = Subject { serial, token: &token, usage, target: None, is_copied: false };
+        let mut subject = TokenInCheck { serial, token: &token, usage, target: None, is_copied: false };
         let looked = match (limits, forward::find(cx, &token)) {
             (Ok(limits), Ok(target)) => {
                 subject.target = target;
                 match self.examine(cx, &mut subject) {
-                    Ok(finding) => Ok((limits, finding)),
-                    Err(Trouble::Open) => Ok((limits, Finding::Open)),
-                    Err(Trouble::Stop(stop)) => return Err(stop),
-                    Err(Trouble::Token(fault) | Trouble::Unanswered(fault)) => Err(fault),
+                    Ok(result) => Ok((limits, result)),
+                    Err(Interruption::Deferred) => Ok((limits, CheckResult::Deferred)),
+                    Err(Interruption::Stop(stop)) => return Err(stop),
+                    Err(Interruption::Token(fault) | Interruption::Unanswered(fault)) => Err(fault),
                 }
             }
             (Err(fault), _) => Err(fault.into()),
             (_, Err(fault)) => Err(fault),
         };
-        let Subject { usage, target, is_copied, .. } = subject;
+        let TokenInCheck { usage, target, is_copied, .. } = subject;
         match looked {
-            Ok((limits, finding)) => {
+            Ok((limits, result)) => {
                 let serial = serial.clone();
-                self.candidates.push(Candidate { serial, token, usage, target, limits, finding, is_copied });
+                self.candidates.push(CheckedToken {
+                    serial,
+                    token,
+                    usage,
+                    target,
+                    limits,
+                    result,
+                    is_copied,
+                });
             }
             // One unusable token does not keep the user from logging in with another one.
             Err(fault) => cx.note(&format!("token {serial}: {fault}")),
@@ -260,7 +205,7 @@ impl<'a> Round<'a> {
         mut usage: Arc<UsageV1>,
         obstacle: Obstacle,
     ) -> Result<(), Stop> {
-        self.skipped = obstacle.text().or(self.skipped);
+        self.skipped = obstacle.reason().or(self.skipped);
         if obstacle.counts_as_failure() {
             lock::fail(cx, self.login.auth.user, (serial, token), &mut usage)?;
             cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
@@ -269,8 +214,12 @@ impl<'a> Round<'a> {
     }
 
     /// Whether it is a login, an answer to a challenge, or a request for one.
-    fn examine(&mut self, cx: &mut Context<'_>, subject: &mut Subject<'_>) -> Result<Finding, Trouble> {
-        let finding = match subject.rules().profile().modes {
+    fn examine(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &mut TokenInCheck<'_>,
+    ) -> Result<CheckResult, Interruption> {
+        let result = match subject.rules().profile().modes {
             Modes::Authenticate => return self.authenticate(cx, subject),
             Modes::Both if !self.is_preferred(subject) && !self.names_challenge(cx, subject) => {
                 return self.authenticate(cx, subject);
@@ -279,47 +228,49 @@ impl<'a> Round<'a> {
             Modes::Both => self.authenticate(cx, subject)?,
             Modes::Challenge if self.waits_for_phone(subject) => return self.ask_phone(cx, subject),
             Modes::Challenge if subject.rules().profile().answering == Answering::Anytime => {
-                let finding = self.answer_anytime(cx, subject)?;
+                let result = self.answer_anytime(cx, subject)?;
                 if self.login.transaction.is_some() {
-                    return Ok(finding);
+                    return Ok(result);
                 }
-                finding
+                result
             }
             Modes::Challenge if self.is_answer(cx, subject)? => return self.respond(cx, subject),
-            Modes::Challenge => Finding::Invalid,
+            Modes::Challenge => CheckResult::Invalid,
         };
-        let asks = !matches!(finding, Finding::Valid { .. } | Finding::Challenged(_) | Finding::Unanswered)
-            && subject.checks_pin()
+        let asks = !matches!(
+            result,
+            CheckResult::Valid { .. } | CheckResult::Challenged(_) | CheckResult::Unanswered
+        ) && subject.checks_pin()
             && (subject.is_challenged_by_pin() || has_input(self.login.options))
             && self.is_pin(cx, subject)?;
-        Ok(if asks { Finding::Challenged(None) } else { finding })
+        Ok(if asks { CheckResult::Challenged(None) } else { result })
     }
 
     /// Whether to challenge the token. A forward token is challenged if its own type is or that of its target.
-    fn is_preferred(&self, subject: &Subject<'_>) -> bool {
+    fn is_preferred(&self, subject: &TokenInCheck<'_>) -> bool {
         [subject.token, subject.otp_token()].iter().any(|token| self.preference.includes(token.token_type))
     }
 
     /// Whether the request names a transaction in which this token was challenged. If a client sends the state of an earlier
     /// login or of another token, it is ignored.
-    fn names_challenge(&self, cx: &mut Context<'_>, subject: &Subject<'_>) -> bool {
+    fn names_challenge(&self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> bool {
         self.login.transaction.is_some()
             && !self.login.challenges(cx, subject.serial, subject.token).is_empty()
     }
 
     /// Whether the phone decides about the login that the request names.
-    fn waits_for_phone(&self, subject: &Subject<'_>) -> bool {
+    fn waits_for_phone(&self, subject: &TokenInCheck<'_>) -> bool {
         let answering = subject.rules().profile().answering;
         answering == Answering::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
     }
 
     /// Whether the whole submitted text is the PIN.
-    fn is_pin(&mut self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Result<bool, Trouble> {
+    fn is_pin(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
         let submitted = self.login.submitted.expose();
         Ok(self.pins.accepts(cx, subject.serial, subject.token, submitted)?)
     }
 
-    fn is_answer(&mut self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Result<bool, Trouble> {
+    fn is_answer(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
         match subject.rules().profile().answering {
             Answering::ByTransaction | Answering::Anytime | Answering::BehindPin => {
                 Ok(self.login.transaction.is_some() || self.login.posed.is_some())
@@ -335,7 +286,7 @@ impl<'a> Round<'a> {
     }
 
     /// The challenges that can be answered, newest first.
-    fn open_challenges(&self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Vec<StoredChallenge> {
+    fn open_challenges(&self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Vec<StoredChallenge> {
         let rules = subject.rules();
         let settings = &self.configuration.settings;
         let mut found = self.login.challenges(cx, subject.serial, subject.token);
@@ -347,42 +298,46 @@ impl<'a> Round<'a> {
 
     /// Checks the PIN first, and the OTP only after a right PIN. With the user store's password it is the other way round, so
     /// that guessing does not lock directory accounts.
-    fn authenticate(&mut self, cx: &mut Context<'_>, subject: &mut Subject<'_>) -> Result<Finding, Trouble> {
+    fn authenticate(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &mut TokenInCheck<'_>,
+    ) -> Result<CheckResult, Interruption> {
         let split = self.split(subject);
         let otp_first = self.pins.mode() == OtpPinMode::Password;
         if !otp_first && !self.accepts_pin(cx, subject, &split)? {
-            return Ok(Finding::Invalid);
+            return Ok(CheckResult::Invalid);
         }
         let verification = match self.verify(cx, subject, split.otp, None) {
             // Without a right PIN, this may be anybody's guess.
-            Err(Trouble::Unanswered(fault))
+            Err(Interruption::Unanswered(fault))
                 if self.pins.mode() == OtpPinMode::TokenPin
                     && subject.checks_pin()
                     && !split.pin.is_empty() =>
             {
                 cx.note(&format!("token {}: {fault}", subject.serial));
-                return Ok(Finding::Unanswered);
+                return Ok(CheckResult::Unanswered);
             }
             verification => verification?,
         };
         Ok(match verification {
             Verification::Accepted(_) if otp_first && !self.accepts_pin(cx, subject, &split)? => {
-                if self.pins.store_is_silent() { Finding::Unanswered } else { Finding::Invalid }
+                if self.pins.store_is_silent() { CheckResult::Unanswered } else { CheckResult::Invalid }
             }
             Verification::Accepted(mut proof) => {
                 let told = proof.lengths.take();
                 let lengths = self.login.auth_info.then(|| told.unwrap_or_else(|| split.lengths()));
-                Finding::Valid { proof, lengths, answered: None }
+                CheckResult::Valid { proof, lengths, answered: None }
             }
-            Verification::Asked(posed) if self.is_preferred(subject) => Finding::Challenged(Some(posed)),
+            Verification::Asked(posed) if self.is_preferred(subject) => CheckResult::Challenged(Some(posed)),
             Verification::Refused(_)
             | Verification::Asked(_)
             | Verification::Declined { .. }
             | Verification::Rejected { .. } => {
                 if otp_first {
-                    Finding::Invalid
+                    CheckResult::Invalid
                 } else {
-                    Finding::PinMatching
+                    CheckResult::WrongOtp
                 }
             }
         })
@@ -392,30 +347,34 @@ impl<'a> Round<'a> {
     fn answer_anytime(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut Subject<'_>,
-    ) -> Result<Finding, Trouble> {
-        let finding = self.authenticate(cx, subject)?;
-        if let Finding::Valid { proof, lengths, .. } = finding {
+        subject: &mut TokenInCheck<'_>,
+    ) -> Result<CheckResult, Interruption> {
+        let result = self.authenticate(cx, subject)?;
+        if let CheckResult::Valid { proof, lengths, .. } = result {
             let answered = self.open_challenges(cx, subject).into_iter().next();
-            return Ok(Finding::Valid { proof, lengths, answered });
+            return Ok(CheckResult::Valid { proof, lengths, answered });
         }
         if self.login.transaction.is_none() {
-            return Ok(finding);
+            return Ok(result);
         }
         let answered = self.respond(cx, subject)?;
-        Ok(if matches!(answered, Finding::Valid { .. }) { answered } else { finding })
+        Ok(if matches!(answered, CheckResult::Valid { .. }) { answered } else { result })
     }
 
     /// An answer to a challenge: the bare OTP, for some types also after the PIN.
-    fn respond(&mut self, cx: &mut Context<'_>, subject: &mut Subject<'_>) -> Result<Finding, Trouble> {
+    fn respond(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &mut TokenInCheck<'_>,
+    ) -> Result<CheckResult, Interruption> {
         if let Some(posed) = self.login.posed {
             let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(posed))?;
             return Ok(match verified {
-                Verification::Accepted(proof) => Finding::Valid { proof, lengths: None, answered: None },
+                Verification::Accepted(proof) => CheckResult::Valid { proof, lengths: None, answered: None },
                 Verification::Refused(_)
                 | Verification::Asked(_)
                 | Verification::Declined { .. }
-                | Verification::Rejected { .. } => Finding::WrongAnswer,
+                | Verification::Rejected { .. } => CheckResult::WrongAnswer,
             });
         }
         let challenges = self.open_challenges(cx, subject);
@@ -424,7 +383,7 @@ impl<'a> Round<'a> {
             Answering::WheneverOpen => self.accepts_pin(cx, subject, &split)?,
             Answering::BehindPin if !split.pin.is_empty() => {
                 if !self.accepts_pin(cx, subject, &split)? {
-                    return Ok(Finding::WrongAnswer);
+                    return Ok(CheckResult::WrongAnswer);
                 }
                 true
             }
@@ -435,7 +394,7 @@ impl<'a> Round<'a> {
         let otp = match self.login.transaction {
             _ if behind_pin => split.otp,
             Some(_) if !challenges.is_empty() => self.login.submitted.expose(),
-            _ => return Ok(Finding::Invalid),
+            _ => return Ok(CheckResult::Invalid),
         };
         let by_transaction = self.login.transaction.is_some();
         for found in challenges {
@@ -443,11 +402,11 @@ impl<'a> Round<'a> {
             let answered = Answered { data, by_transaction, posed_at };
             match self.verify(cx, subject, otp, Some(answered))? {
                 Verification::Accepted(proof) => {
-                    return Ok(Finding::Valid { proof, lengths: None, answered: Some(found.clone()) });
+                    return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found.clone()) });
                 }
-                Verification::Asked(posed) => return Ok(Finding::Challenged(Some(posed))),
+                Verification::Asked(posed) => return Ok(CheckResult::Challenged(Some(posed))),
                 Verification::Declined { reason } => {
-                    return Ok(Finding::Declined { answered: found.clone(), reason });
+                    return Ok(CheckResult::Declined { answered: found.clone(), reason });
                 }
                 Verification::Refused(_) | Verification::Rejected { .. } => {}
             }
@@ -457,13 +416,13 @@ impl<'a> Round<'a> {
         {
             let answered = Answered { data: &data, by_transaction: false, posed_at: cx.facts.now };
             if let Verification::Accepted(proof) = self.verify(cx, subject, otp, Some(answered))? {
-                return Ok(Finding::Valid { proof, lengths: None, answered: None });
+                return Ok(CheckResult::Valid { proof, lengths: None, answered: None });
             }
         }
-        Ok(Finding::WrongAnswer)
+        Ok(CheckResult::WrongAnswer)
     }
 
-    fn split(&self, subject: &Subject<'_>) -> Split<'a> {
+    fn split(&self, subject: &TokenInCheck<'_>) -> Split<'a> {
         let submitted: &'a str = self.login.submitted.expose();
         subject.rules().split(subject.otp_token(), self.pins.mode(), self.prepend_pin, submitted)
     }
@@ -472,10 +431,10 @@ impl<'a> Round<'a> {
     fn verify(
         &self,
         cx: &mut Context<'_>,
-        subject: &mut Subject<'_>,
+        subject: &mut TokenInCheck<'_>,
         otp: &str,
         challenge: Option<Answered<'_>>,
-    ) -> Result<Verification, Trouble> {
+    ) -> Result<Verification, Interruption> {
         let rules = subject.rules();
         let otp = rules.read_otp(otp);
         let target = subject.target.as_ref();
@@ -495,9 +454,9 @@ impl<'a> Round<'a> {
         let answer: Answer;
         if let Some(question) = rules.question(&attempt)? {
             if !self.may_ask {
-                return Err(Trouble::Open);
+                return Err(Interruption::Deferred);
             }
-            answer = cx.ask(question).map_err(Trouble::Stop)?.clone();
+            answer = cx.ask(question).map_err(Interruption::Stop)?.clone();
             if let Answer::Unavailable(problem) = &answer {
                 cx.note(problem);
             }
@@ -505,7 +464,7 @@ impl<'a> Round<'a> {
         }
         let verification = match rules.verify(&attempt) {
             Err(fault @ TokenFault::Unusable(_)) if attempt.answer.is_some() => {
-                return Err(Trouble::Unanswered(fault));
+                return Err(Interruption::Unanswered(fault));
             }
             verification => verification?,
         };
@@ -528,9 +487,9 @@ impl<'a> Round<'a> {
     fn accepts_pin(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &Subject<'_>,
+        subject: &TokenInCheck<'_>,
         split: &Split<'_>,
-    ) -> Result<bool, Trouble> {
+    ) -> Result<bool, Interruption> {
         if !subject.checks_pin() {
             return Ok(true);
         }
@@ -545,43 +504,6 @@ impl<'a> Round<'a> {
                 Ok(self.pins.accepts(cx, subject.serial, subject.token, pin)?)
             }
             _ => Ok(false),
-        }
-    }
-}
-
-/// What interrupts the check of a token.
-enum Trouble {
-    /// The whole request stops.
-    Stop(Stop),
-    /// This token is skipped.
-    Token(TokenFault),
-    /// The same, because the server that knows its OTPs did not answer for this one.
-    Unanswered(TokenFault),
-    /// It has to wait until the others have been checked.
-    Open,
-}
-
-/// A damaged secret affects its token. A missing key affects the node, which must not answer then.
-impl From<TokenFault> for Trouble {
-    fn from(fault: TokenFault) -> Self {
-        match fault {
-            TokenFault::Seal(error @ SealError::UnknownKey(_)) => Self::Stop(error.into()),
-            TokenFault::Seal(SealError::Damaged(_))
-            | TokenFault::NoSeed
-            | TokenFault::Seed(_)
-            | TokenFault::Digits(_)
-            | TokenFault::Length(_)
-            | TokenFault::Info(_)
-            | TokenFault::Unusable(_) => Self::Token(fault),
-        }
-    }
-}
-
-impl From<Stop> for Trouble {
-    fn from(stop: Stop) -> Self {
-        match stop {
-            Stop::Defect(Defect::Seal(error)) => TokenFault::Seal(error).into(),
-            Stop::Ask(_) | Stop::Refuse(_) | Stop::Defect(_) => Self::Stop(stop),
         }
     }
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::attempt::detail;
 use super::validate::{UsedToken, Verdict};
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::authentication::{AuthContext, Source};
 use crate::decide::challenge::{self, origin};
@@ -39,6 +39,13 @@ pub enum LoginDetail {
 }
 
 impl LoginDetail {
+    /// The reason that the sentence of a [`Self::Failure`] states.
+    #[must_use]
+    pub fn failure_reason(&self) -> Option<FailureReason> {
+        let Self::Failure(sentence) = self else { return None };
+        FailureReason::from_detail(sentence)
+    }
+
     /// Transaction and prompt, if the other server has asked back.
     #[must_use]
     pub fn remote_challenge(&self) -> Option<(String, String)> {
@@ -222,7 +229,7 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool
     if is_set(cx, &AUTHORIZE, visitor.who())? {
         return Ok(true);
     }
-    detail(cx, "the user is not authorized to log in from this client");
+    cx.note_failure(FailureReason::ClientNotAuthorized);
     Ok(false)
 }
 
@@ -236,7 +243,7 @@ pub(crate) fn restrict_token(
         && let Some(used) = &verdict.token
         && let Some(violated) = violated(cx, visitor, used)?
     {
-        cx.audit.action_detail = format!("failed due to authorization/{violated} policy").into();
+        cx.audit.action_detail = violated.sentence().into();
         cx.audit.success = false;
         verdict.accepted = false;
         (verdict.auth_info, verdict.offline, verdict.warning) = (None, None, None);
@@ -244,24 +251,24 @@ pub(crate) fn restrict_token(
     Ok(verdict)
 }
 
-/// The action that forbids the user this token.
+/// Why a policy forbids the user this token, if one does.
 pub(super) fn violated(
     cx: &mut Context<'_>,
     visitor: &Visitor,
     used: &UsedToken,
-) -> Result<Option<&'static str>, Stop> {
+) -> Result<Option<FailureReason>, Stop> {
     if let Some(types) = visitor.value(cx, &TOKENTYPE)? {
         let mut allowed = words(&types).peekable();
         let fits =
             |allowed: &str| allowed == "*" || allowed.eq_ignore_ascii_case(used.token_type.stored_name());
         if allowed.peek().is_some() && !allowed.any(fits) {
-            return Ok(Some(TOKENTYPE.name));
+            return Ok(Some(FailureReason::TokenTypeNotAuthorized));
         }
     }
     let Some(expression) = visitor.value(cx, &SERIAL)? else { return Ok(None) };
     let search = Search::parse(&expression)
         .map_err(|error| Refusal::Other(format!("policy action {}: {error}", SERIAL.name)))?;
-    Ok((!search.is_in(used.serial.as_str())).then_some(SERIAL.name))
+    Ok((!search.is_in(used.serial.as_str())).then_some(FailureReason::SerialNotAuthorized))
 }
 
 /// Adds what policies let the client know. If the request names no user, the owner of the token is the user.

@@ -8,6 +8,7 @@ use super::attempt::detail;
 use super::enrollment::{Enrollment, Owned};
 use super::fallback::is_password;
 use super::validate::{Check, UsedToken, Verdict};
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::challenge;
@@ -42,7 +43,7 @@ pub(crate) fn by_password(
     let Some(types) = offered(cx, user, owned)? else { return Ok(None) };
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| init(user, token_type)) else {
-        detail(cx, "no token was enrolled: the user store has neither number nor address");
+        cx.note_failure(FailureReason::NoEnrollmentAddress);
         return Ok(Some(Verdict::default()));
     };
     let Some(password) = &check.pass else { return Ok(Some(Verdict::default())) };
@@ -52,7 +53,7 @@ pub(crate) fn by_password(
         return Ok(Some(verdict));
     }
     if !is_password(cx, user, Some(password))? {
-        detail(cx, "wrong user password -1");
+        cx.note_failure(FailureReason::WrongPassword);
         return Ok(Some(Verdict::default()));
     }
     if is_device(init.wanted_type()?) {

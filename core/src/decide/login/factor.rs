@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use super::attempt::{Login, detail};
+use super::attempt::Login;
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::KnownUser;
@@ -46,7 +47,7 @@ pub(crate) fn check(
     let login = Login { transaction, is_second_step: true, ..Login::new(auth, typed) };
     let [serial] = serials else { return check_readable(cx, login, serials) };
     let Some(token) = cx.view.token(serial) else {
-        detail(cx, "no token found!");
+        cx.note_failure(FailureReason::NoMatchingToken);
         return Ok(Verdict::default());
     };
     let submitted = &without_pin(cx, &token, typed);

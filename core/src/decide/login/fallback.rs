@@ -1,11 +1,11 @@
 //! The answer for users without any token.
 
-use super::attempt::detail;
 use super::autoassign;
 use super::autoenroll;
 use super::enrollment::Owned;
 use super::forward::forwarded_without_token;
 use super::validate::{Check, Verdict, passed};
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decide::pin::is_unreadable;
@@ -39,7 +39,7 @@ pub(crate) fn without_tokens(
             return Ok(passed(cx, "Authenticated against Resolver"));
         }
         Some(OpenDoor::Passthru) => {
-            detail(cx, "wrong user password -1");
+            cx.note_failure(FailureReason::WrongPassword);
             return Ok(Verdict::default());
         }
         Some(OpenDoor::PassOnNoToken) => return Ok(passed(cx, "Authenticated by passOnNoToken policy")),
@@ -55,7 +55,7 @@ pub(crate) fn without_tokens(
     } else if owned == Owned::Unknown && !cx.store_is_silent {
         cx.note("a namesake in the realm has a token");
     }
-    detail(cx, "User has no tokens assigned");
+    cx.note_failure(FailureReason::UserHasNoToken);
     Ok(Verdict::default())
 }
 

@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::attempt::detail;
 use super::authorize::LoginDetail;
 use super::validate::{Check, Verdict};
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::is_unreadable;
@@ -47,16 +48,16 @@ pub(crate) fn forwarded_without_token(
 fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
     let Some(urls) = value(cx, &FORWARD_SERVER, Who::user(user))? else { return Ok(None) };
     let Some(pass) = &check.pass else {
-        detail(cx, "the parameter 'pass' is missing");
+        cx.note_failure(FailureReason::MissingPass);
         return Ok(Some(Verdict::default()));
     };
     if is_unreadable(cx, pass.expose()) {
-        detail(cx, "not forwarded");
+        cx.note_failure(FailureReason::NotForwarded);
         return Ok(Some(Verdict::default()));
     }
     let servers = usable(cx, &urls)?;
     if servers.is_empty() {
-        detail(cx, "forward_server names no server that can be asked");
+        cx.note_failure(FailureReason::ForwardMisconfigured);
         return Ok(Some(Verdict::default()));
     }
     let login = ForwardedLogin {
@@ -71,7 +72,7 @@ fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<V
         Err(problem) => {
             let problem = problem.to_owned();
             cx.note(&problem);
-            detail(cx, "no answer from the server the login was forwarded to");
+            cx.note_failure(FailureReason::ForwardUnavailable);
             return Ok(Some(Verdict::default()));
         }
     };
@@ -160,6 +161,10 @@ fn conclude(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
         },
     };
     cx.audit.success = accepted;
-    detail(cx, if accepted { "Forwarded, result True" } else { "Forwarded, result False" });
+    if accepted {
+        detail(cx, "Forwarded, result True");
+    } else {
+        cx.note_failure(FailureReason::ForwardRejected);
+    }
     Verdict { accepted, detail: told.map(LoginDetail::Remote), ..Verdict::default() }
 }

@@ -5,9 +5,10 @@
 
 use serde_json::json;
 
-use super::attempt::{Login, check_tokens, detail};
+use super::attempt::{Login, check_tokens};
 use super::authorize::{Visitor, may_log_in, restrict_token, tell};
 use super::validate::Verdict;
+use crate::audit::reason::FailureReason;
 use crate::base64url;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
@@ -162,7 +163,7 @@ impl CheckPasskey {
         let user = match &visitor.identified {
             Identified::Known(found) if is_named && tokens_of(cx, found)?.contains(&serial) => found.clone(),
             Identified::Known(_) | Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => {
-                detail(cx, "the owner of the passkey cannot be found");
+                cx.note_failure(FailureReason::PasskeyOwnerUnknown);
                 return Ok(PasskeyVerdict::default());
             }
         };
@@ -221,15 +222,15 @@ impl CheckPasskey {
     /// The challenge, if it may be answered.
     fn open(&self, cx: &mut Context<'_>, wanted: &str) -> Result<Option<Ticket>, Stop> {
         let Some(ticket) = Ticket::read(wanted, cx.facts.keyring)? else {
-            detail(cx, &format!("No challenge for transaction '{wanted}' found"));
+            cx.note_failure_with(FailureReason::UnknownTransaction, wanted);
             return Ok(None);
         };
         if ends_at(cx, &ticket) < cx.facts.now {
-            detail(cx, "the challenge has expired");
+            cx.note_failure(FailureReason::ChallengeExpired);
             return Ok(None);
         }
         if cx.view.get(&Key::Challenge(ticket.id())).is_some() {
-            detail(cx, "the challenge was answered before");
+            cx.note_failure(FailureReason::ChallengeAlreadyAnswered);
             return Ok(None);
         }
         Ok(Some(ticket))
@@ -238,20 +239,20 @@ impl CheckPasskey {
     /// The owner of the passkey, and its token.
     fn whose(&self, cx: &mut Context<'_>) -> Result<Option<(KnownUser, Serial)>, Stop> {
         let Some(answer) = Assertion::read(self.answer.expose()) else {
-            detail(cx, "what was sent is not the answer of a passkey");
+            cx.note_failure(FailureReason::PasskeyMalformed);
             return Ok(None);
         };
         let id = base64url::encode(&answer.id);
         let tokens = cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into()));
         let [Key::Token(serial)] = tokens.as_slice() else {
-            detail(cx, "no token has this passkey");
+            cx.note_failure(FailureReason::PasskeyUnknown);
             return Ok(None);
         };
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = TokenType::Fido2.stored_name().into();
         let Some(token) = cx.view.token(serial) else { return Ok(None) };
         let Some(owner) = known_owner(cx, &token)? else {
-            detail(cx, "the owner of the passkey cannot be found");
+            cx.note_failure(FailureReason::PasskeyOwnerUnknown);
             return Ok(None);
         };
         Ok(Some((owner, serial.clone())))

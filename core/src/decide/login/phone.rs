@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::attempt::{Login, check_tokens, detail};
 use crate::algo::phone::{Paired, Unfit, partition_of};
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
 use crate::decide::challenge::origin::Responder;
@@ -88,7 +89,7 @@ impl Request for Decide {
             found.record.open && token.is_some_and(|token| token.token_type == TokenType::Push)
         });
         let (Some(found), None) = (asked.next(), asked.next()) else {
-            detail(cx, &format!("No challenge for transaction '{wanted}' found"));
+            cx.note_failure_with(FailureReason::UnknownTransaction, wanted);
             return Ok(false);
         };
         let (id, serial) = (found.id.clone(), found.record.serial.clone());
@@ -235,7 +236,7 @@ impl Request for DecideFreely {
         let serial = Serial::from(self.serial.as_str());
         let token = cx.view.token(&serial).filter(|token| token.token_type == TokenType::Push);
         let Some(token) = token else {
-            detail(cx, "no token found!");
+            cx.note_failure(FailureReason::NoMatchingToken);
             return Ok(Decided::default());
         };
         let found = challenge::of_token(cx, &serial, &token, None).into_iter().find_map(|found| {
@@ -243,7 +244,7 @@ impl Request for DecideFreely {
             (!self.nonce.is_empty() && asked.nonce() == self.nonce).then_some((found, asked))
         });
         let Some((found, asked)) = found else {
-            detail(cx, "there is no such request");
+            cx.note_failure(FailureReason::PushUnknownRequest);
             return Ok(Decided::default());
         };
         let phone = Phone { serial: &serial, token: &token };
@@ -260,7 +261,7 @@ impl Request for DecideFreely {
             }
         }
         if !found.record.open {
-            detail(cx, "it was answered before");
+            cx.note_failure(FailureReason::PushAlreadyAnswered);
             return Ok(Decided::default());
         }
         let signature = Some(self.signature.clone());

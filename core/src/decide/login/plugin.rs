@@ -11,6 +11,8 @@ use super::authorize::{Visitor, may_log_in, tell};
 use super::factor::{answering, works_for};
 use super::passkey::CheckPasskey;
 use super::validate::{Check, Verdict};
+use crate::audit::CHALLENGE_CREATED;
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::authentication::{AuthContext, Source};
 use crate::decide::challenge::{self, ToChallenge, origin};
@@ -137,14 +139,14 @@ impl Request for TriggerChallenge {
         let tokens: Vec<ToChallenge> =
             serials.into_iter().filter_map(|serial| to_challenge(cx, user, serial)).collect();
         if tokens.is_empty() {
-            detail(cx, "no token found!");
+            cx.note_failure(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
         }
         let source = at_plugin(&self.0.source);
         let auth = AuthContext::new(cx, &source, Some(user));
         let posed = challenge::create(cx, &tokens, auth, &BTreeMap::new())?;
         note_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());
-        detail(cx, "challenge created");
+        detail(cx, CHALLENGE_CREATED);
         Ok(Verdict { challenge: Some(posed), ..Verdict::default() })
     }
 }

@@ -1,11 +1,11 @@
 //! Logins that come by RADIUS, and what their gateway is told.
 
-use super::attempt::detail;
 use super::authorize::{LoginDetail, Visitor};
 use super::once::repeatable;
 use super::validate::{Check, Verdict};
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::dictionary::ReplyAttribute;
+use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::authentication::{Source, Station};
@@ -94,7 +94,7 @@ impl RadiusLogin {
         // Settings can let requests without a user or a password pass.
         if self.user.is_empty() || self.password.is_none() {
             Visitor::find(cx, &check.user)?;
-            detail(cx, "the gateway has to send user name and password by PAP");
+            cx.note_failure(FailureReason::RadiusPapRequired);
             return Ok(Verdict::default());
         }
         let (mut verdict, visitor) = check.narrowed_to_phone(cx).authorized(cx)?;
@@ -106,7 +106,8 @@ impl RadiusLogin {
             // They may be what restricts the user, so nobody gets in without them.
             Err(problem) => {
                 cx.audit.success = false;
-                cx.audit.action_detail = format!("policy action {}: {problem}", RADIUS_REPLY.name).into();
+                cx.audit.action_detail =
+                    FailureReason::RadiusReplyInvalid.sentence_with(&problem.to_string()).into();
                 verdict = Verdict::default();
             }
         }

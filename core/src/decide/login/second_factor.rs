@@ -1,10 +1,12 @@
 //! The second factor of administrators who sign in: asked for after their password was right, if a policy wants it and they own
 //! a token. Only their own tokens answer, and no rule for users applies.
 
-use super::attempt::{Login, detail};
+use super::attempt::Login;
 use super::authorize::{Visitor, may_log_in, restrict_token};
 use super::enrollment::{Enrollment, Owned};
 use super::validate::{Verdict, check_readable};
+use crate::audit::SECOND_FACTOR_NEEDED;
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, UserParams, lane, user_by_login};
@@ -89,7 +91,7 @@ impl Request for SecondFactor {
             return Ok(enough(cx));
         }
         let Some(user) = self.user(cx)? else {
-            detail(cx, "User not found");
+            cx.note_failure(FailureReason::UnknownUser);
             return Ok(SecondStep::Wrong);
         };
         // A policy's condition that could not be evaluated may be the one that applies.
@@ -101,7 +103,7 @@ impl Request for SecondFactor {
             return Ok(enough(cx));
         }
         let Some(otp) = self.otp.as_ref().filter(|otp| !otp.expose().is_empty()) else {
-            cx.audit.action_detail = "second factor needed".into();
+            cx.audit.action_detail = SECOND_FACTOR_NEEDED.into();
             return Ok(SecondStep::Needed { prompt: String::new(), transaction: None });
         };
         let verdict = self.check(cx, &user, &enrollment, otp)?;

@@ -3,11 +3,12 @@
 //! `validate/check_t` and `validate/check_status` answer and watch a challenge, `validate/check_yubikey` finds the token by its
 //! OTP.
 
+use crate::audit::reason::FailureReason;
 use crate::decide::directory::account;
 use crate::decide::login::validate::UsedToken;
 use std::collections::BTreeMap;
 
-use super::attempt::{Login, detail};
+use super::attempt::Login;
 use super::authorize::{LoginDetail, Visitor, tell};
 use super::offline;
 use super::validate::{Verdict, check_readable};
@@ -79,10 +80,10 @@ impl Request for CheckTransaction {
         let nobody = Visitor::nobody(cx);
         let Some(last) = serials.last().cloned() else {
             if challenged.is_empty() {
-                detail(cx, &format!("No challenge for transaction '{wanted}' found"));
+                cx.note_failure_with(FailureReason::UnknownTransaction, wanted);
                 return Ok(TransactionVerdict::Unknown(tell(cx, &nobody, Verdict::default())?.detail));
             }
-            detail(cx, "no token found!");
+            cx.note_failure(FailureReason::NoMatchingToken);
             return Ok(TransactionVerdict::OtherType(tell(cx, &nobody, Verdict::default())?.detail));
         };
         let login = Login {
@@ -211,7 +212,7 @@ impl Request for CheckStatus {
         });
         cx.audit.success = !challenges.is_empty();
         if challenges.is_empty() {
-            detail(cx, "no challenge of this transaction can be shown");
+            cx.note_failure(FailureReason::ChallengeNotVisible);
         } else if answered.is_none() {
             return Ok(TransactionStatus { challenges, detail: None });
         }
@@ -313,7 +314,7 @@ impl Request for CheckYubikey {
         let mut serials = named_serials(without_blanks(submitted.expose()).expose());
         serials.retain(|serial| cx.view.token(serial).is_some());
         let verdict = if serials.is_empty() {
-            detail(cx, "no token found!");
+            cx.note_failure(FailureReason::NoMatchingToken);
             Verdict::default()
         } else {
             let auth = AuthContext::direct(cx, EntryPoint::Validate, None);

@@ -5,6 +5,7 @@
 
 mod by_serial;
 
+use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken, of_transaction};
 use crate::decide::directory::user::{lane, sent};
 use crate::decide::messages::wording::NOT_SENT;
@@ -339,7 +340,7 @@ impl Check {
             Some(user) => !tokens_of(cx, user)?.is_empty(),
             None => true,
         };
-        detail(cx, if usable { "no token found!" } else { "User has no tokens assigned" });
+        cx.note_failure(if usable { FailureReason::NoMatchingToken } else { FailureReason::UserHasNoToken });
         Ok(Verdict::default())
     }
 }
@@ -415,7 +416,7 @@ impl CheckSerial {
             return trigger(cx, auth, &serials, &self.0.options);
         };
         if serials.is_empty() {
-            detail(cx, "no token found!");
+            cx.note_failure(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
         }
         if let Some(token) = serials.first().and_then(|serial| cx.view.token(serial)) {
@@ -437,7 +438,7 @@ pub(crate) fn check_readable(
         && login.pin_mode(cx, serials)? != OtpPinMode::IgnorePin
         && is_unreadable(cx, login.submitted.expose())
     {
-        detail(cx, "not checked");
+        cx.note_failure(FailureReason::UnreadableInput);
         return Ok(Verdict::default());
     }
     check_tokens(cx, login, serials)
@@ -466,7 +467,7 @@ fn without_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -
     if cx.view.configuration().settings.passes_unknown_users() && is_certain && !is_administrator {
         return passed(cx, "authenticated by PassOnUserNotFound");
     }
-    detail(cx, "User not found");
+    cx.note_failure(FailureReason::UnknownUser);
     Verdict::default()
 }
 

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policies::{Who, is_on, is_set, known_owner, value};
@@ -265,4 +266,4 @@ pub fn policies_naming(policies: &PolicySet, channel: Channel, provider: &str) -
 }
 
 /// The reason given when no provider took the message with an OTP.
-pub(crate) const NOT_SENT: &str = "the message with the OTP could not be sent";
+pub(crate) const NOT_SENT: &str = FailureReason::MessageNotSent.sentence();

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::rights;
+use crate::audit::CHALLENGE_CREATED;
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::challenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::challenge::{ChallengeReply, StoredChallenge, ToChallenge};
-use crate::decide::login::attempt::detail;
 use crate::decide::login::factor;
 use crate::decide::login::forward::forwarded_without_token;
 use crate::decide::login::transaction::{ChallengeStatus, status};
@@ -235,7 +236,7 @@ impl Prove {
             let as_begun =
                 TokenV1 { active: token.active || is_awaited(&token.info), ..TokenV1::clone(token) };
             if let Some(obstacle) = obstacle(cx, serial, &as_begun) {
-                detail(cx, obstacle.text().unwrap_or("no token found!"));
+                cx.note_failure(obstacle.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
             }
             // Only devices with a display get a text: for an SMS it would replace the one of the policy.
@@ -262,7 +263,7 @@ impl Prove {
         }
         let auth = session.auth(cx);
         let challenge = challenge::create(cx, &wanted, auth, &options)?;
-        cx.audit.action_detail = "challenge created".into();
+        cx.audit.action_detail = CHALLENGE_CREATED.into();
         Ok(Verdict { challenge: Some(challenge), ..Verdict::default() })
     }
 
@@ -288,7 +289,7 @@ impl Prove {
         let is_push =
             tokens.iter().any(|(_, token)| factor::answering(cx, token).token_type == TokenType::Push);
         if typed.expose().trim().is_empty() || (is_foreign && is_push) {
-            detail(cx, "not checked");
+            cx.note_failure(FailureReason::UnreadableInput);
             return Ok(Verdict::default());
         }
         let serials: Vec<Serial> = tokens.iter().map(|(serial, _)| serial.clone()).collect();
@@ -339,7 +340,7 @@ fn collect(
         }
         return Ok(passed(cx, "confirmed on the phone"));
     }
-    detail(cx, "not confirmed on the phone");
+    cx.note_failure(FailureReason::PushNotConfirmed);
     Ok(Verdict::default())
 }
 

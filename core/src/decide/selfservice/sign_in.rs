@@ -1,5 +1,7 @@
 //! The first step of signing in: a password, or a passkey alone.
 
+pub use crate::audit::SECOND_FACTOR_NEEDED;
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::authentication::AuthContext;
 use crate::decide::directory::account;
@@ -100,7 +102,7 @@ impl Typed {
         at_once: bool,
     ) -> Result<Option<(KnownUser, Shown)>, Stop> {
         let Some(user) = self.user(cx)?.filter(is_user) else {
-            detail(cx, "User not found");
+            cx.note_failure(FailureReason::UnknownUser);
             return Ok(None);
         };
         if !account::allows(cx, &user)? {
@@ -109,7 +111,7 @@ impl Typed {
         // Guesses are counted by the name that is typed and not in `cx.about`: that would tell which names exist, and let
         // anybody who reaches the portal hold up the user's other logins.
         if !is_password(cx, &user, Some(&self.password))? {
-            detail(cx, "wrong user password -1");
+            cx.note_failure(FailureReason::WrongPassword);
             return Ok(None);
         }
         // The page has to know this before anybody is known, so it is the same for all users.
@@ -160,6 +162,3 @@ impl Typed {
         Ok(None)
     }
 }
-
-/// What the audit row says when the password was right and is not enough.
-pub const SECOND_FACTOR_NEEDED: &str = "second factor needed";

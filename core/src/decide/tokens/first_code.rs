@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use super::lifecycle::limit_enabled;
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::rights::selection::note_tokens;
 use crate::decide::rights::{denied, granted};
@@ -82,7 +83,7 @@ impl Request for FirstCode {
         let proof = match rules.verify(&attempt) {
             Ok(Verification::Accepted(proof)) => proof,
             Ok(_) => {
-                cx.audit.action_detail = "wrong otp value".into();
+                cx.audit.action_detail = FailureReason::WrongOtp.sentence().into();
                 return Ok(false);
             }
             Err(fault) => return Err(Refusal::Other(format!("token {serial}: {fault}")).into()),

@@ -1,6 +1,7 @@
 //! What keeps a token out of a login, and how often it may be used.
 
 use super::lock::Lock;
+use crate::audit::reason::FailureReason;
 use crate::calendar::parse_validity;
 use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
@@ -29,18 +30,18 @@ pub enum Obstacle {
 }
 
 impl Obstacle {
-    /// The text for the audit trail's `action_detail`; none for a token out of scope.
+    /// The reason that a login fails with; `None` for a token out of scope, which counts as absent.
     #[must_use]
-    pub const fn text(self) -> Option<&'static str> {
+    pub const fn reason(self) -> Option<FailureReason> {
         match self {
-            Self::RealmMismatch => Some("Realm mismatch for token and user"),
-            Self::Inactive => Some("Token inactive"),
-            Self::Locked => Some("Failcounter exceeded"),
+            Self::RealmMismatch => Some(FailureReason::TokenRealmMismatch),
+            Self::Inactive => Some(FailureReason::TokenDisabled),
+            Self::Locked => Some(FailureReason::TokenLocked),
             Self::OutOfScope => None,
-            Self::NotYetValid => Some("Authentication validity period mismatch!"),
-            Self::CountExceeded => Some("Authentication counter exceeded"),
-            Self::SuccessCountExceeded => Some("Authentication sucess counter exceeded"),
-            Self::Expired => Some("Authentication validity period exceeded"),
+            Self::NotYetValid => Some(FailureReason::TokenNotYetValid),
+            Self::CountExceeded => Some(FailureReason::TokenUseLimit),
+            Self::SuccessCountExceeded => Some(FailureReason::TokenSuccessLimit),
+            Self::Expired => Some(FailureReason::TokenExpired),
         }
     }
 

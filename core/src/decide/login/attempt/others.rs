@@ -1,6 +1,6 @@
 //! When to ask the servers that know the OTPs of some tokens.
 
-use super::{Context, Finding, Round};
+use super::{CheckResult, Context, Round};
 use crate::decision::Stop;
 
 impl Round<'_> {
@@ -15,7 +15,7 @@ impl Round<'_> {
         self.may_ask = true;
         let mut open = Vec::new();
         for candidate in std::mem::take(&mut self.candidates) {
-            if !matches!(candidate.finding, Finding::Open) || self.has_valid() {
+            if !matches!(candidate.result, CheckResult::Deferred) || self.has_valid() {
                 self.candidates.push(candidate);
                 continue;
             }
@@ -31,6 +31,6 @@ impl Round<'_> {
     }
 
     fn has_valid(&self) -> bool {
-        self.candidates.iter().any(|candidate| matches!(candidate.finding, Finding::Valid { .. }))
+        self.candidates.iter().any(|candidate| matches!(candidate.result, CheckResult::Valid { .. }))
     }
 }

@@ -1,11 +1,13 @@
-//! What the findings of all tokens mean together, and what is written.
+//! What the results of all tokens mean together, and what is written.
 
 use super::phone::is_left_to_phone;
 use super::target::settle;
 use std::sync::Arc;
 
 use super::target::Change;
-use super::{Candidate, Context, Finding, Login, Round};
+use super::{CheckResult, CheckedToken, Context, Login, Round};
+use crate::audit::CHALLENGE_CREATED;
+use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, StoredChallenge, ToChallenge, origin};
 use crate::decide::login::validate::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout};
@@ -19,13 +21,14 @@ use crate::policy::value::OtpPinMode;
 use crate::record::{Key, Record, TokenV1};
 
 impl Round<'_> {
-    /// Combines the findings.
+    /// Combines the results.
     pub(super) fn conclude(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         let mut candidates = std::mem::take(&mut self.candidates);
-        let number =
-            |is: fn(&Finding) -> bool| candidates.iter().filter(|candidate| is(&candidate.finding)).count();
-        let valid = number(|finding| matches!(finding, Finding::Valid { .. }));
-        let challenged = number(|finding| matches!(finding, Finding::Challenged(_)));
+        let number = |is: fn(&CheckResult) -> bool| {
+            candidates.iter().filter(|candidate| is(&candidate.result)).count()
+        };
+        let valid = number(|result| matches!(result, CheckResult::Valid { .. }));
+        let challenged = number(|result| matches!(result, CheckResult::Challenged(_)));
         let blame = Blame::of(&candidates);
         if valid == 0 {
             if let Some(verdict) = Self::go_on(cx, &candidates) {
@@ -38,7 +41,7 @@ impl Round<'_> {
         if valid + challenged == 0
             && let Some(replayed) = self.replayed(cx, &candidates)?
         {
-            detail(cx, "wrong otp value");
+            cx.note_failure(FailureReason::WrongOtp);
             cx.note("the last accepted OTP was sent again, which does not count as a failure");
             let token = Some(UsedToken::noted(cx, &replayed.serial, replayed.token.token_type));
             return Ok(Verdict { token, ..Verdict::default() });
@@ -46,7 +49,7 @@ impl Round<'_> {
         let mut verdict = match (valid, challenged, candidates.is_empty()) {
             (1, ..) => self.succeed(cx, &mut candidates),
             (0, 0, true) => {
-                detail(cx, self.skipped.unwrap_or("no token found!"));
+                cx.note_failure(self.skipped.unwrap_or(FailureReason::NoMatchingToken));
                 Verdict::default()
             }
             (0, 0, false) => self.fail(cx, &mut candidates, blame)?,
@@ -58,7 +61,7 @@ impl Round<'_> {
             self.write(cx, candidate);
         }
         for candidate in &candidates {
-            let accepted = matches!(candidate.finding, Finding::Valid { .. });
+            let accepted = matches!(candidate.result, CheckResult::Valid { .. });
             let blamed = valid == 0 && blame.concerns(candidate);
             let change = match (accepted, blamed) {
                 (true, _) => Change::Accepted { alone: valid == 1 },
@@ -68,7 +71,7 @@ impl Round<'_> {
             settle(cx, self.login.auth.user, candidate, &change)?;
         }
         if verdict.accepted
-            && let Some(used) = candidates.iter().find(|one| matches!(one.finding, Finding::Valid { .. }))
+            && let Some(used) = candidates.iter().find(|one| matches!(one.result, CheckResult::Valid { .. }))
         {
             if cx.view.configuration().policies.has_active(Scope::Enrollment) {
                 rollout::purge(cx, self.login.auth.user, &used.token)?;
@@ -89,24 +92,24 @@ impl Round<'_> {
     }
 
     /// Triggers the requested challenges.
-    fn challenge(&self, cx: &mut Context<'_>, candidates: &[Candidate]) -> Result<Verdict, Stop> {
-        let is_challenged = |candidate: &Candidate| matches!(candidate.finding, Finding::Challenged(_));
+    fn challenge(&self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
+        let is_challenged = |candidate: &CheckedToken| matches!(candidate.result, CheckResult::Challenged(_));
         let tokens: Vec<ToChallenge> = candidates
             .iter()
             .filter_map(|candidate| {
-                let Finding::Challenged(posed) = &candidate.finding else { return None };
+                let CheckResult::Challenged(posed) = &candidate.result else { return None };
                 let (serial, token) = (candidate.serial.clone(), candidate.token.clone());
                 Some(ToChallenge { serial, token, posed: posed.clone() })
             })
             .collect();
         let challenge = challenge::create(cx, &tokens, self.login.auth, self.login.options)?;
         let token = note_tokens(cx, candidates, is_challenged);
-        detail(cx, "challenge created");
+        detail(cx, CHALLENGE_CREATED);
         Ok(Verdict { challenge: Some(challenge), token, ..Verdict::default() })
     }
 
     /// Exactly one token has the OTP; the fail counters of all that took part start from zero.
-    fn succeed(&self, cx: &mut Context<'_>, candidates: &mut [Candidate]) -> Verdict {
+    fn succeed(&self, cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
         let mut verdict = Verdict { accepted: true, ..Verdict::default() };
         for candidate in candidates {
             if lock::has_failed(&candidate.usage) {
@@ -116,7 +119,7 @@ impl Round<'_> {
                 continue;
             }
             candidate.limits.count_success(Arc::make_mut(&mut candidate.usage));
-            if let Finding::Valid { lengths, answered, .. } = &mut candidate.finding {
+            if let CheckResult::Valid { lengths, answered, .. } = &mut candidate.result {
                 verdict.auth_info = lengths.take();
                 if let Some(answered) = answered {
                     self.close(cx, answered, &candidate.token);
@@ -161,31 +164,33 @@ impl Round<'_> {
     fn fail(
         &self,
         cx: &mut Context<'_>,
-        candidates: &mut [Candidate],
+        candidates: &mut [CheckedToken],
         blame: Blame,
     ) -> Result<Verdict, Stop> {
-        let blamed = |candidate: &Candidate| blame.concerns(candidate);
+        let blamed = |candidate: &CheckedToken| blame.concerns(candidate);
         let pin_known = blame != Blame::All;
         if !candidates.iter().any(blamed) {
-            if candidates.iter().any(|candidate| is_left_to_phone(&candidate.finding)) {
-                let token = note_tokens(cx, candidates, |candidate| is_left_to_phone(&candidate.finding));
-                detail(cx, "not confirmed on the phone");
+            if candidates.iter().any(|candidate| is_left_to_phone(&candidate.result)) {
+                let token = note_tokens(cx, candidates, |candidate| is_left_to_phone(&candidate.result));
+                cx.note_failure(FailureReason::PushNotConfirmed);
                 return Ok(Verdict { challenge: Self::still_asked(candidates), token, ..Verdict::default() });
             }
             let token =
-                note_tokens(cx, candidates, |candidate| matches!(candidate.finding, Finding::Unanswered));
-            let silent =
-                if self.pins.store_is_silent() { "user store" } else { "server that checks the OTP" };
-            detail(cx, &format!("no answer from the {silent}"));
+                note_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Unanswered));
+            cx.note_failure(if self.pins.store_is_silent() {
+                FailureReason::ResolverUnavailable
+            } else {
+                FailureReason::OtpServerUnavailable
+            });
             return Ok(Verdict { token, ..Verdict::default() });
         }
-        let text = match (pin_known, self.pins.mode()) {
-            (true, _) => "wrong otp value",
-            (false, OtpPinMode::Password) => "wrong user password -1",
-            (false, _) => "wrong otp pin -1",
+        let reason = match (pin_known, self.pins.mode()) {
+            (true, _) => FailureReason::WrongOtp,
+            (false, OtpPinMode::Password) => FailureReason::WrongPassword,
+            (false, _) => FailureReason::WrongPin,
         };
         let token = note_tokens(cx, candidates, blamed);
-        detail(cx, text);
+        cx.note_failure(reason);
         for candidate in candidates {
             if !blamed(candidate) {
                 continue;
@@ -207,7 +212,7 @@ impl Round<'_> {
     }
 
     /// Counts a wrong answer in the challenges it may have been meant for.
-    fn blame_challenges(&self, cx: &mut Context<'_>, candidate: &mut Candidate) {
+    fn blame_challenges(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         let rules = candidate.otp_rules();
         let bound = self.login.transaction.filter(|_| rules.profile().binds_transactions);
         let challenges =
@@ -233,9 +238,9 @@ impl Round<'_> {
     }
 
     /// Stores the changes of a token that took part.
-    fn write(&self, cx: &mut Context<'_>, candidate: &mut Candidate) {
+    fn write(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         if let Some(stamp) = self.stamp {
-            let is_valid = matches!(candidate.finding, Finding::Valid { .. });
+            let is_valid = matches!(candidate.result, CheckResult::Valid { .. });
             let usage = Arc::make_mut(&mut candidate.usage);
             usage.last_match_at = Some(stamp);
             if is_valid {
@@ -267,37 +272,37 @@ enum Blame {
 }
 
 impl Blame {
-    fn of(candidates: &[Candidate]) -> Self {
-        let any = |is: fn(&Finding) -> bool| candidates.iter().any(|candidate| is(&candidate.finding));
-        if any(|finding| matches!(finding, Finding::PinMatching)) {
+    fn of(candidates: &[CheckedToken]) -> Self {
+        let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
+        if any(|result| matches!(result, CheckResult::WrongOtp)) {
             Self::PinMatching
-        } else if any(|finding| matches!(finding, Finding::Unanswered) || is_left_to_phone(finding)) {
+        } else if any(|result| matches!(result, CheckResult::Unanswered) || is_left_to_phone(result)) {
             Self::WrongAnswers
         } else {
             Self::All
         }
     }
 
-    const fn concerns(self, candidate: &Candidate) -> bool {
+    const fn concerns(self, candidate: &CheckedToken) -> bool {
         match self {
             Self::All => true,
-            Self::PinMatching => matches!(candidate.finding, Finding::PinMatching),
-            Self::WrongAnswers => matches!(candidate.finding, Finding::WrongAnswer),
+            Self::PinMatching => matches!(candidate.result, CheckResult::WrongOtp),
+            Self::WrongAnswers => matches!(candidate.result, CheckResult::WrongAnswer),
         }
     }
 }
 
-impl Candidate {
+impl CheckedToken {
     /// Moves the token past its OTP, if the OTP was right.
     fn advance(&mut self) -> Option<()> {
-        let Finding::Valid { proof, .. } = &self.finding else { return None };
+        let CheckResult::Valid { proof, .. } = &self.result else { return None };
         self.token.token_type.rules().advance(Arc::make_mut(&mut self.usage), proof.clone());
         Some(())
     }
 }
 
 /// Disables a token whose device was copied, until somebody has looked into it.
-fn disable(cx: &mut Context<'_>, candidate: &mut Candidate) {
+fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
     match &candidate.target {
         Some(target) => change_token(cx, &target.serial, |token| token.active = false),
         None => {
@@ -308,14 +313,14 @@ fn disable(cx: &mut Context<'_>, candidate: &mut Candidate) {
 }
 
 /// Several tokens have the OTP: it is used up on all of them and the login is refused.
-fn several(cx: &mut Context<'_>, candidates: &mut [Candidate]) -> Verdict {
-    note_tokens(cx, candidates, |candidate| matches!(candidate.finding, Finding::Valid { .. }));
-    detail(cx, "Multiple valid tokens found!");
+fn several(cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
+    note_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Valid { .. }));
+    cx.note_failure(FailureReason::SeveralTokensMatch);
     for candidate in candidates {
         if candidate.advance().is_some() {
             candidate.limits.count_attempt(Arc::make_mut(&mut candidate.usage));
         }
-        if let Finding::Valid { answered: Some(answered), .. } = &candidate.finding {
+        if let CheckResult::Valid { answered: Some(answered), .. } = &candidate.result {
             challenge::use_up(cx, answered, false);
         }
     }
@@ -329,8 +334,8 @@ const AUDIT_TYPES_MAX: usize = 39;
 /// Adds the affected tokens to the audit row; the token if it is only one.
 fn note_tokens(
     cx: &mut Context<'_>,
-    candidates: &[Candidate],
-    is_concerned: impl Fn(&Candidate) -> bool,
+    candidates: &[CheckedToken],
+    is_concerned: impl Fn(&CheckedToken) -> bool,
 ) -> Option<UsedToken> {
     let mut concerned = candidates.iter().filter(|candidate| is_concerned(candidate));
     if let (Some(only), None) = (concerned.next(), concerned.next()) {
@@ -350,7 +355,7 @@ fn note_tokens(
     None
 }
 
-/// Adds a reason to the audit row's `action_detail`, after the notes of the user look-up.
+/// Appends an outcome other than a failure to the audit row's `action_detail`; see [`Context::note_failure`].
 pub(crate) fn detail(cx: &mut Context<'_>, text: &str) {
     let before = &cx.audit.action_detail;
     cx.audit.action_detail = if before.is_empty() { text.into() } else { format!("{before}{text}").into() };

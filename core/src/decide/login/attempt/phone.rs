@@ -1,6 +1,7 @@
 //! Logins that are confirmed on a phone: the client learns what was decided there, and goes on.
 
-use super::{Candidate, Context, Finding, Round, Subject, Trouble, detail};
+use super::{CheckResult, CheckedToken, Context, Interruption, Round, TokenInCheck, detail};
+use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, ChallengeReply, ChallengedToken};
 use crate::decide::login::validate::{UsedToken, Verdict};
 use crate::decide::policies::{Who, is_on, known_owner};
@@ -11,9 +12,13 @@ use crate::token::{Decline, Heard, Proof};
 
 impl Round<'_> {
     /// What the phone says about the transaction that the request names.
-    pub(super) fn ask_phone(&self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Result<Finding, Trouble> {
+    pub(super) fn ask_phone(
+        &self,
+        cx: &mut Context<'_>,
+        subject: &TokenInCheck<'_>,
+    ) -> Result<CheckResult, Interruption> {
         let rules = subject.rules();
-        let mut finding = Finding::Undecided(None);
+        let mut result = CheckResult::Undecided(None);
         for found in self.login.challenges(cx, subject.serial, subject.token) {
             // The code on the phone has two digits, so there are only a few guesses at it.
             if found.record.open
@@ -23,23 +28,23 @@ impl Round<'_> {
             }
             let submitted = self.login.submitted.expose();
             match rules.hear(cx.facts.keyring, &found.record, submitted)? {
-                Heard::Accepted(data) => return Ok(Finding::Confirmed(found, data)),
+                Heard::Accepted(data) => return Ok(CheckResult::Confirmed(found, data)),
                 Heard::Code => {
                     let proof = Proof::UNCOUNTED;
-                    return Ok(Finding::Valid { proof, lengths: None, answered: Some(found) });
+                    return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found) });
                 }
-                Heard::WrongCode => return Ok(Finding::WrongAnswer),
-                Heard::Nothing => finding = Finding::Undecided(Some(found)),
+                Heard::WrongCode => return Ok(CheckResult::WrongAnswer),
+                Heard::Nothing => result = CheckResult::Undecided(Some(found)),
                 Heard::Refused => {}
             }
         }
-        Ok(finding)
+        Ok(result)
     }
 
     /// A login goes on that was accepted on the phone. The token's success was counted then.
-    pub(super) fn go_on(cx: &mut Context<'_>, candidates: &[Candidate]) -> Option<Verdict> {
+    pub(super) fn go_on(cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Option<Verdict> {
         let confirmed = candidates.iter().find_map(|candidate| {
-            let Finding::Confirmed(found, data) = &candidate.finding else { return None };
+            let CheckResult::Confirmed(found, data) = &candidate.result else { return None };
             Some((candidate, found, data))
         });
         let (candidate, found, data) = confirmed?;
@@ -52,9 +57,9 @@ impl Round<'_> {
     }
 
     /// Nothing was decided yet: the client is told about the challenge again, so that it can ask once more.
-    pub(super) fn still_asked(candidates: &[Candidate]) -> Option<ChallengeReply> {
+    pub(super) fn still_asked(candidates: &[CheckedToken]) -> Option<ChallengeReply> {
         candidates.iter().find_map(|candidate| {
-            let Finding::Undecided(Some(found)) = &candidate.finding else { return None };
+            let CheckResult::Undecided(Some(found)) = &candidate.result else { return None };
             Some(ChallengeReply::One(ChallengedToken {
                 transaction_id: found.id.clone(),
                 message: found.record.message.to_string(),
@@ -70,10 +75,10 @@ impl Round<'_> {
     pub(super) fn decline(
         &self,
         cx: &mut Context<'_>,
-        candidates: &[Candidate],
+        candidates: &[CheckedToken],
     ) -> Result<Option<Verdict>, Stop> {
         let declined = candidates.iter().find_map(|candidate| {
-            let Finding::Declined { answered, reason } = &candidate.finding else { return None };
+            let CheckResult::Declined { answered, reason } = &candidate.result else { return None };
             Some((candidate, answered, *reason))
         });
         let Some((candidate, answered, reason)) = declined else { return Ok(None) };
@@ -84,14 +89,11 @@ impl Round<'_> {
             (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
         }
         cx.audit.success = reason != Decline::WrongButton;
-        detail(
-            cx,
-            match reason {
-                Decline::Plain => "declined on the phone",
-                Decline::Alarm => "declined on the phone: it was not me",
-                Decline::WrongButton => "declined on the phone: wrong button",
-            },
-        );
+        match reason {
+            Decline::Plain => detail(cx, "declined on the phone"),
+            Decline::Alarm => detail(cx, "declined on the phone: it was not me"),
+            Decline::WrongButton => cx.note_failure(FailureReason::PushWrongButton),
+        }
         let who = owner.as_ref().map_or_else(Who::default, Who::user);
         if reason == Decline::Alarm && is_on(cx, &PUSH_ALARM, who)? {
             change_token(cx, &candidate.serial, |token| token.active = false);
@@ -102,6 +104,6 @@ impl Round<'_> {
 }
 
 /// Whether the phone has still to decide, or has said no: then nobody has answered wrongly.
-pub(super) const fn is_left_to_phone(finding: &Finding) -> bool {
-    matches!(finding, Finding::Undecided(_))
+pub(super) const fn is_left_to_phone(result: &CheckResult) -> bool {
+    matches!(result, CheckResult::Undecided(_))
 }

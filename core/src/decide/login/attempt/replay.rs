@@ -1,6 +1,6 @@
 //! Recognizes the last accepted OTP. VPN clients send it again when they reconnect, and that must not lock the token.
 
-use super::{Candidate, Context, Round, Subject, Trouble};
+use super::{CheckedToken, Context, Interruption, Round, TokenInCheck};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::token::Attempt;
@@ -10,16 +10,22 @@ impl Round<'_> {
     pub(super) fn replayed<'c>(
         &mut self,
         cx: &mut Context<'_>,
-        candidates: &'c [Candidate],
-    ) -> Result<Option<&'c Candidate>, Stop> {
+        candidates: &'c [CheckedToken],
+    ) -> Result<Option<&'c CheckedToken>, Stop> {
         for candidate in candidates {
-            let Candidate { serial, token, usage, target, .. } = candidate;
-            let subject =
-                Subject { serial, token, usage: usage.clone(), target: target.clone(), is_copied: false };
+            let CheckedToken { serial, token, usage, target, .. } = candidate;
+            let subject = TokenInCheck {
+                serial,
+                token,
+                usage: usage.clone(),
+                target: target.clone(),
+                is_copied: false,
+            };
             match self.is_replay(cx, &subject) {
                 Ok(true) => return Ok(Some(candidate)),
-                Err(Trouble::Stop(stop)) => return Err(stop),
-                Ok(false) | Err(Trouble::Token(_) | Trouble::Unanswered(_) | Trouble::Open) => {}
+                Err(Interruption::Stop(stop)) => return Err(stop),
+                Ok(false)
+                | Err(Interruption::Token(_) | Interruption::Unanswered(_) | Interruption::Deferred) => {}
             }
         }
         Ok(None)
@@ -27,7 +33,7 @@ impl Round<'_> {
 
     /// The PIN has to be right, or an old OTP would buy guesses at it. A password is not checked after a wrong OTP, so nothing
     /// can be learned about it.
-    fn is_replay(&mut self, cx: &mut Context<'_>, subject: &Subject<'_>) -> Result<bool, Trouble> {
+    fn is_replay(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
         if self.login.transaction.is_some()
             && self.was_accepted_last(cx, subject, self.login.submitted.expose())?
         {
@@ -38,7 +44,12 @@ impl Round<'_> {
             && (self.pins.mode() == OtpPinMode::Password || self.accepts_pin(cx, subject, &split)?))
     }
 
-    fn was_accepted_last(&self, cx: &Context<'_>, subject: &Subject<'_>, otp: &str) -> Result<bool, Trouble> {
+    fn was_accepted_last(
+        &self,
+        cx: &Context<'_>,
+        subject: &TokenInCheck<'_>,
+        otp: &str,
+    ) -> Result<bool, Interruption> {
         let token = match &subject.target {
             Some(target) => (&target.serial, &*target.token, &*target.usage),
             None => (subject.serial, subject.token, &*subject.usage),

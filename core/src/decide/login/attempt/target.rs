@@ -1,6 +1,6 @@
 //! What a login changes in the token behind a forward token.
 
-use super::{Candidate, Context, Finding};
+use super::{CheckResult, CheckedToken, Context};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::realms_concerned;
 use crate::decide::policies::{Who, is_set};
@@ -31,7 +31,7 @@ pub(crate) enum Change {
 pub(crate) fn settle(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
-    candidate: &Candidate,
+    candidate: &CheckedToken,
     change: &Change,
 ) -> Result<(), Stop> {
     let Some(target) = &candidate.target else { return Ok(()) };
@@ -39,8 +39,8 @@ pub(crate) fn settle(
     let rules = target.token.token_type.rules();
     let before = cx.view.usage(&target.serial);
     let mut usage = before.clone();
-    match (change, &candidate.finding) {
-        (Change::Accepted { alone }, Finding::Valid { proof, .. }) => {
+    match (change, &candidate.result) {
+        (Change::Accepted { alone }, CheckResult::Valid { proof, .. }) => {
             let usage = Arc::make_mut(&mut usage);
             rules.advance(usage, proof.clone());
             if *alone {
@@ -72,7 +72,7 @@ pub(crate) fn settle(
 fn leaves_failures(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
-    candidate: &Candidate,
+    candidate: &CheckedToken,
 ) -> Result<bool, Stop> {
     if let Some(user) = user {
         return is_set(cx, &NO_FAILCOUNTER_FORWARDING, Who::user(user));

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::authentication::{AuthContext, Source};
 use crate::decide::challenge;
 use crate::decide::challenge::ToChallenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{KnownUser, tokens_of};
-use crate::decide::login::attempt::detail;
 use crate::decide::login::factor;
 use crate::decide::login::validate::{UsedToken, Verdict, passed};
 use crate::decide::messages::notice::with_link;
@@ -117,7 +117,7 @@ pub(crate) fn answer(
     let asked = origin::answerable(cx, (auth, Responder::Client), (&serial, &token), Some(transaction));
     let Some(asked) = asked.iter().find(|asked| asked.record.open) else { return Ok(None) };
     if &*asked.record.message == SENT {
-        detail(cx, "the token has to be set up by its link first");
+        cx.note_failure(FailureReason::TokenNotSetUp);
         return Ok(Some(Verdict::default()));
     }
     if token.token_type != TokenType::Fido2 {

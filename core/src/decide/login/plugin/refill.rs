@@ -6,10 +6,10 @@ use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::directory::account;
 use crate::decide::directory::user::{KnownUser, UserParams, lane};
-use crate::decide::login::attempt::detail;
 use crate::decide::login::factor::works_for;
 use crate::decide::login::offline::is_allowed;
 use crate::decide::login::validate::UsedToken;
@@ -87,7 +87,7 @@ impl Request for Refill {
         let serial = &self.serial;
         let Some(token) = cx.view.token(serial).filter(|token| self.fits(token, &cx.view.usage(serial)))
         else {
-            detail(cx, "no token has this refill token");
+            cx.note_failure(FailureReason::RefillTokenUnknown);
             return Ok(None);
         };
         UsedToken::noted(cx, serial, token.token_type);
@@ -102,7 +102,7 @@ impl Request for Refill {
             return Ok(None);
         }
         if !works_for(cx, &owner, serial) || !is_allowed(cx, Who::user(&owner), &token)? {
-            detail(cx, "the token may not be used offline any more");
+            cx.note_failure(FailureReason::OfflineNotAllowed);
             return Ok(None);
         }
         cx.audit.success = true;

@@ -1,0 +1,208 @@
+//! The reasons for a failed login.
+//!
+//! Each reason has a stable code and a sentence; many of the sentences are LinOTP's. Audit rows and stored replies hold only
+//! the sentence, and [`FailureReason::from_detail`] decodes it. As a result, rows of every version have a code, the stored
+//! format is the same on all nodes, and a code never reveals more than the sentence beside it.
+
+/// The variable part of a sentence.
+const PLACEHOLDER: &str = "{}";
+
+macro_rules! reasons {
+    ($($(#[$doc:meta])* $variant:ident = $code:literal, $sentence:literal;)*) => {
+        /// Why a login failed. Codes and sentences are frozen: scripts and stored rows depend on both.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum FailureReason {
+            $($(#[$doc])* $variant,)*
+        }
+
+        impl FailureReason {
+            /// Every reason.
+            pub const ALL: &[Self] = &[$(Self::$variant),*];
+
+            /// The code for replies and audit search results.
+            #[must_use]
+            pub const fn code(self) -> &'static str {
+                match self { $(Self::$variant => $code,)* }
+            }
+
+            /// The text in `action_detail`, with `{}` for a variable part.
+            #[must_use]
+            pub const fn sentence(self) -> &'static str {
+                match self { $(Self::$variant => $sentence,)* }
+            }
+        }
+    };
+}
+
+reasons! {
+    /// The OTP is wrong or was used before. The PIN, if one was checked, is right.
+    WrongOtp = "wrong_otp", "wrong otp value";
+    /// The PIN matches no token, or the answer to a challenge is wrong.
+    WrongPin = "wrong_pin", "wrong otp pin -1";
+    /// The user's password is wrong, or the OTP that is checked before the password.
+    WrongPassword = "wrong_password", "wrong user password -1";
+    /// More than one token accepts the OTP.
+    SeveralTokensMatch = "several_tokens_match", "Multiple valid tokens found!";
+    /// Characters of the PIN or password were lost in transit, so nothing was checked.
+    UnreadableInput = "unreadable_input", "not checked";
+    /// A login that has to be forwarded has no `pass` parameter.
+    MissingPass = "missing_pass", "the parameter 'pass' is missing";
+    /// The token is locked after too many failed logins.
+    TokenLocked = "token_locked", "Failcounter exceeded";
+    /// The token is disabled.
+    TokenDisabled = "token_disabled", "Token inactive";
+    /// The token's validity period has not begun.
+    TokenNotYetValid = "token_not_yet_valid", "Authentication validity period mismatch!";
+    /// The token's validity period has ended.
+    TokenExpired = "token_expired", "Authentication validity period exceeded";
+    /// The token has reached its limit of login attempts.
+    TokenUseLimit = "token_use_limit", "Authentication counter exceeded";
+    /// The token has reached its limit of successful logins.
+    TokenSuccessLimit = "token_success_limit", "Authentication sucess counter exceeded";
+    /// The token is not in the user's realm.
+    TokenRealmMismatch = "token_realm_mismatch", "Realm mismatch for token and user";
+    /// The user has not opened the token's enrollment link yet.
+    TokenNotSetUp = "token_not_set_up", "the token has to be set up by its link first";
+    /// No usable token matches the request.
+    NoMatchingToken = "no_matching_token", "no token found!";
+    /// The user has no token.
+    UserHasNoToken = "user_has_no_token", "User has no tokens assigned";
+    /// Automatic enrollment needs a phone number or e-mail address, and the user has neither.
+    NoEnrollmentAddress = "no_enrollment_address", "no token was enrolled: the user store has neither number nor address";
+    /// No resolver knows the user.
+    UnknownUser = "unknown_user", "User not found";
+    /// The account is disabled in Active Directory.
+    AccountDisabled = "account_disabled", "the account is disabled in the directory";
+    /// The account has expired in Active Directory.
+    AccountExpired = "account_expired", "the account has expired in the directory";
+    /// No `authorize` policy allows the user to log in from this client.
+    ClientNotAuthorized = "client_not_authorized", "the user is not authorized to log in from this client";
+    /// A `tokentype` policy forbids the token.
+    TokenTypeNotAuthorized = "token_type_not_authorized", "failed due to authorization/tokentype policy";
+    /// A `serial` policy forbids the token.
+    SerialNotAuthorized = "serial_not_authorized", "failed due to authorization/serial policy";
+    /// The resolver did not answer.
+    ResolverUnavailable = "resolver_unavailable", "no answer from the user store";
+    /// The remote server that verifies the token's OTPs did not answer.
+    OtpServerUnavailable = "otp_server_unavailable", "no answer from the server that checks the OTP";
+    /// The server that the login was forwarded to rejected the login.
+    ForwardRejected = "forward_rejected", "Forwarded, result False";
+    /// The server that the login was forwarded to did not answer.
+    ForwardUnavailable = "forward_unavailable", "no answer from the server the login was forwarded to";
+    /// The `forward_server` policy names no usable server.
+    ForwardMisconfigured = "forward_misconfigured", "forward_server names no server that can be asked";
+    /// The login was not forwarded because characters of the PIN or password were lost in transit.
+    NotForwarded = "not_forwarded", "not forwarded";
+    /// The transaction has no challenge.
+    UnknownTransaction = "unknown_transaction", "No challenge for transaction '{}' found";
+    /// The challenge has expired.
+    ChallengeExpired = "challenge_expired", "the challenge has expired";
+    /// The challenge has already been answered.
+    ChallengeAlreadyAnswered = "challenge_already_answered", "the challenge was answered before";
+    /// The caller may not see any challenge of the transaction.
+    ChallengeNotVisible = "challenge_not_visible", "no challenge of this transaction can be shown";
+    /// No provider accepted the message with the OTP.
+    MessageNotSent = "message_not_sent", "the message with the OTP could not be sent";
+    /// The user has not confirmed the login on the phone.
+    PushNotConfirmed = "push_not_confirmed", "not confirmed on the phone";
+    /// The user pressed the wrong button on the phone.
+    PushWrongButton = "push_wrong_button", "declined on the phone: wrong button";
+    /// The phone answered a request that does not exist.
+    PushUnknownRequest = "push_unknown_request", "there is no such request";
+    /// The phone answered a request that had already been answered.
+    PushAlreadyAnswered = "push_already_answered", "it was answered before";
+    /// The request does not contain a passkey assertion.
+    PasskeyMalformed = "passkey_malformed", "what was sent is not the answer of a passkey";
+    /// No token has the passkey.
+    PasskeyUnknown = "passkey_unknown", "no token has this passkey";
+    /// The owner of the passkey cannot be found.
+    PasskeyOwnerUnknown = "passkey_owner_unknown", "the owner of the passkey cannot be found";
+    /// No token has the refill token for offline OTPs.
+    RefillTokenUnknown = "refill_token_unknown", "no token has this refill token";
+    /// The token may not be used offline.
+    OfflineNotAllowed = "offline_not_allowed", "the token may not be used offline any more";
+    /// The RADIUS client did not send a user name and a PAP password.
+    RadiusPapRequired = "radius_pap_required", "the gateway has to send user name and password by PAP";
+    /// The attributes of the `radius_reply` policy cannot be built.
+    RadiusReplyInvalid = "radius_reply_invalid", "policy action radius_reply: {}";
+}
+
+impl FailureReason {
+    /// The reason with this code; `None` for a code that this version does not know.
+    #[must_use]
+    pub fn from_code(code: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|reason| reason.code() == code)
+    }
+
+    /// Decodes the `action_detail` of a failed login. Notes about resolvers may precede the sentence, and the number of
+    /// tokens may follow it.
+    #[must_use]
+    pub fn from_detail(detail: &str) -> Option<Self> {
+        let detail = match detail.rsplit_once(", tokennum = ") {
+            Some((before, count)) if count.parse::<u64>().is_ok() => before,
+            Some(_) | None => detail,
+        };
+        let matches = |reason: &Self| match reason.sentence().split_once(PLACEHOLDER) {
+            None => detail.ends_with(reason.sentence()),
+            Some((start, "")) => detail.starts_with(start),
+            // The client chooses the variable part, so the audit row may have truncated the end.
+            Some((start, end)) => {
+                detail.contains(start) && (detail.ends_with(end) || detail.ends_with('\u{2026}'))
+            }
+        };
+        Self::ALL.iter().copied().find(matches)
+    }
+
+    /// A pattern that finds this reason in `action_detail`, with `*` for any text.
+    #[must_use]
+    pub fn search_pattern(self) -> String {
+        format!("*{}", self.sentence_with("*"))
+    }
+
+    /// The sentence with its variable part filled in.
+    pub(crate) fn sentence_with(self, value: &str) -> String {
+        self.sentence().replacen(PLACEHOLDER, value, 1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::audit::AuditRowV1;
+
+    /// Add a line to the file for a new reason. Never change or remove a line.
+    #[test]
+    fn codes_and_sentences_are_frozen() {
+        let lines: Vec<String> = FailureReason::ALL
+            .iter()
+            .map(|reason| format!("{}\t{}", reason.code(), reason.sentence()))
+            .collect();
+        assert_eq!(lines, include_str!("reason.txt").lines().collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn every_reason_is_decoded_from_its_code_and_its_sentence() {
+        for &reason in FailureReason::ALL {
+            assert_eq!(FailureReason::from_code(reason.code()), Some(reason));
+            let sentence = reason.sentence_with("17");
+            assert_eq!(FailureReason::from_detail(&sentence), Some(reason));
+            assert_eq!(FailureReason::from_detail(&format!("{sentence}, tokennum = 3")), Some(reason));
+        }
+        let after_note = FailureReason::from_detail("Failed to connect to:ldap, User not found");
+        assert_eq!(after_note, Some(FailureReason::UnknownUser));
+        for other in ["", "challenge created", "confirmed on the phone", "second factor needed"] {
+            assert_eq!(FailureReason::from_detail(other), None, "{other}");
+        }
+    }
+
+    #[test]
+    fn a_transaction_id_does_not_change_the_reason() {
+        for id in ["wrong otp value".to_owned(), "Token inactive, tokennum = 1".to_owned(), "9".repeat(2000)]
+        {
+            let action_detail = FailureReason::UnknownTransaction.sentence_with(&id).into();
+            let row = AuditRowV1 { action_detail, ..AuditRowV1::default() }.bounded();
+            assert_eq!(row.failure_reason(), Some(FailureReason::UnknownTransaction));
+            assert_eq!(AuditRowV1 { success: true, ..row }.failure_reason(), None);
+        }
+    }
+}
