@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 use tessera_core::facts::{Answer, Question, ResolverRef};
 use tessera_core::message::Outgoing;
 use tessera_core::record::ResolverKind;
+use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::secret::{Keyring, SecretText};
 use tessera_core::user::{UserEntry, UserId};
 use tokio::sync::Semaphore;
@@ -89,8 +90,8 @@ impl Connectors {
         Self { messenger: Messenger::new(self.root_dir.clone(), folder), ..self }
     }
 
-    /// Answers one question. A failure is an [`Answer::Unavailable`] with a text for administrators. The keys open the
-    /// secrets in resolver definitions.
+    /// Answers one question. A failure is an [`Answer::ResolverFailed`] or [`Answer::Unavailable`], with a text for
+    /// administrators. The keys open the secrets in resolver definitions.
     ///
     /// Must be called within a tokio runtime.
     pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
@@ -100,7 +101,15 @@ impl Connectors {
         } else {
             self.answer_on_heap(question, keyring).await
         };
-        answered.unwrap_or_else(|error| Answer::Unavailable(explain(&error)))
+        answered.unwrap_or_else(|error| {
+            if let ConnectorError::Resolver(failure) = &error {
+                return Answer::ResolverFailed(ResolverFailure::new(
+                    failure.failure_cause().clone(),
+                    explain(&error),
+                ));
+            }
+            Answer::Unavailable(explain(&error))
+        })
     }
 
     fn answer_on_heap<'a>(

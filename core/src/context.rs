@@ -9,6 +9,7 @@ use crate::facts::ResolverTest;
 use crate::facts::{Answer, Facts, FoundPage, LongList, ProviderTest, Question, Random};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record};
+use crate::resolver_failure::ResolverFailure;
 use crate::secret::SecretText;
 use crate::user::UserEntry;
 use crate::user::{Owner, Serial, TransactionId};
@@ -237,7 +238,19 @@ impl Context<'_> {
 impl Answer {
     /// Why nobody answered, where `asked` was expected.
     fn problem(&self, asked: &'static str) -> Result<&str, Defect> {
+        if let Self::ResolverFailed(failure) = self {
+            return Ok(&failure.message);
+        }
         if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(asked)) }
+    }
+
+    /// Why a resolver did not answer; `None` if it did. The node itself answers `Unavailable` when time runs out.
+    #[must_use]
+    pub fn resolver_failure(&self) -> Option<ResolverFailure> {
+        if let Self::ResolverFailed(failure) = self {
+            return Some(failure.clone());
+        }
+        if let Self::Unavailable(problem) = self { Some(ResolverFailure::no_response(problem)) } else { None }
     }
 }
 

@@ -10,6 +10,7 @@ use crate::message::ProviderRef;
 use crate::message::text::Content;
 use crate::record::Channel;
 use crate::record::ResolverV1;
+use crate::resolver_failure::ResolverFailure;
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
@@ -345,6 +346,8 @@ pub enum Answer {
     ProviderTested(ProviderTest),
     /// The outside world did not answer, or the definition is unusable; the text is for administrators.
     Unavailable(String),
+    /// To any question for a resolver: as [`Self::Unavailable`], with the cause.
+    ResolverFailed(ResolverFailure),
 }
 
 /// Everything a decision is given besides the state.

@@ -32,6 +32,7 @@ pub mod pattern;
 pub mod policy;
 pub mod random_text;
 pub mod record;
+pub mod resolver_failure;
 pub mod resolver_name;
 pub mod sealed_places;
 pub mod secret;

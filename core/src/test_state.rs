@@ -18,6 +18,7 @@ use tessera_core::record::{
     IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead, TokenV1,
     UsageV1,
 };
+use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 use tessera_core::secret::{KeyId, Keyring, SecretText};
 use tessera_core::state::{ScanStep, Slot, StateRead, TokenStep};
 use tessera_core::time::UnixMillis;
@@ -393,7 +394,8 @@ impl TestState {
             | Question::TestResolver { resolver }
                 if down(&resolver.spec) =>
             {
-                Answer::Unavailable(format!("resolver {} does not answer", resolver.spec))
+                let message = format!("resolver {} does not answer", resolver.spec);
+                Answer::ResolverFailed(ResolverFailure::new(FailureCause::ConnectionRefused, message))
             }
             Question::UserByLogin { resolver, login } => Answer::User(
                 user_where(&resolver.spec, &|user| user.answers_to(login)).map(|u| u.entry.clone()),

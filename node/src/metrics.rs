@@ -157,7 +157,7 @@ impl NodeMetrics {
         let kind = kind_of(question);
         let result = match answer {
             None => "no_time",
-            Some(Answer::Unavailable(_)) => "unavailable",
+            Some(Answer::Unavailable(_) | Answer::ResolverFailed(_)) => "unavailable",
             Some(
                 Answer::User(_)
                 | Answer::Users(_)

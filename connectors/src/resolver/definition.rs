@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use tessera_core::facts::ResolverRef;
 use tessera_core::record::{Parameter, ResolverV1};
+use tessera_core::resolver_failure::FailureCause;
 use tessera_core::resolver_name::is_active_directory;
 use tessera_core::secret::{Keyring, Purpose, SealError, SecretText};
 
@@ -109,6 +110,13 @@ impl<'a> Definition<'a> {
 
     /// The error as users of the resolver see it.
     pub(crate) fn unusable(&self, error: DefinitionError) -> ResolverError {
-        ResolverError::Misconfigured { resolver: self.name.to_owned(), source: Arc::new(error) }
+        let cause = match error {
+            DefinitionError::Invalid { parameter: "BINDPW", .. } => FailureCause::CredentialsRefused,
+            DefinitionError::Invalid { parameter: "CACERTIFICATE", .. } => FailureCause::CertificateInvalid,
+            DefinitionError::Invalid { .. } | DefinitionError::Missing(_) | DefinitionError::Sealed(..) => {
+                FailureCause::Other
+            }
+        };
+        ResolverError::Misconfigured { resolver: self.name.to_owned(), cause, source: Arc::new(error) }
     }
 }

@@ -4,6 +4,7 @@
 //! and caching are decided elsewhere. "Not found" and "wrong password" are values; an error always means that the store
 //! could not answer.
 
+mod cause;
 mod definition;
 mod in_turn;
 mod ldap;
@@ -24,6 +25,7 @@ pub use passwd::{FILE_BYTES_MAX, FILE_CHECK_INTERVAL, LoadError, PasswdConfig, P
 pub(crate) use sql::SqlResolver;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::resolver_failure::FailureCause;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
@@ -40,6 +42,8 @@ pub enum ResolverError {
     Unavailable {
         /// Name of the resolver.
         resolver: String,
+        /// The category of the failure.
+        cause: FailureCause,
         /// What went wrong.
         #[source]
         source: Arc<dyn Error + Send + Sync>,
@@ -49,10 +53,21 @@ pub enum ResolverError {
     Misconfigured {
         /// Name of the resolver.
         resolver: String,
+        /// The category of the failure.
+        cause: FailureCause,
         /// What is wrong.
         #[source]
         source: Arc<dyn Error + Send + Sync>,
     },
+}
+
+impl ResolverError {
+    /// The category of the failure.
+    #[must_use]
+    pub const fn failure_cause(&self) -> &FailureCause {
+        let (Self::Unavailable { cause, .. } | Self::Misconfigured { cause, .. }) = self;
+        cause
+    }
 }
 
 /// The future every method of [`UserIdResolver`] returns; boxed so that resolvers can be trait objects.

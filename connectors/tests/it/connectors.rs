@@ -90,7 +90,7 @@ async fn definitions_that_cannot_be_used_are_reported() {
         let by_login = Question::UserByLogin { resolver: definition.clone(), login: "alice".to_owned() };
         for question in [Question::LoadResolver { resolver: definition }, by_login] {
             match connectors.answer(&question, &keyring()).await {
-                Answer::Unavailable(reason) => assert!(reason.contains(text), "{reason}"),
+                Answer::ResolverFailed(reason) => assert!(reason.message.contains(text), "{reason}"),
                 other => panic!("{other:?}"),
             }
         }

@@ -283,8 +283,16 @@ async fn administrators_are_told_what_is_wrong_and_no_password() {
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
         assert!(!problem.contains("geheim") && !problem.contains(SERVICE.1), "{problem}");
-        let Answer::Unavailable(tested) = store.test().await else { panic!("{changes:?} works") };
-        assert!(tested.contains(expected), "{tested} should contain {expected}");
+        let Answer::ResolverFailed(tested) = store.test().await else { panic!("{changes:?} works") };
+        let cause = match expected {
+            "invalidCredentials" | "needs its password" => "credentials_refused",
+            "noSuchObject" => "base_dn_not_found",
+            "refused" => "connection_refused",
+            "PEM" => "certificate_invalid",
+            _ => "other",
+        };
+        assert_eq!(tested.cause.code(), cause, "{tested}");
+        assert!(tested.message.contains(expected), "{tested} should contain {expected}");
     }
 }
 
@@ -352,6 +360,6 @@ async fn a_silent_server_is_left_alone_after_one_attempt() {
     }
     assert!(!silent.was_asked());
     // A test asks the server regardless.
-    assert!(matches!(clock.skip(store.test()).await, Answer::Unavailable(_)));
+    assert!(matches!(clock.skip(store.test()).await, Answer::ResolverFailed(_)));
     assert!(silent.was_asked());
 }

@@ -172,9 +172,18 @@ async fn check_mistakes(driver: &str, port: u16, mistakes: &[(Pairs<'_>, &str)])
         let store = store(driver, port, changes);
         let problem = store.by_login("alice").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
-        let Answer::Unavailable(tested) = store.test().await else { panic!("{changes:?} works") };
-        assert!(tested.contains(expected), "{tested} should contain {expected}");
-        for text in [problem, tested] {
+        let Answer::ResolverFailed(tested) = store.test().await else { panic!("{changes:?} works") };
+        assert!(tested.message.contains(expected), "{tested} should contain {expected}");
+        let cause = match *expected {
+            "Access denied" => Some("credentials_refused"),
+            "refused" => Some("connection_refused"),
+            text if text.contains("password authentication") => Some("credentials_refused"),
+            text if text.starts_with("database ") => Some("database_not_found"),
+            text if text.contains("userz") || text.contains("has no column") => Some("table_not_found"),
+            _ => None,
+        };
+        assert!(cause.is_none_or(|code| tested.cause.code() == code), "{tested:?}");
+        for text in [problem, tested.message] {
             assert!(!text.contains("geheim") && !text.contains(ACCOUNT.1), "{text}");
         }
     }
@@ -540,7 +549,7 @@ async fn a_silent_server_is_left_alone_and_cannot_be_set() {
     }
     assert!(!silent.was_asked());
     let load = Question::LoadResolver { resolver: store.resolver.clone() };
-    assert!(matches!(clock.skip(store.ask(&load)).await, Answer::Unavailable(_)));
+    assert!(matches!(clock.skip(store.ask(&load)).await, Answer::ResolverFailed(_)));
     assert!(silent.was_asked());
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("empty.db");
@@ -578,7 +587,7 @@ async fn nonsense_from_a_server_is_no_user_and_no_harm() {
             let store = store(driver, port, &[]);
             let problem = store.by_login("alice").await.unwrap_err();
             assert!(problem.contains("localhost"), "{driver} {answer:?}: {problem}");
-            assert!(matches!(store.test().await, Answer::Unavailable(_)), "{driver} {answer:?}");
+            assert!(matches!(store.test().await, Answer::ResolverFailed(_)), "{driver} {answer:?}");
         }
     }
 }

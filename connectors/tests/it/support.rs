@@ -74,7 +74,7 @@ impl Store {
         let (resolver, user_id, password) = (self.resolver.clone(), id.into(), SecretText::from(password));
         match self.ask(&Question::CheckPassword { resolver, user_id, password }).await {
             Answer::Verdict(verdict) => Ok(verdict),
-            Answer::Unavailable(problem) => Err(problem),
+            Answer::ResolverFailed(failure) => Err(failure.message),
             other => panic!("{other:?}"),
         }
     }
@@ -101,7 +101,7 @@ impl Store {
                 logins.sort();
                 Ok(logins)
             }
-            Answer::Unavailable(problem) => Err(problem),
+            Answer::ResolverFailed(failure) => Err(failure.message),
             other => panic!("{other:?}"),
         }
     }
@@ -115,7 +115,7 @@ fn user(answer: Answer) -> Result<Option<Arc<UserEntry>>, String> {
     match answer {
         Answer::User(user) => Ok(user),
         Answer::Users(several) => Err(format!("{} users", several.len())),
-        Answer::Unavailable(problem) => Err(problem),
+        Answer::ResolverFailed(failure) => Err(failure.message),
         other => panic!("{other:?}"),
     }
 }

@@ -5,7 +5,7 @@ use super::policies::{Who, value, value_at};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Question};
+use crate::facts::Question;
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, Pin, TokenV1};
@@ -301,7 +301,7 @@ impl<'a> PinCheck<'a> {
         let Some(resolver) = resolver_ref(cx, &user.owner.resolver) else { return Ok(false) };
         let user_id = user.owner.user_id.clone();
         let question = Question::CheckPassword { resolver, user_id, password: password.clone() };
-        self.store_is_silent |= matches!(cx.ask(question.clone())?, Answer::Unavailable(_));
+        self.store_is_silent |= cx.ask(question.clone())?.resolver_failure().is_some();
         let right = cx.ask_verdict(question)?;
         if right {
             self.matched = Some(password);

@@ -12,10 +12,12 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
+use tessera_core::resolver_failure::ResolverFailure;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::silence::Waiting;
+use crate::resolver::cause::io_failure;
 
 /// How long an address has to accept a connection before the next one is tried, too, and the minimum if there are many.
 const PATIENCE: Duration = Duration::from_millis(250);
@@ -73,7 +75,7 @@ impl<'a> Addresses<'a> {
     }
 
     /// The error of the addresses that failed.
-    pub(super) fn into_problem(self) -> Option<String> {
-        self.problem.map(|error| error.to_string())
+    pub(super) fn into_problem(self) -> Option<ResolverFailure> {
+        self.problem.as_ref().map(io_failure)
     }
 }

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, LdapResult, StdStream};
 use reqwest::Url;
 use rustls::ClientConfig;
+use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 use tessera_core::secret::SecretText;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::sync::Mutex;
@@ -19,6 +20,7 @@ use super::addresses::Addresses;
 use super::config::LdapConfig;
 use super::error::{explain, reason};
 use super::silence::{Silence, Waiting};
+use crate::resolver::cause::io_failure;
 use crate::resolver::in_turn::in_turn;
 use crate::tls::{self, Trust, TrustError};
 
@@ -54,10 +56,10 @@ pub(super) struct Endpoint {
 #[derive(Debug)]
 pub(super) enum Unbound {
     /// There was no connection, and nobody has seen the password.
-    Unreachable(String),
+    Unreachable(ResolverFailure),
     /// The password was sent.
     Unanswered {
-        problem: String,
+        problem: ResolverFailure,
         /// Whether the server has other addresses, which may work better.
         has_others: bool,
     },
@@ -92,10 +94,14 @@ struct Server {
 }
 
 impl Server {
-    fn of(uri: &str) -> Result<Self, String> {
-        let url = Url::parse(uri).map_err(|error| error.to_string())?;
+    fn of(uri: &str) -> Result<Self, ResolverFailure> {
+        let url = Url::parse(uri).map_err(|error| ResolverFailure::other(error.to_string()))?;
         let port = url.port().unwrap_or(if url.scheme() == "ldaps" { 636 } else { 389 });
-        let host = url.host_str().ok_or("it has no name")?.trim_matches(['[', ']']).to_owned();
+        let host = url
+            .host_str()
+            .ok_or_else(|| ResolverFailure::other("it has no name"))?
+            .trim_matches(['[', ']'])
+            .to_owned();
         let address = host.parse().ok();
         let name = if address.is_some() { NO_NAME } else { &host };
         Ok(Self { url: format!("{}://{name}:{port}", url.scheme()), port, address, host })
@@ -126,7 +132,12 @@ impl Connector {
     ///
     /// # Errors
     /// What is wrong with the server, for administrators.
-    pub(super) async fn bind(&self, uri: &str, login: Login<'_>, limit: Duration) -> Result<Bound, String> {
+    pub(super) async fn bind(
+        &self,
+        uri: &str,
+        login: Login<'_>,
+        limit: Duration,
+    ) -> Result<Bound, ResolverFailure> {
         let server = Server::of(uri)?;
         let binding = self.first(&server, limit, |stream| self.bind_over(stream, &server, login));
         let ((ldap, result), endpoint) = binding.await?;
@@ -150,9 +161,11 @@ impl Connector {
         let left = end.saturating_duration_since(asked).max(BIND_TIME_MIN);
         let problem = match timeout(left, ldap.simple_bind(login.dn, login.password.expose())).await {
             Ok(Ok(result)) if is_answer(&result) => return Ok(result),
-            Ok(Ok(result)) => reason(&result),
+            Ok(Ok(result)) => ResolverFailure::other(reason(&result)),
             Ok(Err(error)) => explain(&error),
-            Err(_) => format!("no answer to a bind within {} ms", left.as_millis()),
+            Err(_) => {
+                ResolverFailure::no_response(format!("no answer to a bind within {} ms", left.as_millis()))
+            }
         };
         Err(Unbound::Unanswered { problem, has_others: self.was_late(uri, &endpoint, asked) })
     }
@@ -180,14 +193,16 @@ impl Connector {
         server: &Server,
         limit: Duration,
         attempt: impl Fn(TcpStream) -> F,
-    ) -> Result<(T, Endpoint), String>
+    ) -> Result<(T, Endpoint), ResolverFailure>
     where
-        F: Future<Output = Result<T, String>>,
+        F: Future<Output = Result<T, ResolverFailure>>,
     {
         let begun = Instant::now();
-        let late = || format!("no answer within {} ms", limit.as_millis());
+        let late = || ResolverFailure::no_response(format!("no answer within {} ms", limit.as_millis()));
         let looking_up = timeout(limit, lookup_host((server.host.as_str(), server.port)));
-        let found = looking_up.await.map_err(|_| late())?.map_err(|error| error.to_string())?;
+        let found = looking_up.await.map_err(|_| late())?;
+        let found =
+            found.map_err(|error| ResolverFailure::new(FailureCause::UnknownHost, error.to_string()))?;
         let addresses = found.take(ADDRESSES_MAX).collect();
         let left = limit.saturating_sub(begun.elapsed());
         self.first_of(addresses, left, attempt).await.map_err(|problem| problem.unwrap_or_else(late))
@@ -202,9 +217,9 @@ impl Connector {
         addresses: Vec<SocketAddr>,
         limit: Duration,
         attempt: impl Fn(TcpStream) -> F,
-    ) -> Result<(T, Endpoint), Option<String>>
+    ) -> Result<(T, Endpoint), Option<ResolverFailure>>
     where
-        F: Future<Output = Result<T, String>>,
+        F: Future<Output = Result<T, ResolverFailure>>,
     {
         let named = addresses.into_iter().map(|address| (address.to_string(), address)).collect();
         let ordered = self.silence.in_order(named, Instant::now());
@@ -239,16 +254,16 @@ impl Connector {
         stream: TcpStream,
         server: &Server,
         login: Login<'_>,
-    ) -> Result<(Ldap, LdapResult), String> {
+    ) -> Result<(Ldap, LdapResult), ResolverFailure> {
         let mut ldap = self.secured(stream, server).await?;
         let binding = ldap.simple_bind(login.dn, login.password.expose());
         let result = binding.await.map_err(|error| explain(&error))?;
-        if is_answer(&result) { Ok((ldap, result)) } else { Err(reason(&result)) }
+        if is_answer(&result) { Ok((ldap, result)) } else { Err(ResolverFailure::other(reason(&result))) }
     }
 
     /// A connection ready for a bind, with TLS if configured.
-    async fn secured(&self, stream: TcpStream, server: &Server) -> Result<Ldap, String> {
-        let stream = stream.into_std().map_err(|error| error.to_string())?;
+    async fn secured(&self, stream: TcpStream, server: &Server) -> Result<Ldap, ResolverFailure> {
+        let stream = stream.into_std().map_err(|error| io_failure(&error))?;
         let mut settings = LdapConnSettings::new()
             .set_starttls(self.start_tls)
             .set_no_tls_verify(!self.verifies)

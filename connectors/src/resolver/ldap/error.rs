@@ -1,18 +1,24 @@
 //! What directory servers say when something is wrong, in the words of administrators.
 
 use ldap3::{LdapError, LdapResult};
+use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 
-use crate::tls;
+use crate::resolver::cause::{io_failure, tls_cause};
+
+/// `noSuchObject`: the base of the search does not exist.
+pub(super) const NO_SUCH_OBJECT: u32 = 32;
+/// `invalidDNSyntax`.
+pub(super) const INVALID_DN: u32 = 34;
 
 /// Why the directory gave no answer. The texts are for administrators and contain no password.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(super) enum DirectoryError {
     /// No server could be used; says why for each.
     #[error("no directory server can be used: {0}")]
-    NoServer(String),
+    NoServer(ResolverFailure),
     /// The service account, or the anonymous bind, was refused.
     #[error("{0}")]
-    Refused(String),
+    Refused(ResolverFailure),
     /// The directory answered with an error.
     #[error("the directory answered {text}")]
     Result {
@@ -22,12 +28,12 @@ pub(super) enum DirectoryError {
         text: String,
     },
     /// The connection broke.
-    #[error("{text}")]
+    #[error("{failure}")]
     Lost {
         /// Whether it is only that no answer came in time.
         silent: bool,
         /// What is known.
-        text: String,
+        failure: ResolverFailure,
     },
     /// What came is not LDAP, or too much of it.
     #[error("the directory sent {0}")]
@@ -40,12 +46,22 @@ impl DirectoryError {
         if let LdapError::LdapResult { result } = error {
             return Self::Result { code: result.rc, text: reason(&result) };
         }
-        Self::Lost { silent: matches!(error, LdapError::Timeout { .. }), text: explain(&error) }
+        Self::Lost { silent: matches!(error, LdapError::Timeout { .. }), failure: explain(&error) }
     }
 
     /// No answer came in time.
     pub(super) fn silence() -> Self {
-        Self::Lost { silent: true, text: "no answer in time".to_owned() }
+        Self::Lost { silent: true, failure: ResolverFailure::no_response("no answer in time") }
+    }
+
+    pub(super) fn failure_cause(&self) -> FailureCause {
+        match self {
+            Self::NoServer(failure) | Self::Refused(failure) | Self::Lost { failure, .. } => {
+                failure.cause.clone()
+            }
+            Self::Result { code: NO_SUCH_OBJECT | INVALID_DN, .. } => FailureCause::BaseDnNotFound,
+            Self::Result { .. } | Self::Nonsense(_) => FailureCause::Other,
+        }
     }
 }
 
@@ -63,20 +79,27 @@ pub(super) fn refusal(result: &LdapResult) -> String {
 }
 
 /// What is wrong with a connection, for administrators.
-pub(super) fn explain(error: &LdapError) -> String {
+pub(super) fn explain(error: &LdapError) -> ResolverFailure {
     if let LdapError::Io { source } = error {
-        return tls::problem_of(source).unwrap_or_else(|| source.to_string());
+        return io_failure(source);
     }
     if let LdapError::LdapResult { result } = error {
-        return format!("StartTLS is refused: {}", reason(result));
+        return ResolverFailure::new(
+            FailureCause::TlsFailed,
+            format!("StartTLS is refused: {}", reason(result)),
+        );
     }
     if matches!(error, LdapError::ResultRecv { .. } | LdapError::OpSend { .. } | LdapError::EndOfStream) {
-        return "the server closed the connection or sent something that is not LDAP".to_owned();
+        let message = "the server closed the connection or sent something that is not LDAP";
+        return ResolverFailure::new(FailureCause::TlsFailed, message);
     }
     if matches!(error, LdapError::Timeout { .. }) {
-        return "no answer in time".to_owned();
+        return ResolverFailure::no_response("no answer in time");
     }
-    error.to_string()
+    if let LdapError::Rustls { source } = error {
+        return ResolverFailure::new(tls_cause(source), error.to_string());
+    }
+    ResolverFailure::other(error.to_string())
 }
 
 /// What is wrong with an account that Active Directory refuses as if the password were wrong (`invalidCredentials`): it says so

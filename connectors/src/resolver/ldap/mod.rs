@@ -25,8 +25,8 @@ use tessera_core::user::{AccountStatus, UserEntry, UserId};
 
 use self::config::{GROUPS, LdapConfig, UidType};
 use self::entry::Entry;
-use self::error::DirectoryError;
-use self::search::{FoundEntries, INVALID_DN, NO_SUCH_OBJECT, Query};
+use self::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
+use self::search::{FoundEntries, Query};
 use self::server::{Bind, Servers};
 use super::definition::{Definition, DefinitionError};
 use super::{Answer, ResolverError, UserIdResolver};
@@ -320,7 +320,11 @@ impl LdapResolver {
 
     /// The error as users of the resolver see it.
     fn unavailable(&self, error: DirectoryError) -> ResolverError {
-        ResolverError::Unavailable { resolver: self.config().name.clone(), source: Arc::new(error) }
+        ResolverError::Unavailable {
+            resolver: self.config().name.clone(),
+            cause: error.failure_cause(),
+            source: Arc::new(error),
+        }
     }
 }
 

@@ -20,10 +20,6 @@ const PAGED: &str = "1.2.840.113556.1.4.319";
 const SUCCESS: u32 = 0;
 const SIZE_LIMIT_EXCEEDED: u32 = 4;
 const REFERRAL: u32 = 10;
-/// `noSuchObject`: the base of the search does not exist.
-pub(super) const NO_SUCH_OBJECT: u32 = 32;
-/// `invalidDNSyntax`.
-pub(super) const INVALID_DN: u32 = 34;
 
 /// What is looked for.
 #[derive(Clone, Debug)]

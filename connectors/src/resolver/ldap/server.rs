@@ -10,6 +10,7 @@ use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use ldap3::{Ldap, LdapResult};
+use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 use tessera_core::secret::SecretText;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio::time::timeout;
@@ -144,7 +145,8 @@ impl Servers {
         match timeout(patience, self.open_service()).await {
             Ok(opened) => opened,
             Err(_) => {
-                Err(DirectoryError::NoServer(format!("{} has not answered yet", self.config.uris.join(", "))))
+                let message = format!("{} has not answered yet", self.config.uris.join(", "));
+                Err(DirectoryError::NoServer(ResolverFailure::no_response(message)))
             }
         }
     }
@@ -190,7 +192,7 @@ impl Servers {
             }
         }
         if usable.is_empty() {
-            Err(DirectoryError::NoServer(blocked.join("; ")))
+            Err(DirectoryError::NoServer(ResolverFailure::other(blocked.join("; "))))
         } else {
             Ok(self.connector.in_order(usable))
         }
@@ -225,20 +227,26 @@ impl Servers {
                 }
                 Ok(Bound { result, .. }) => {
                     self.backoff.succeeded(uri);
-                    let who =
-                        if dn.is_empty() { "the anonymous bind" } else { "the bind of the service account" };
-                    problems.push(format!("{uri} refuses {who}: {}", refusal(&result)));
+                    let (cause, who) = if dn.is_empty() {
+                        (FailureCause::AnonymousBindRefused, "the anonymous bind")
+                    } else {
+                        (FailureCause::CredentialsRefused, "the bind of the service account")
+                    };
+                    problems.push(ResolverFailure::new(
+                        cause,
+                        format!("{uri} refuses {who}: {}", refusal(&result)),
+                    ));
                     refused = true;
                 }
                 Err(problem) => {
-                    self.failed(uri, &problem);
-                    problems.push(format!("{uri}: {problem}"));
+                    self.failed(uri, &problem.message);
+                    problems.push(problem.at(uri));
                 }
             }
         }
-        let text = problems.join("; ");
-        tracing::warn!(resolver.name = %self.config.name, error = %text, "no directory server can be used");
-        Err(if refused { DirectoryError::Refused(text) } else { DirectoryError::NoServer(text) })
+        let failure = ResolverFailure::combine(&problems);
+        tracing::warn!(resolver.name = %self.config.name, error = %failure, "no directory server can be used");
+        Err(if refused { DirectoryError::Refused(failure) } else { DirectoryError::NoServer(failure) })
     }
 
     /// Time for one of several servers.
@@ -280,15 +288,15 @@ impl Servers {
                 Err(Unbound::Unreachable(problem)) => problem,
                 Err(Unbound::Unanswered { problem, has_others }) => {
                     if !has_others {
-                        self.failed(uri, &problem);
+                        self.failed(uri, &problem.message);
                     }
-                    return Err(DirectoryError::NoServer(format!("{uri}: {problem}")));
+                    return Err(DirectoryError::NoServer(problem.at(uri)));
                 }
             };
-            self.failed(uri, &problem);
-            problems.push(format!("{uri}: {problem}"));
+            self.failed(uri, &problem.message);
+            problems.push(problem.at(uri));
         }
-        Err(DirectoryError::NoServer(problems.join("; ")))
+        Err(DirectoryError::NoServer(ResolverFailure::combine(&problems)))
     }
 
     /// What the answer to a user's bind means. Wrong passwords are not logged.

@@ -8,8 +8,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use tessera_core::resolver_failure::FailureCause;
+
 use super::super::ResolverError;
 use super::table::Table;
+use crate::resolver::cause::io_cause;
 
 /// Largest accepted file: 64 MiB, more than half a million users.
 pub const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
@@ -62,10 +65,16 @@ impl SharedLoadError {
     pub(super) fn in_resolver(&self, resolver: &str) -> ResolverError {
         let resolver = resolver.to_owned();
         let source: Arc<dyn Error + Send + Sync> = Arc::<LoadError>::clone(&self.0);
+        let cause = match &*self.0 {
+            LoadError::Unreadable { source, .. } => io_cause(source),
+            LoadError::NotAFile { .. } => FailureCause::FileNotFound,
+            LoadError::TooLarge { .. } => FailureCause::Other,
+            LoadError::NoUsableLine { .. } => FailureCause::NoUsableLine,
+        };
         match *self.0 {
-            LoadError::Unreadable { .. } => ResolverError::Unavailable { resolver, source },
+            LoadError::Unreadable { .. } => ResolverError::Unavailable { resolver, cause, source },
             LoadError::NotAFile { .. } | LoadError::TooLarge { .. } | LoadError::NoUsableLine { .. } => {
-                ResolverError::Misconfigured { resolver, source }
+                ResolverError::Misconfigured { resolver, cause, source }
             }
         }
     }

@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::resolver_failure::FailureCause;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
@@ -150,6 +151,7 @@ impl PasswdResolver {
     {
         tokio::task::spawn_blocking(work).await.map_err(|error| ResolverError::Unavailable {
             resolver: self.store.name.clone(),
+            cause: FailureCause::Other,
             source: Arc::new(error),
         })
     }

@@ -11,12 +11,13 @@ use std::time::{Duration, Instant};
 
 use sqlx::error::DatabaseError as DatabaseRefusal;
 use sqlx::mysql::MySqlDatabaseError;
+use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
 
 use super::config::SqlConfig;
 use super::connection::{Connection, Options};
-use super::error::{DatabaseError, explain};
+use super::error::{DatabaseError, explain, explain_describe};
 use super::table::{Row, Statement, Table, descriptions};
 use crate::backoff::Backoff;
 use crate::resolver::in_turn::in_turn;
@@ -170,7 +171,10 @@ impl Database {
     }
 
     fn late(&self) -> DatabaseError {
-        DatabaseError::Unreachable(format!("{} has not answered yet", self.address))
+        DatabaseError::Unreachable(ResolverFailure::no_response(format!(
+            "{} has not answered yet",
+            self.address
+        )))
     }
 
     /// Asks for many rows, over a connection of its own.
@@ -190,7 +194,9 @@ impl Database {
     ) -> Result<Rows, DatabaseError> {
         let late = || {
             let seconds = LIST_TIME.as_secs();
-            DatabaseError::Unreachable(format!("{}: no answer within {seconds} s", self.address))
+            DatabaseError::Unreachable(
+                ResolverFailure::no_response(format!("no answer within {seconds} s")).at(&self.address),
+            )
         };
         let asking = async {
             let _permit = self.lists.acquire().await;
@@ -223,7 +229,7 @@ impl Database {
     }
 
     fn broken_off(&self) -> DatabaseError {
-        DatabaseError::Unreachable(format!("{}: connecting was broken off", self.address))
+        DatabaseError::Unreachable(ResolverFailure::other("connecting was broken off").at(&self.address))
     }
 
     fn kept(&self) -> MutexGuard<'_, Idle> {
@@ -249,7 +255,7 @@ impl Database {
     fn usable(&self) -> Result<(), DatabaseError> {
         if let Some(left) = self.backoff.blocked(&self.address, Instant::now()) {
             let text = format!("{} failed and is tried again in {} s", self.address, left.as_secs() + 1);
-            return Err(DatabaseError::Unreachable(text));
+            return Err(DatabaseError::Unreachable(ResolverFailure::other(text)));
         }
         Ok(())
     }
@@ -273,13 +279,16 @@ impl Database {
             Ok(Ok((connection, columns))) => {
                 self.backoff.succeeded(&self.address);
                 *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = None;
-                let columns = columns.map_err(|error| self.unusable(&error))?;
-                let table = Table::new(&self.config, &columns).map_err(DatabaseError::Unusable)?;
+                let columns = columns
+                    .map_err(|error| DatabaseError::Unusable(explain_describe(&error).at(&self.address)))?;
+                let table = Table::new(&self.config, &columns).map_err(|problem| {
+                    DatabaseError::Unusable(ResolverFailure::new(FailureCause::TableNotFound, problem))
+                })?;
                 return Ok(Session { connection, table: Arc::new(table), used: Instant::now() });
             }
-            Ok(Err(sqlx::Error::Database(error))) => {
+            Ok(Err(ref failed @ sqlx::Error::Database(ref error))) => {
                 self.backoff.succeeded(&self.address);
-                let refusal = DatabaseError::Unreachable(format!("{}: {}", self.address, error.message()));
+                let refusal = DatabaseError::Unreachable(explain(failed).at(&self.address));
                 // Class 28 of SQLSTATE: the account or its password is wrong.
                 if error.code().is_some_and(|code| code.starts_with("28")) {
                     let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
@@ -289,10 +298,12 @@ impl Database {
                 return Err(refusal);
             }
             Ok(Err(error)) => explain(&error),
-            Err(_) => format!("no answer within {} ms", CONNECT_TIME.as_millis()),
+            Err(_) => {
+                ResolverFailure::no_response(format!("no answer within {} ms", CONNECT_TIME.as_millis()))
+            }
         };
-        self.failed(&problem);
-        Err(DatabaseError::Unreachable(format!("{}: {problem}", self.address)))
+        self.failed(&problem.message);
+        Err(DatabaseError::Unreachable(problem.at(&self.address)))
     }
 
     fn failed(&self, problem: &str) {
@@ -314,11 +325,11 @@ impl Database {
             self.silent.store(0, Ordering::Relaxed);
             self.failed(problem);
         }
-        DatabaseError::Unreachable(format!("{}: {problem}", self.address))
+        DatabaseError::Unreachable(ResolverFailure::no_response(problem).at(&self.address))
     }
 
     fn unusable(&self, error: &sqlx::Error) -> DatabaseError {
-        DatabaseError::Unusable(format!("{}: {}", self.address, explain(error)))
+        DatabaseError::Unusable(explain(error).at(&self.address))
     }
 }
 

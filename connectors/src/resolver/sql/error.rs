@@ -1,29 +1,73 @@
 //! Why a database gives no answer, in the words of administrators.
 
-use crate::tls;
+use sqlx::mysql::MySqlDatabaseError;
+use sqlx::sqlite::SqliteError;
+use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+
+use crate::resolver::cause::{io_failure, tls_cause};
 
 /// Why the database gave no answer. The texts are for administrators and contain no password.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(super) enum DatabaseError {
     /// There is no connection.
     #[error("{0}")]
-    Unreachable(String),
+    Unreachable(ResolverFailure),
     /// There is one, but the table or the condition is not right.
     #[error("{0}")]
-    Unusable(String),
+    Unusable(ResolverFailure),
 }
 
-/// What is wrong, for administrators.
-pub(super) fn explain(error: &sqlx::Error) -> String {
+impl DatabaseError {
+    pub(super) fn failure_cause(&self) -> FailureCause {
+        let (Self::Unreachable(failure) | Self::Unusable(failure)) = self;
+        failure.cause.clone()
+    }
+}
+
+/// Describes and classifies a driver's error.
+pub(super) fn explain(error: &sqlx::Error) -> ResolverFailure {
     if let sqlx::Error::Io(source) = error {
-        return tls::problem_of(source).unwrap_or_else(|| source.to_string());
+        return io_failure(source);
     }
     if let sqlx::Error::Database(refusal) = error {
-        return refusal.message().to_owned();
+        return ResolverFailure::new(database_cause(&**refusal), refusal.message());
     }
     let text = error.to_string();
     if text.contains("RSA auth") {
-        return "the server takes the password of this account over encrypted connections only".to_owned();
+        return ResolverFailure::other(
+            "the server takes the password of this account over encrypted connections only",
+        );
     }
-    text
+    if let sqlx::Error::Tls(source) = error {
+        return ResolverFailure::new(source.downcast_ref().map_or(FailureCause::TlsFailed, tls_cause), text);
+    }
+    ResolverFailure::other(text)
+}
+
+/// Like [`explain`], for the statement that only lists the table's columns. `SQLite` has no code of its own for a missing
+/// table, but its generic code can mean nothing else there.
+pub(super) fn explain_describe(error: &sqlx::Error) -> ResolverFailure {
+    let failure = explain(error);
+    let is_generic = error.as_database_error().is_some_and(|error| {
+        error.try_downcast_ref::<SqliteError>().is_some() && error.code().as_deref() == Some("1")
+    });
+    if is_generic { ResolverFailure { cause: FailureCause::TableNotFound, ..failure } } else { failure }
+}
+
+fn database_cause(error: &dyn sqlx::error::DatabaseError) -> FailureCause {
+    // MySQL reports both of these with the generic SQLSTATE 42000.
+    match error.try_downcast_ref::<MySqlDatabaseError>().map(MySqlDatabaseError::number) {
+        // ER_DBACCESS_DENIED_ERROR
+        Some(1044) => return FailureCause::CredentialsRefused,
+        // ER_BAD_DB_ERROR
+        Some(1049) => return FailureCause::DatabaseNotFound,
+        _ => {}
+    }
+    match error.code().as_deref() {
+        Some("28000" | "28P01") => FailureCause::CredentialsRefused,
+        // 14 is SQLITE_CANTOPEN.
+        Some("3D000" | "14") => FailureCause::DatabaseNotFound,
+        Some("42P01" | "42S02") => FailureCause::TableNotFound,
+        _ => FailureCause::Other,
+    }
 }

@@ -12,6 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
@@ -52,7 +53,7 @@ impl SqlResolver {
         Box::pin(async move {
             let problem = match self.database.ask_now(|table| table.by_login("")).await {
                 Ok((table, _)) => table.missing.clone(),
-                Err(DatabaseError::Unusable(problem)) => problem,
+                Err(DatabaseError::Unusable(failure)) => failure.message,
                 Err(error @ DatabaseError::Unreachable(_)) => return Err(self.unavailable(error)),
             };
             if !problem.is_empty() {
@@ -128,7 +129,7 @@ impl SqlResolver {
         if rows.len() > limit {
             if terms.is_empty() {
                 let text = format!("the table has more than {limit} users, which is too many for a list");
-                return Err(DatabaseError::Unusable(text));
+                return Err(DatabaseError::Unusable(ResolverFailure::other(text)));
             }
             tracing::info!(resolver.name = %self.database.config.name, limit, "a search found more users than are shown");
         }
@@ -140,7 +141,8 @@ impl SqlResolver {
     async fn try_out(&self) -> Result<ResolverTest, DatabaseError> {
         let (table, rows) = self.database.ask_now(Table::count).await?;
         let count = rows.into_iter().flatten().flatten().next().and_then(|text| text.parse().ok());
-        let rows = count.ok_or_else(|| DatabaseError::Unusable("the users cannot be counted".to_owned()))?;
+        let rows = count
+            .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("the users cannot be counted")))?;
         Ok(match table.missing.as_str() {
             "" => ResolverTest::Rows(rows),
             problem => ResolverTest::Partly { rows, problem: problem.to_owned() },
@@ -149,7 +151,11 @@ impl SqlResolver {
 
     /// The error as users of the resolver see it.
     fn unavailable(&self, error: DatabaseError) -> ResolverError {
-        ResolverError::Unavailable { resolver: self.database.config.name.clone(), source: Arc::new(error) }
+        ResolverError::Unavailable {
+            resolver: self.database.config.name.clone(),
+            cause: error.failure_cause(),
+            source: Arc::new(error),
+        }
     }
 }
 

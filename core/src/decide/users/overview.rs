@@ -7,7 +7,7 @@ use super::resolver::ResolverView;
 use super::resolver_users::ListResolvers;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::facts::{Answer, Question};
+use crate::facts::Question;
 use crate::policy::catalogue::access::SystemRight;
 use crate::resolver_name::is_local_admins;
 use crate::user::{RealmName, ResolverSpec};
@@ -55,8 +55,8 @@ impl Request for Overview {
         cx.ask_together(questions.iter().map(|(_, question)| question.clone()).collect())?;
         let mut silent = BTreeMap::new();
         for (spec, question) in questions {
-            if let Answer::Unavailable(problem) = cx.ask(question)? {
-                silent.insert(spec, problem.clone());
+            if let Some(failure) = cx.ask(question)?.resolver_failure() {
+                silent.insert(spec, failure.message);
             }
         }
         Ok(Everything { resolvers, realms, silent })

@@ -55,7 +55,8 @@ async fn bind_noting(
         connector.bind_over(stream, &server, login).inspect(|_| current.set(None))
     };
     let bound = connector.first_of(addresses.to_vec(), time, attempt).await;
-    let ((_, result), place) = bound.map_err(|problem| problem.unwrap_or_else(|| "late".to_owned()))?;
+    let ((_, result), place) =
+        bound.map_err(|problem| problem.map_or_else(|| "late".to_owned(), |failure| failure.message))?;
     assert_eq!(result.rc, 0);
     Ok(place)
 }
