@@ -23,6 +23,7 @@ pub mod decide;
 pub mod decision;
 pub mod encoding;
 pub mod facts;
+pub mod fields;
 pub mod gateway;
 pub mod import;
 pub mod licence;

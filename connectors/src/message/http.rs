@@ -222,14 +222,14 @@ pub(super) async fn request(settings: &Settings, to: &str, text: &SecretText) ->
     let (url, access) = target(settings, "URL")?;
     let fixed = settings.members("PARAMETER");
     let own = [
-        (settings.text("SMS_PHONENUMBER_KEY").unwrap_or("phone"), to),
-        (settings.text("SMS_TEXT_KEY").unwrap_or("sms"), text.expose()),
+        (settings.text_or_default("SMS_PHONENUMBER_KEY"), to),
+        (settings.text_or_default("SMS_TEXT_KEY"), text.expose()),
     ];
     let own = own.into_iter().filter(|(name, _)| fixed.iter().all(|(other, _)| other != name));
     let parameters: Vec<(&str, &str)> =
         own.chain(fixed.iter().map(|(name, value)| (*name, value.as_str()))).collect();
     let client = client(settings).await?;
-    let request = match settings.text("HTTP_Method").unwrap_or("POST").to_ascii_uppercase().as_str() {
+    let request = match settings.text_or_default("HTTP_Method").to_ascii_uppercase().as_str() {
         "GET" => client.get(url).query(&parameters),
         "POST" => client.post(url).form(&parameters),
         other => return Err(refused(format!("its HTTP_Method is '{other}', it can be GET or POST"))),

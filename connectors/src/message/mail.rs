@@ -19,7 +19,7 @@ use super::letter::{mailbox, new_id, plain, source, with_plain_domain};
 use super::settings::{Settings, Trusted, as_text};
 use super::{Problem, template};
 
-/// The default sender.
+/// The sender whose domain is used in the greeting if the settings name none.
 const SENDER: &str = "linotp@example.com";
 /// Where Linux keeps the machine's name.
 const HOST_NAME: &str = "/proc/sys/kernel/hostname";
@@ -239,7 +239,7 @@ pub(super) async fn send(
     let Some(template) = template::find(settings, templates).await? else {
         return send_plain(settings, to, text, carried).await;
     };
-    let from = mailbox(settings.text("EMAIL_FROM").unwrap_or(SENDER))?;
+    let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
     let to = mailbox(to)?;
     let server = server(settings, &EMAIL).await?;
     let subject = settings.text("EMAIL_SUBJECT");
@@ -263,7 +263,7 @@ pub(super) async fn send_plain(
     text: &MailText,
     carried: Carried<'_>,
 ) -> Result<String, Problem> {
-    let from = mailbox(settings.text("EMAIL_FROM").unwrap_or(SENDER))?;
+    let from = mailbox(settings.text_or_default("EMAIL_FROM"))?;
     let mail = text.fill(carried, settings.text("EMAIL_SUBJECT"));
     let message = plain(&from, mailbox(to)?, mail.subject.expose(), mail.body.expose())?;
     server(settings, &EMAIL).await?.submit(message.envelope(), &message.formatted()).await
@@ -279,8 +279,8 @@ pub(super) async fn send_sms(settings: &Settings, to: &str, text: &SecretText) -
         .parse()
         .map_err(|_| refused("its mailto is no e-mail address"))?;
     let address = with_plain_domain(Mailbox::new(None, address));
-    let subject = fill(settings.text("subject").unwrap_or("[LinOTP]")).replace(['\r', '\n'], " ");
-    let body = fill(settings.text("body").unwrap_or("<otp>"));
+    let subject = fill(settings.text_or_default("subject")).replace(['\r', '\n'], " ");
+    let body = fill(settings.text_or_default("body"));
     let message = plain(&from, address, &subject, &body)?;
     server(settings, &SMS).await?.submit(message.envelope(), &message.formatted()).await
 }

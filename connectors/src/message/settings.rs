@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Map, Value};
+use tessera_core::fields::{self, Field};
 use tessera_core::message::ProviderRef;
 use tessera_core::message::class::ProviderClass;
 use tessera_core::message::mask::cover;
@@ -18,12 +19,11 @@ use crate::tls::Trust;
 /// The largest file with certificates or a template, in bytes.
 const FILE_MAX: u64 = 1024 * 1024;
 
-/// Default seconds to connect and to reply for gateways with a JSON body, whose times are only in their settings.
-const REST_TIMES: &str = "3,30";
-
 /// The opened settings, and how long the provider may take.
 pub(super) struct Settings {
     values: Map<String, Value>,
+    /// The fields of the provider's class, for their defaults.
+    fields: &'static [Field],
     /// Limit for connecting.
     pub(super) connect: Duration,
     /// Limit for the whole delivery.
@@ -48,9 +48,10 @@ impl Settings {
             return Err(Problem::Refused("its settings are no JSON object".to_owned()));
         };
         let class = ProviderClass::find(channel, &provider.definition.class);
+        let fields = class.map_or(&[][..], fields::provider::fields);
         let times = match class {
             Some(ProviderClass::RestSms) => {
-                values.get("TIMEOUT").map_or(REST_TIMES.to_owned(), Value::to_string)
+                values.get("TIMEOUT").map_or_else(|| default(fields, "TIMEOUT").to_owned(), Value::to_string)
             }
             _ => provider.definition.timeout.to_string(),
         };
@@ -59,7 +60,7 @@ impl Settings {
         let seconds = |number: f64| Duration::try_from_secs_f64(number).unwrap_or(limit).min(limit);
         let connect = times.next().map_or(limit, seconds);
         let total = times.next().map_or(connect, |reply| (connect + seconds(reply)).min(limit));
-        Ok(Self { values, connect, total, end: Instant::now() + limit })
+        Ok(Self { values, fields, connect, total, end: Instant::now() + limit })
     }
 
     /// The value under a key.
@@ -70,6 +71,16 @@ impl Settings {
     /// The text under a key, unless it is empty.
     pub(super) fn text(&self, key: &str) -> Option<&str> {
         self.value(key)?.as_str().map(str::trim).filter(|text| !text.is_empty())
+    }
+
+    /// As [`Self::text`], with the default from the field table.
+    pub(super) fn text_or_default(&self, key: &str) -> &str {
+        self.text(key).unwrap_or_else(|| default(self.fields, key))
+    }
+
+    /// As [`Self::port`], with the default from the field table.
+    pub(super) fn port_or_default(&self, key: &str) -> u16 {
+        self.port(key).or_else(|| default(self.fields, key).parse().ok()).unwrap_or_default()
     }
 
     /// As [`Self::text`], for a required key.
@@ -120,6 +131,10 @@ impl Settings {
         let digits: String = number.chars().filter(char::is_ascii_digit).collect();
         format!("{plus}{digits}")
     }
+}
+
+fn default(fields: &'static [Field], key: &str) -> &'static str {
+    fields::by_key(fields, key).map_or("", Field::default_value)
 }
 
 /// The certificates that the settings accept.

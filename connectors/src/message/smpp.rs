@@ -59,7 +59,7 @@ pub(super) async fn reach(sessions: &Sessions, settings: &Settings) -> Result<()
 
 /// The text in ISO 8859-1 if that has all its letters, otherwise in UCS-2.
 fn encoded(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<Vec<u8>>), Problem> {
-    let encoding = settings.text("target_encoding").unwrap_or("ISO8859-1");
+    let encoding = settings.text_or_default("target_encoding");
     let name: String = encoding.chars().filter(char::is_ascii_alphanumeric).collect();
     if !["iso88591", "latin1"].contains(&name.to_lowercase().as_str()) {
         return Err(refused(format!("its target_encoding is '{encoding}', only ISO8859-1 is supported")));

@@ -4,10 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use tessera_core::facts::ResolverRef;
+use tessera_core::fields::{self, Field};
 use tessera_core::record::{Parameter, ResolverV1};
 use tessera_core::resolver_failure::FailureCause;
 use tessera_core::resolver_name::is_active_directory;
 use tessera_core::secret::{Keyring, Purpose, SealError, SecretText};
+use tessera_core::settings::parse_word;
 
 use super::ResolverError;
 
@@ -65,6 +67,11 @@ impl<'a> Definition<'a> {
         self.name
     }
 
+    /// The default of a parameter, from the field table.
+    fn default(&self, parameter: &str) -> &'static str {
+        fields::by_key(fields::resolver::fields(self.stored.kind), parameter).map_or("", Field::default_value)
+    }
+
     /// A parameter, trimmed; empty if it is absent.
     pub(crate) fn text(&self, parameter: &'static str) -> &'a str {
         match self.stored.parameters.get(parameter) {
@@ -79,19 +86,19 @@ impl<'a> Definition<'a> {
     }
 
     /// A switch; a value that is neither on nor off counts as absent.
-    pub(crate) fn switch(&self, parameter: &'static str, fallback: bool) -> bool {
-        tessera_core::settings::parse_word(self.text(parameter)).unwrap_or(fallback)
+    pub(crate) fn switch(&self, parameter: &'static str) -> bool {
+        parse_word(self.text(parameter)).or_else(|| parse_word(self.default(parameter))).unwrap_or(false)
     }
 
     /// A limit; 0 and negative values mean none.
-    pub(crate) fn limit(&self, parameter: &'static str, fallback: i32) -> Result<i32, DefinitionError> {
-        match self.text(parameter) {
-            "" => Ok(fallback),
-            text => text
-                .parse::<i32>()
-                .map(|number| number.max(0))
-                .map_err(|_| DefinitionError::invalid(parameter, format!("'{text}' is not a whole number"))),
-        }
+    pub(crate) fn limit(&self, parameter: &'static str) -> Result<i32, DefinitionError> {
+        let text = match self.text(parameter) {
+            "" => self.default(parameter),
+            text => text,
+        };
+        text.parse::<i32>()
+            .map(|number| number.max(0))
+            .map_err(|_| DefinitionError::invalid(parameter, format!("'{text}' is not a whole number")))
     }
 
     /// A secret parameter; empty if it is absent.

@@ -64,6 +64,11 @@ const CLASSES: [(ProviderClass, Channel, &[&str]); 9] = [
 ];
 
 impl ProviderClass {
+    /// Every class; the most common class of a channel comes first.
+    pub fn all() -> impl Iterator<Item = Self> {
+        CLASSES.iter().map(|(class, _, _)| *class)
+    }
+
     /// The class with this name.
     #[must_use]
     pub fn find(channel: Channel, name: &str) -> Option<Self> {

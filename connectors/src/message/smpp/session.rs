@@ -30,7 +30,6 @@ const GENERIC_NACK: u32 = 0x8000_0000;
 
 /// SMPP 3.4.
 const VERSION: u8 = 0x34;
-const PORT: u16 = 5100;
 /// Length, name, status and number.
 const HEAD: usize = 16;
 /// The largest message of a centre that is read.
@@ -111,7 +110,7 @@ impl Account {
         // Any kind of numbers, and no range of them.
         login.extend([VERSION, 0, 0, 0]);
         let host = settings.required("server")?.to_owned();
-        Ok(Self { host, port: settings.port("port").unwrap_or(PORT), login })
+        Ok(Self { host, port: settings.port_or_default("port"), login })
     }
 }
 

@@ -95,13 +95,13 @@ impl LdapConfig {
                 text => UidType::Attribute(text.to_owned()),
             },
             has_account_status: definition.has_account_status(),
-            proxy: definition.switch("PROXY", false),
-            start_tls: definition.switch("EnforceTLS", true),
-            verifies: definition.switch("only_trusted_certs", true),
+            proxy: definition.switch("PROXY"),
+            start_tls: definition.switch("EnforceTLS"),
+            verifies: definition.switch("only_trusted_certs"),
             ca: definition.text("CACERTIFICATE").to_owned(),
             connect_timeout,
             response_timeout,
-            size_limit: definition.limit("SIZELIMIT", 500)?,
+            size_limit: definition.limit("SIZELIMIT")?,
         };
         if !config.bind_dn.is_empty() && config.bind_password.expose().is_empty() {
             // The server would treat it as an anonymous bind (RFC 4513, 5.1.2).

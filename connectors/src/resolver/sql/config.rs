@@ -83,7 +83,7 @@ impl SqlConfig {
             table: definition.required("Table")?.to_owned(),
             map: map(definition.required("Map")?)?,
             condition: definition.text("Where").to_owned(),
-            limit: definition.limit("Limit", 1000)?,
+            limit: definition.limit("Limit")?,
         })
     }
 }

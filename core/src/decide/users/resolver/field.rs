@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::is_name;
-use super::parameters::{Form, critical, form, has_other_ids, place, plain};
+use super::parameters::{critical, field_type, has_other_ids, place, plain};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
+use crate::fields::FieldType;
 use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
 use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Purpose, equal};
@@ -35,12 +36,12 @@ impl Field {
 
     /// Whether its value is sealed and never shown.
     pub(crate) fn is_secret(&self) -> bool {
-        form(self.kind, &self.parameter) == Some(Form::Secret)
+        field_type(self.kind, &self.parameter) == Some(FieldType::Secret)
     }
 
     /// Writes the field; the first one creates the resolver.
     pub(crate) fn set(&self, cx: &mut Context<'_>, value: &str) -> Result<(), Stop> {
-        let Some(form) = form(self.kind, &self.parameter) else {
+        let Some(value_type) = field_type(self.kind, &self.parameter) else {
             return Err(self.refusal("the resolver has no such parameter"));
         };
         let before = self.definition(cx)?;
@@ -53,12 +54,11 @@ impl Field {
                 return Err(self.refusal("the name of a resolver has at least 4 letters, digits, '_' or '-'"));
             }
         };
-        let parameter = match form {
-            Form::Secret => match self.sealed(cx, &after, value)? {
-                Some(parameter) => parameter,
-                None => return Ok(()),
-            },
-            Form::Text | Form::Switch | Form::Number => plain(&self.parameter, form, value.trim())?,
+        let parameter = if value_type == FieldType::Secret {
+            let Some(parameter) = self.sealed(cx, &after, value)? else { return Ok(()) };
+            parameter
+        } else {
+            plain(&self.parameter, value_type, value.trim())?
         };
         let former = after.parameters.insert(self.parameter.clone(), parameter.clone());
         if former.as_ref() == Some(&parameter) {

@@ -1,8 +1,12 @@
-//! The parameters of each type of resolver.
+//! Validates a resolver's parameters against [`crate::fields::resolver`] and seals the secret ones.
 
 use std::collections::BTreeMap;
 
 use crate::decision::{Refusal, Stop};
+use crate::fields::FieldType::{self, Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
+use crate::fields::Presence::{MayBeEmpty, Optional, Required};
+use crate::fields::resolver::fields;
+use crate::fields::{Field, Role, by_key, by_role};
 use crate::record::{Parameter, ResolverKind, ResolverV1};
 use crate::secret::{Keyring, Purpose, Sealed, SecretText, equal};
 use crate::settings::parse_word;
@@ -11,91 +15,9 @@ use crate::user::ResolverName;
 /// The longest parameter, in bytes; the longest are certificates and mappings.
 const TEXT_MAX: usize = 64 * 1024;
 
-/// How a parameter is read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Form {
-    Text,
-    /// Stored as `True` or `False`, as LinOTP shows them.
-    Switch,
-    Number,
-    /// Sealed and never shown.
-    Secret,
-}
-
-/// Whether a parameter must be sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Presence {
-    /// With a value.
-    Filled,
-    /// It must be sent, but may be empty.
-    Sent,
-    /// If it is not sent, it has this value.
-    Default(&'static str),
-}
-
-use Form::{Number, Secret, Switch, Text};
-use Presence::{Default, Filled, Sent};
-
-type Declared = (&'static str, Form, Presence);
-
-const PASSWD: [Declared; 2] = [
-    ("fileName", Text, Filled),
-    // Not in LinOTP: the text of the file, so that all nodes have the same. The file name then only says where it came from.
-    (CONTENT, Secret, Default("")),
-];
-
-/// The parameter of a passwd resolver whose file is kept in the cluster.
-const CONTENT: &str = "content";
-
-const LDAP: [Declared; 16] = [
-    ("LDAPURI", Text, Filled),
-    ("LDAPBASE", Text, Filled),
-    ("BINDDN", Text, Sent),
-    ("BINDPW", Secret, Sent),
-    ("LOGINNAMEATTRIBUTE", Text, Filled),
-    ("LDAPFILTER", Text, Filled),
-    ("LDAPSEARCHFILTER", Text, Filled),
-    ("USERINFO", Text, Filled),
-    ("UIDTYPE", Text, Default("DN")),
-    ("EnforceTLS", Switch, Default("True")),
-    ("only_trusted_certs", Switch, Default("True")),
-    // Not in LinOTP: the only accepted certificate authorities, in PEM, so that they are the same on all nodes.
-    ("CACERTIFICATE", Text, Default("")),
-    ("NOREFERRALS", Switch, Default("False")),
-    ("PROXY", Switch, Default("False")),
-    ("TIMEOUT", Text, Default("-1")),
-    ("SIZELIMIT", Number, Default("500")),
-];
-
-const SQL: [Declared; 14] = [
-    ("Driver", Text, Default("")),
-    ("Server", Text, Default("")),
-    ("Port", Text, Default("")),
-    ("Database", Text, Default("")),
-    ("User", Text, Default("")),
-    ("Password", Secret, Sent),
-    ("conParams", Text, Default("")),
-    ("Connect", Text, Default("")),
-    ("Table", Text, Default("")),
-    ("Map", Text, Default("")),
-    ("Where", Text, Default("")),
-    ("Limit", Number, Default("1000")),
-    ("Encoding", Text, Default("utf-8")),
-    // Not in LinOTP, as for LDAP.
-    ("CACERTIFICATE", Text, Default("")),
-];
-
-const fn declared(kind: ResolverKind) -> &'static [Declared] {
-    match kind {
-        ResolverKind::Passwd => &PASSWD,
-        ResolverKind::Ldap => &LDAP,
-        ResolverKind::Sql => &SQL,
-    }
-}
-
-/// How a parameter is read; `None` if the type does not know it.
-pub(super) fn form(kind: ResolverKind, parameter: &str) -> Option<Form> {
-    declared(kind).iter().find(|declared| declared.0 == parameter).map(|declared| declared.1)
+/// The type of a parameter; `None` if this kind of resolver does not have it.
+pub(super) fn field_type(kind: ResolverKind, parameter: &str) -> Option<FieldType> {
+    by_key(fields(kind), parameter).map(|field| field.value_type)
 }
 
 /// The parameters that say where a secret is sent. Anyone who changes one must know the secret, so that nobody redirects it to
@@ -113,12 +35,8 @@ pub(super) const fn critical(kind: ResolverKind) -> &'static [&'static str] {
 }
 
 /// The account a secret belongs to; without one there is no secret.
-const fn account(kind: ResolverKind) -> &'static str {
-    match kind {
-        ResolverKind::Passwd => "",
-        ResolverKind::Ldap => "BINDDN",
-        ResolverKind::Sql => "User",
-    }
+fn account(kind: ResolverKind) -> &'static str {
+    by_role(fields(kind), Role::Account).map_or("", |field| field.key)
 }
 
 /// A definition in use, whose secrets may be carried over.
@@ -157,18 +75,18 @@ impl Reader<'_> {
     /// All declared parameters, including those left at their default. Others are ignored.
     pub(super) fn read(&self) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
         let mut parameters = BTreeMap::new();
-        for &(name, form, presence) in declared(self.kind) {
+        for &Field { key: name, value_type, presence, .. } in fields(self.kind) {
             let sent = self.sent.get(name).map(|text| text.trim());
-            let value = match (form, presence) {
-                (Secret, Default(_)) => match self.optional_secret(name)? {
+            let value = match (value_type, presence) {
+                (Secret, Optional(_)) => match self.optional_secret(name)? {
                     Some(secret) => Parameter::Secret(secret),
                     None => continue,
                 },
                 (Secret, _) => Parameter::Secret(self.secret(name)?),
-                (_, Filled) => plain(name, form, super::required(sent, name)?)?,
-                (_, Sent) => plain(name, form, sent.ok_or(Refusal::MissingParameter(name))?)?,
-                (_, Default(fallback)) => {
-                    plain(name, form, sent.filter(|text| !text.is_empty()).unwrap_or(fallback))?
+                (_, Required) => plain(name, value_type, super::required(sent, name)?)?,
+                (_, MayBeEmpty) => plain(name, value_type, sent.ok_or(Refusal::MissingParameter(name))?)?,
+                (_, Optional(fallback)) => {
+                    plain(name, value_type, sent.filter(|text| !text.is_empty()).unwrap_or(fallback))?
                 }
             };
             parameters.insert(name.into(), value);
@@ -241,14 +159,14 @@ impl Reader<'_> {
     }
 }
 
-pub(super) fn plain(name: &str, form: Form, text: &str) -> Result<Parameter, Refusal> {
+pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Parameter, Refusal> {
     let invalid =
         |problem: &str| Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() };
     if text.len() > TEXT_MAX {
         return Err(invalid("it is longer than 64 KiB"));
     }
-    let text = match form {
-        Text | Secret => text,
+    let text = match value_type {
+        Text | Multiline | Secret | Mapping | Json | Choice(_) => text,
         Number if text.parse::<i32>().is_ok() => text,
         Number => return Err(invalid("a whole number is needed")),
         Switch => match parse_word(text) {

@@ -1,0 +1,167 @@
+//! The configuration fields of each kind of resolver and provider.
+//!
+//! The tables in [`resolver`] and [`provider`] are the single source of keys, types and defaults for validation, the
+//! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's. Labels and help texts are English; the web interface
+//! translates them by key.
+
+pub mod provider;
+pub mod resolver;
+
+/// The type of a field's value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FieldType {
+    /// One line of text.
+    Text,
+    /// Several lines of text, such as a PEM certificate.
+    Multiline,
+    /// A whole number.
+    Number,
+    /// A boolean.
+    Switch,
+    /// A value that is stored encrypted and never shown.
+    Secret,
+    /// A JSON object whose values are strings.
+    Mapping,
+    /// Any JSON value.
+    Json,
+    /// Text for which forms offer these values.
+    Choice(&'static [&'static str]),
+}
+
+/// Whether a field must be given.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Presence {
+    /// The field must have a value.
+    Required,
+    /// The field must be sent, but may be empty.
+    MayBeEmpty,
+    /// The field may be omitted and then has this default, which may be empty.
+    Optional(&'static str),
+}
+
+/// The purpose of a field that several kinds have under different keys. CLI flags map to roles.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// The host name or URL of the server.
+    Server,
+    /// The account to log in with.
+    Account,
+    /// The password of that account.
+    Password,
+    /// The sender of messages.
+    Sender,
+    /// The switch for STARTTLS.
+    StartTls,
+    /// The switch for TLS from the start of the connection.
+    ImplicitTls,
+    /// The certificate authorities to trust.
+    CaCertificate,
+}
+
+/// A configuration field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Field {
+    /// The parameter name. In a provider's settings, a dot separates an object from its member.
+    pub key: &'static str,
+    /// The type of the value.
+    pub value_type: FieldType,
+    /// Whether the field must be given, and its default.
+    pub presence: Presence,
+    /// The purpose, if the field has a counterpart in other kinds.
+    pub role: Option<Role>,
+    /// Whether most installations leave the field alone: forms collapse it and the CLI does not prompt for it.
+    pub is_advanced: bool,
+    /// The label in a form or prompt.
+    pub label: &'static str,
+    /// An explanation or example; may be empty.
+    pub help: &'static str,
+}
+
+impl Field {
+    const fn new(key: &'static str, value_type: FieldType, label: &'static str) -> Self {
+        Self {
+            key,
+            value_type,
+            presence: Presence::Optional(""),
+            role: None,
+            is_advanced: false,
+            label,
+            help: "",
+        }
+    }
+
+    const fn required(self) -> Self {
+        Self { presence: Presence::Required, ..self }
+    }
+
+    const fn may_be_empty(self) -> Self {
+        Self { presence: Presence::MayBeEmpty, ..self }
+    }
+
+    const fn or(self, default: &'static str) -> Self {
+        Self { presence: Presence::Optional(default), ..self }
+    }
+
+    const fn role(self, role: Role) -> Self {
+        Self { role: Some(role), ..self }
+    }
+
+    const fn advanced(self) -> Self {
+        Self { is_advanced: true, ..self }
+    }
+
+    const fn help(self, help: &'static str) -> Self {
+        Self { help, ..self }
+    }
+
+    /// The value that applies if the field is omitted; empty if there is none.
+    #[must_use]
+    pub const fn default_value(&self) -> &'static str {
+        if let Presence::Optional(default) = self.presence { default } else { "" }
+    }
+
+    /// Whether the value must never be shown.
+    #[must_use]
+    pub const fn is_secret(&self) -> bool {
+        matches!(self.value_type, FieldType::Secret)
+    }
+}
+
+/// The field with this key.
+#[must_use]
+pub fn by_key(fields: &'static [Field], key: &str) -> Option<&'static Field> {
+    fields.iter().find(|field| field.key == key)
+}
+
+/// The field with this role.
+#[must_use]
+pub fn by_role(fields: &'static [Field], role: Role) -> Option<&'static Field> {
+    fields.iter().find(|field| field.role == Some(role))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::message::class::ProviderClass;
+    use crate::message::mask::is_secret;
+    use crate::record::ResolverKind;
+
+    #[test]
+    fn keys_and_roles_are_unique_and_passwords_have_an_account() {
+        let resolvers = [ResolverKind::Passwd, ResolverKind::Ldap, ResolverKind::Sql].map(resolver::fields);
+        for fields in ProviderClass::all().map(provider::fields).chain(resolvers) {
+            for field in fields {
+                assert_eq!(by_key(fields, field.key), Some(field));
+                assert!(field.role.is_none_or(|role| by_role(fields, role) == Some(field)), "{field:?}");
+            }
+            assert_eq!(by_role(fields, Role::Password).is_some(), by_role(fields, Role::Account).is_some());
+        }
+    }
+
+    #[test]
+    fn replies_mask_exactly_the_secret_fields_of_providers() {
+        for field in ProviderClass::all().flat_map(provider::fields) {
+            assert_eq!(field.is_secret(), is_secret(field.key), "{}", field.key);
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! The settings of each class of provider, in the order in which forms show them.
+//!
+//! As in LinOTP, incomplete settings can be stored. A missing required field fails the test or the delivery.
+
+use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
+use super::{Field, Role};
+use crate::message::class::ProviderClass;
+
+/// The settings of a class of provider.
+#[must_use]
+pub const fn fields(class: ProviderClass) -> &'static [Field] {
+    match class {
+        ProviderClass::HttpSms => HTTP_SMS,
+        ProviderClass::RestSms => REST_SMS,
+        ProviderClass::SmtpSms => SMTP_SMS,
+        ProviderClass::SmppSms => SMPP_SMS,
+        ProviderClass::DeviceSms => DEVICE_SMS,
+        ProviderClass::FileSms => FILE_SMS,
+        ProviderClass::SmtpEmail => SMTP_EMAIL,
+        ProviderClass::CustomVoice => CUSTOM_VOICE,
+        ProviderClass::DefaultPush => DEFAULT_PUSH,
+    }
+}
+
+const URL: Field = Field::new("URL", Text, "Gateway URL")
+    .required()
+    .role(Role::Server)
+    .help("For example https://sms.example.com/send");
+const USERNAME: Field = Field::new("USERNAME", Text, "User name").role(Role::Account);
+const PASSWORD: Field = Field::new("PASSWORD", Secret, "Password").role(Role::Password);
+const HEADERS: Field = Field::new("HEADERS", Mapping, "HTTP headers").advanced();
+const PROXY: Field = Field::new("PROXY", Text, "Proxy").advanced();
+const MSISDN: Field =
+    Field::new("MSISDN", Switch, "Remove spaces and punctuation from phone numbers").advanced();
+const PREFIX: Field = Field::new("SUPPRESS_PREFIX", Text, "Prefix to remove from phone numbers")
+    .advanced()
+    .help("For example +49");
+const CA: Field = Field::new("SERVER_CERTIFICATE", Multiline, "CA certificate")
+    .advanced()
+    .role(Role::CaCertificate)
+    .help("PEM. If empty, each node uses its system trust store.");
+
+const HTTP_SMS: &[Field] = &[
+    URL,
+    USERNAME,
+    PASSWORD,
+    Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").or("phone"),
+    Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").or("sms"),
+    Field::new("RETURN_SUCCESS", Text, "Start of a successful response")
+        .help("If empty, an error page can count as a success."),
+    Field::new("RETURN_FAIL", Text, "Start of a failed response").advanced(),
+    Field::new("RETURN_SUCCESS_REGEX", Text, "Pattern of a successful response").advanced(),
+    Field::new("RETURN_FAIL_REGEX", Text, "Pattern of a failed response").advanced(),
+    Field::new("PARAMETER", Mapping, "Additional parameters").advanced(),
+    HEADERS,
+    Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").or("POST").advanced(),
+    Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), "Authentication").or("basic").advanced(),
+    MSISDN,
+    PREFIX,
+    PROXY,
+    CA,
+];
+
+const REST_SMS: &[Field] = &[
+    URL,
+    USERNAME,
+    PASSWORD,
+    Field::new("PAYLOAD", Json, "Request body")
+        .help("<phone> and <message> stand for the number and the text."),
+    Field::new("SMS_PHONENUMBER_KEY", Text, "Path of the phone number")
+        .help("For example to or messages[0].to"),
+    Field::new("SMS_TEXT_KEY", Text, "Path of the text").help("For example text or messages[0].text"),
+    Field::new("TIMEOUT", Text, "Timeout")
+        .or("3,30")
+        .advanced()
+        .help("In seconds: one number, or two for connecting and for the response."),
+    HEADERS,
+    Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication").or("basic").advanced(),
+    MSISDN,
+    PREFIX,
+    PROXY,
+    CA,
+];
+
+const SMTP_SMS: &[Field] = &[
+    Field::new("mailserver", Text, "Mail server")
+        .required()
+        .role(Role::Server)
+        .help("For example mail.example.com"),
+    Field::new("start_tls", Switch, "Use STARTTLS").role(Role::StartTls),
+    Field::new("use_ssl", Switch, "Use implicit TLS").role(Role::ImplicitTls),
+    Field::new("mailuser", Text, "User name").role(Role::Account),
+    Field::new("mailpassword", Secret, "Password").role(Role::Password),
+    Field::new("mailsender", Text, "Sender address").required().role(Role::Sender),
+    Field::new("mailto", Text, "Gateway address")
+        .required()
+        .help("<phone> stands for the number: <phone>@sms.example.com"),
+    Field::new("subject", Text, "Subject").or("[LinOTP]").advanced(),
+    Field::new("body", Multiline, "Body").or("<otp>").advanced().help("<otp> stands for the whole message."),
+    Field::new("mailserver_port", Number, "Port").advanced(),
+    MSISDN,
+    PREFIX,
+    CA,
+];
+
+const SMPP_SMS: &[Field] = &[
+    Field::new("server", Text, "SMS centre")
+        .required()
+        .role(Role::Server)
+        .help("For example smsc.example.com"),
+    Field::new("port", Number, "Port").or("5100"),
+    Field::new("system_id", Text, "System ID").required().role(Role::Account),
+    Field::new("password", Secret, "Password").role(Role::Password),
+    Field::new("source_addr", Text, "Sender")
+        .role(Role::Sender)
+        .help("A number or name that the operator allows."),
+    Field::new("system_type", Text, "System type").advanced(),
+    Field::new("source_addr_ton", Number, "Sender's type of number")
+        .advanced()
+        .help("1 for international, 5 for a name."),
+    Field::new("source_addr_npi", Number, "Sender's numbering plan").advanced(),
+    Field::new("dest_addr_ton", Number, "Recipient's type of number").advanced(),
+    Field::new("dest_addr_npi", Number, "Recipient's numbering plan").advanced(),
+    Field::new("target_encoding", Text, "Text encoding").or("ISO8859-1").advanced(),
+    MSISDN,
+    PREFIX,
+];
+
+const DEVICE_SMS: &[Field] = &[
+    Field::new("CONFIGFILE", Text, "gnokii configuration file")
+        .required()
+        .help("The file and the device must exist on every node that handles logins."),
+    Field::new("SMSC", Text, "Number of the SMS centre").help("If empty, the SIM card's setting applies."),
+    MSISDN,
+    PREFIX,
+];
+
+const FILE_SMS: &[Field] = &[
+    Field::new("file", Text, "File").required().help("Holds the last message. For tests only."),
+    Field::new("here", Text, "Directory").help("If empty, the node's directory."),
+];
+
+const SMTP_EMAIL: &[Field] = &[
+    Field::new("SMTP_SERVER", Text, "Mail server")
+        .required()
+        .role(Role::Server)
+        .help("For example mail.example.com"),
+    Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls),
+    Field::new("USE_SSL", Switch, "Use implicit TLS").role(Role::ImplicitTls),
+    Field::new("SMTP_USER", Text, "User name")
+        .role(Role::Account)
+        .help("Leave empty if the server needs no login."),
+    Field::new("SMTP_PASSWORD", Secret, "Password").role(Role::Password),
+    Field::new("EMAIL_FROM", Text, "Sender address").or("linotp@example.com").role(Role::Sender),
+    Field::new("EMAIL_SUBJECT", Text, "Subject").help("Used unless a policy sets one."),
+    Field::new("SMTP_PORT", Number, "Port")
+        .advanced()
+        .help("If empty: 587 with STARTTLS, 465 with implicit TLS, otherwise 25."),
+    Field::new("TEMPLATE", Multiline, "Template")
+        .advanced()
+        .help("A complete e-mail that contains ${otp}, or file://otp.eml."),
+    Field::new("HELLO_NAME", Text, "EHLO name").advanced().help("If empty, the node's host name."),
+    CA,
+];
+
+const CUSTOM_VOICE: &[Field] = &[
+    Field::new("server_url", Text, "Voice service URL").required().role(Role::Server),
+    Field::new("twilioConfig.accountSid", Text, "Twilio account SID").required().role(Role::Account),
+    Field::new("twilioConfig.authToken", Secret, "Twilio auth token").required().role(Role::Password),
+    Field::new("twilioConfig.callerNumber", Text, "Caller number").required().role(Role::Sender),
+    Field::new("twilioConfig.voice", Text, "Voice").advanced().help("If empty, alice."),
+    Field { key: "proxy", ..PROXY },
+    Field { key: "server_certificate", ..CA },
+];
+
+const DEFAULT_PUSH: &[Field] = &[
+    Field::new("push_url", Text, "Push service URL").required().role(Role::Server),
+    Field::new("access_certificate", Multiline, "Client certificate and key")
+        .advanced()
+        .help("PEM, if the service requires them."),
+    Field { key: "proxy", ..PROXY },
+    Field { key: "server_certificate", ..CA },
+];

@@ -1,0 +1,97 @@
+//! The parameters of each kind of resolver, in the order in which they are validated.
+//!
+//! `content` and `CACERTIFICATE` are not LinOTP's. They hold the contents of files, so that all nodes have the same.
+
+use super::FieldType::{Choice, Mapping, Multiline, Number, Secret, Switch, Text};
+use super::{Field, Role};
+use crate::record::ResolverKind;
+
+/// The parameters of a kind of resolver.
+#[must_use]
+pub const fn fields(kind: ResolverKind) -> &'static [Field] {
+    match kind {
+        ResolverKind::Passwd => PASSWD,
+        ResolverKind::Ldap => LDAP,
+        ResolverKind::Sql => SQL,
+    }
+}
+
+const PASSWD: &[Field] = &[
+    Field::new("fileName", Text, "File")
+        .required()
+        .help("A file in passwd format that exists on every node, unless its contents are stored."),
+    Field::new("content", Secret, "File contents")
+        .advanced()
+        .help("Stored in the cluster and used instead of the file."),
+];
+
+const LDAP: &[Field] = &[
+    Field::new("LDAPURI", Text, "Servers")
+        .required()
+        .role(Role::Server)
+        .help("Comma-separated URIs, such as ldaps://dc1.example.com"),
+    Field::new("LDAPBASE", Text, "Base DN").required().help("For example dc=example,dc=com"),
+    Field::new("BINDDN", Text, "Bind DN")
+        .may_be_empty()
+        .role(Role::Account)
+        .help("The service account. Leave empty for an anonymous bind."),
+    Field::new("BINDPW", Secret, "Bind password").may_be_empty().role(Role::Password),
+    Field::new("LOGINNAMEATTRIBUTE", Text, "Login attribute")
+        .required()
+        .advanced()
+        .help("For example uid or sAMAccountName"),
+    Field::new("LDAPFILTER", Text, "User filter")
+        .required()
+        .advanced()
+        .help("Finds one user; %s stands for the login."),
+    Field::new("LDAPSEARCHFILTER", Text, "Search filter").required().advanced().help("Matches all users."),
+    Field::new("USERINFO", Mapping, "Attribute mapping")
+        .required()
+        .advanced()
+        .help("Maps user fields to LDAP attributes."),
+    Field::new("UIDTYPE", Text, "User ID attribute")
+        .or("DN")
+        .advanced()
+        .help("An attribute that never changes, such as entryUUID or objectGUID."),
+    Field::new("EnforceTLS", Switch, "Use STARTTLS").or("True").role(Role::StartTls),
+    Field::new("only_trusted_certs", Switch, "Verify the server certificate").or("True"),
+    Field::new("CACERTIFICATE", Multiline, "CA certificate")
+        .role(Role::CaCertificate)
+        .help("PEM. If empty, each node uses its system trust store."),
+    Field::new("NOREFERRALS", Switch, "Do not follow referrals").or("False").advanced(),
+    Field::new("PROXY", Switch, "The server is an Active Directory proxy").or("False").advanced(),
+    Field::new("TIMEOUT", Text, "Timeout").or("-1").advanced().help("In seconds."),
+    Field::new("SIZELIMIT", Number, "Size limit")
+        .or("500")
+        .advanced()
+        .help("The most entries that a test requests; 0 for no limit."),
+];
+
+// The connector checks `Driver` (unless `Connect` is set), `Table` and `Map` when it loads the resolver.
+const SQL: &[Field] = &[
+    Field::new("Driver", Choice(&["postgresql", "mysql", "sqlite"]), "Database type"),
+    Field::new("Server", Text, "Server")
+        .role(Role::Server)
+        .help("For example db.example.com or db.example.com:5433"),
+    Field::new("Port", Text, "Port").advanced(),
+    Field::new("Database", Text, "Database").help("The name of the database, or the file for SQLite."),
+    Field::new("User", Text, "User").role(Role::Account),
+    Field::new("Password", Secret, "Password").may_be_empty().role(Role::Password),
+    Field::new("conParams", Text, "Connection parameters").advanced().help("For example sslmode=verify-full"),
+    Field::new("Connect", Text, "Connection URL")
+        .advanced()
+        .help("An alternative to the separate fields. Must not contain the password."),
+    Field::new("Table", Text, "Table"),
+    Field::new("Map", Mapping, "Column mapping")
+        .help("Maps user fields to columns; userid and username are required."),
+    Field::new("Where", Text, "Filter").advanced().help("An SQL condition that users must meet."),
+    Field::new("Limit", Number, "Row limit")
+        .or("1000")
+        .advanced()
+        .help("The most users in a list; 0 for no limit."),
+    Field::new("Encoding", Text, "Encoding").or("utf-8").advanced(),
+    Field::new("CACERTIFICATE", Multiline, "CA certificate")
+        .advanced()
+        .role(Role::CaCertificate)
+        .help("PEM."),
+];
