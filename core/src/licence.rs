@@ -5,10 +5,9 @@ use std::ops::ControlFlow;
 
 use data_encoding::BASE64;
 
-use crate::calendar::DateTime;
 use crate::record::{OwnerHead, TokenType};
 use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::time::{DateTime, UnixMillis};
 
 const BEGIN: &str = "-----BEGIN LICENSE-----";
 const END: &str = "-----END LICENSE-----";

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::csv;
 use crate::import::spelling::is_rounded;
 use crate::import::table;
 
@@ -372,39 +373,23 @@ impl Rows {
 
 /// The rows of a CSV file (RFC 4180) with the lines they begin on. Lines end as on Unix, Windows or old Macs.
 fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<String>)>, FileError> {
-    let (mut rows, mut field) = (Rows::default(), String::new());
-    let (mut line, mut begin, mut quoted) = (1_usize, 1_usize, None);
-    let mut characters = text.chars().peekable();
-    while let Some(character) = characters.next() {
-        let ends_line = character == '\n' || (character == '\r' && characters.peek() != Some(&'\n'));
-        line += usize::from(ends_line);
-        if quoted.is_some() {
-            if character != quote {
-                field.push(character);
-            } else if characters.next_if_eq(&quote).is_some() {
-                field.push(quote);
-            } else {
-                quoted = None;
-            }
-        } else if character == quote && field.trim().is_empty() {
-            field.clear();
-            quoted = Some(line);
-        } else if character == delimiter {
-            rows.end_field(std::mem::take(&mut field))?;
-        } else if ends_line {
-            rows.end_field(std::mem::take(&mut field))?;
-            rows.end_row(begin);
-            begin = line;
-        } else if character != '\r' {
-            field.push(character);
+    let mut rows = Rows::default();
+    let (mut rest, mut line, mut begin) = (text, 1_usize, 1_usize);
+    loop {
+        let field = csv::field(rest, delimiter, quote).ok_or(FileError::OpenQuote(line))?;
+        line += field.value.matches(['\r', '\n']).count() - field.value.matches("\r\n").count();
+        rows.end_field(field.value.into_owned())?;
+        if let Some(next) = field.rest.strip_prefix(delimiter) {
+            rest = next;
+            continue;
         }
+        rows.end_row(begin);
+        let Some(next) = field.rest.strip_prefix("\r\n").or_else(|| field.rest.get(1..)) else {
+            return Ok(rows.full);
+        };
+        line += 1;
+        (rest, begin) = (next, line);
     }
-    if let Some(line) = quoted {
-        return Err(FileError::OpenQuote(line));
-    }
-    rows.end_field(field)?;
-    rows.end_row(begin);
-    Ok(rows.full)
 }
 
 /// The GECOS field has LinOTP's order: full name, room, mobile, phone, e-mail.

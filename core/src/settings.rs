@@ -312,21 +312,9 @@ impl Settings {
         self.cache_seconds("user_lookup_cache")
     }
 
-    /// `resolver_lookup_cache.enabled` and `.expiration` in seconds; `None` while switched off.
-    #[must_use]
-    pub fn resolver_cache_seconds(&self) -> Option<u64> {
-        self.cache_seconds("resolver_lookup_cache")
-    }
-
     fn cache_seconds(&self, cache: &str) -> Option<u64> {
         let enabled = self.switch(&format!("{cache}.enabled"), false);
         enabled.then(|| self.seconds(&format!("{cache}.expiration"), 129_600))
-    }
-
-    /// `mayOverwriteClient`: addresses that may send the parameter `client`.
-    #[must_use]
-    pub fn may_overwrite_client(&self) -> &str {
-        self.text("mayOverwriteClient").unwrap_or_default()
     }
 
     /// `client.X_FORWARDED_FOR`: trust the header of a forwarding proxy.
@@ -339,18 +327,6 @@ impl Settings {
     #[must_use]
     pub fn trusts_forwarded(&self) -> bool {
         self.switch("client.FORWARDED", false)
-    }
-
-    /// `client.FORWARDED_PROXY`: the networks of forwarding proxies.
-    #[must_use]
-    pub fn forwarding_proxies(&self) -> &str {
-        self.text("client.FORWARDED_PROXY").unwrap_or_default()
-    }
-
-    /// `errors`: the error codes that may become HTTP statuses; `None` stands for all.
-    #[must_use]
-    pub fn http_errors(&self) -> Option<&str> {
-        self.text("errors").filter(|list| !list.trim().is_empty())
     }
 
     /// `policy_time_zone`: the zone of the time columns of policies, in POSIX notation; UTC if not set.
@@ -506,7 +482,6 @@ mod tests {
         assert!(none.split_at_sign());
         assert!(!none.passes_unknown_users() && !none.passes_users_without_token());
         assert_eq!(none.user_cache_seconds(), None);
-        assert_eq!(none.http_errors(), None);
         assert_eq!(none.page_size(), 50);
     }
 

@@ -6,8 +6,7 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use crate::calendar::DateTime;
-use crate::time::UnixMillis;
+use crate::time::{DateTime, UnixMillis};
 
 /// A zone; UTC by default.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -120,7 +119,7 @@ pub struct Moment {
 impl Moment {
     /// The minute an instant lies in, in UTC.
     #[must_use]
-    pub const fn of(instant: UnixMillis) -> Self {
+    pub fn of(instant: UnixMillis) -> Self {
         let DateTime { year, month, day, hour, minute, .. } = DateTime::of(instant);
         // 1970-01-01 was a Thursday.
         let weekday = (instant.seconds() / 86_400 + 4) % 7;

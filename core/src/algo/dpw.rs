@@ -3,7 +3,7 @@
 use data_encoding::HEXLOWER;
 use md5::{Digest, Md5};
 
-use crate::calendar::DateTime;
+use crate::time::DateTime;
 
 /// How many digits a password can have: at most as many as an MD5 has hex digits.
 pub const DIGITS: std::ops::RangeInclusive<u32> = 1..=32;

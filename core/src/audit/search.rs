@@ -8,7 +8,6 @@ mod pattern;
 use std::ops::{Deref, Range};
 
 use crate::audit::HistoryRowOf;
-use crate::calendar::DateTime;
 use crate::time::UnixMillis;
 
 pub use self::pattern::{Condition, Pattern};
@@ -252,9 +251,7 @@ impl<'a> DateTest<'a> {
 /// A date as the audit trail shows it: `2026-11-21T20:33:12.620+00:00`.
 #[must_use]
 pub fn timestamp(at: UnixMillis) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
-    let millis = at.0 % 1000;
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{millis:03}+00:00")
+    at.format("%FT%T%.3f+00:00")
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! `eToken` and `SafeWord` DAT: blocks of `key: value` lines.
 
 use super::{Device, ImportError, LINE_MAX, Parsed, Row, lines, spelling};
-use crate::calendar::DateTime;
+use crate::time::DateTime;
 
 /// Reads a file. Devices with their own calendar count from the day `start_date`.
 ///

@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 
 use super::{ImportError, lines};
+use crate::csv;
 
 /// What can separate the cells of a row, the usual one first.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
@@ -84,47 +85,14 @@ fn cells(line: &str, delimiter: char) -> Result<Vec<Cow<'_, str>>, &'static str>
     let mut cells = Vec::new();
     let mut rest = Some(line);
     while let Some(text) = rest {
-        let start = text.trim_start_matches(|c: char| c != delimiter && c.is_whitespace());
-        let (cell, next) = match start.strip_prefix('"') {
-            Some(quoted) => quoted_cell(quoted, delimiter)?,
-            None => match text.split_once(delimiter) {
-                Some((cell, next)) => (Cow::Borrowed(cell), Some(next)),
-                None => (Cow::Borrowed(text), None),
-            },
-        };
-        cells.push(cleaned(cell));
-        rest = next;
+        let field = csv::field(text, delimiter, '"').ok_or("a quotation mark is not closed")?;
+        if field.has_trailing_text {
+            return Err("there is text behind a closing quotation mark");
+        }
+        cells.push(cleaned(field.value));
+        rest = field.rest.strip_prefix(delimiter);
     }
     Ok(cells)
-}
-
-/// The rest of a cell after its opening quotation mark, and what follows it.
-fn quoted_cell(text: &str, delimiter: char) -> Result<(Cow<'_, str>, Option<&str>), &'static str> {
-    let mut cell = Cow::Borrowed("");
-    let mut rest = text;
-    loop {
-        let (part, next) = rest.split_once('"').ok_or("a quotation mark is not closed")?;
-        if cell.is_empty() {
-            cell = Cow::Borrowed(part);
-        } else {
-            cell.to_mut().push_str(part);
-        }
-        match next.strip_prefix('"') {
-            Some(next) => {
-                cell.to_mut().push('"');
-                rest = next;
-            }
-            None => {
-                let behind = next.trim_start_matches(|c: char| c != delimiter && c.is_whitespace());
-                let mut characters = behind.chars();
-                return match characters.next() {
-                    None => Ok((cell, None)),
-                    Some(character) if character == delimiter => Ok((cell, Some(characters.as_str()))),
-                    Some(_) => Err("there is text behind a closing quotation mark"),
-                };
-            }
-        }
-    }
 }
 
 /// Without the apostrophe that makes spreadsheets treat a number as text.

@@ -2,11 +2,11 @@
 
 use super::{Attempt, Draft, Memory, Modes, Profile, Proof, TokenFault, TokenRules, Verification, seed_text};
 use crate::algo::dpw::{DIGITS, code};
-use crate::calendar::DateTime;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_DPW;
 use crate::secret::{SecretText, equal};
+use crate::time::DateTime;
 use crate::token::Foretold;
 use crate::token::init::Init;
 

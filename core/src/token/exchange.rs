@@ -1,6 +1,6 @@
 //! What token types are asked, and what they answer.
 
-use crate::calendar::DateTime;
+use crate::time::{DateTime, UnixMillis};
 
 use crate::algo::hotp::UnsupportedDigits;
 use crate::algo::motp::UnsupportedLength;
@@ -9,7 +9,6 @@ use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
 use crate::secret::{Keyring, SealError, SecretText};
 use crate::seed::SeedError;
 use crate::settings::Settings;
-use crate::time::UnixMillis;
 use crate::token::challenge::Attribute;
 use crate::token::init::Shown;
 use crate::token_info::InfoFault;

@@ -1,6 +1,5 @@
 //! Writing settings.
 
-use crate::calendar::DateTime;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::record::{Key, Record, SettingV1, SettingValue};
@@ -51,6 +50,5 @@ pub(crate) fn stamp(cx: &mut Context<'_>) {
 
 /// `YYYY-MM-DD HH:MM:SS.mmm000` in UTC.
 fn date_and_time(at: UnixMillis) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}.{:03}000", at.0 % 1000)
+    at.format("%F %T%.6f")
 }

@@ -5,7 +5,6 @@
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 
-use crate::calendar::DateTime;
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{set_plain, set_secret, stamp};
 use crate::decision::{Refusal, Stop};
@@ -13,7 +12,7 @@ use crate::facts::Question;
 use crate::licence::{Licence, Volume, used};
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
-use crate::time::UnixMillis;
+use crate::time::{DateTime, UnixMillis};
 
 /// The file, in hexadecimal digits.
 const LICENCE: &str = "license";
@@ -172,8 +171,7 @@ fn day(cx: &mut Context<'_>, licence: &Licence) -> Result<UnixMillis, Stop> {
 
 /// `DDMMYY`.
 fn written(day: UnixMillis) -> String {
-    let DateTime { year, month, day, .. } = DateTime::of(day);
-    format!("{day:02}{month:02}{:02}", year % 100)
+    day.format("%d%m%y")
 }
 
 fn read(text: &str) -> Option<UnixMillis> {

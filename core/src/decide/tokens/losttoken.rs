@@ -8,7 +8,6 @@ use std::sync::Arc;
 use super::enroll::store;
 use super::enrollment_policies::TokenPlace;
 use super::revocation::revoke_inactive;
-use crate::calendar::{DateTime, format_validity};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decide::rights::selection::note_tokens;
@@ -22,9 +21,10 @@ use crate::random_text;
 use crate::record::{InfoValue, Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText};
 use crate::serial;
-use crate::time::UnixMillis;
+use crate::time::{DateTime, UnixMillis};
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, UserEntry};
+use crate::validity::format_validity;
 
 /// Replaces a lost token by a temporary password, or by OTPs sent to the user.
 #[derive(Clone, Debug, Default)]

@@ -1,7 +1,6 @@
 //! `admin/set`: changes single properties of tokens.
 
 use super::enrollment_policies::{StoredAs, TokenPlace, stored_pin};
-use crate::calendar::parse_validity;
 use crate::context::{Context, Request};
 use crate::decide::rights::require_selection;
 use crate::decide::rights::selection::{ChangesTokens, Selection};
@@ -11,6 +10,7 @@ use crate::policy::catalogue::{Action, admin};
 use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::user::Serial;
+use crate::validity::parse_validity;
 
 /// Longest description; longer ones are cut.
 const DESCRIPTION_MAX: usize = 80;

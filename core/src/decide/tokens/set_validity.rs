@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::calendar::{DateTime, format_validity};
 use crate::context::{Context, Request};
 use crate::decide::rights::require_tokens;
 use crate::decide::rights::selection::note_tokens;
@@ -10,8 +9,9 @@ use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{InfoValue, TokenV1};
-use crate::time::UnixMillis;
+use crate::time::{DateTime, UnixMillis};
 use crate::user::Serial;
+use crate::validity::format_validity;
 
 /// The word that removes a limit.
 const UNLIMITED: &str = "unlimited";

@@ -1,8 +1,7 @@
 //! When a token was last used: setting `token.last_access`.
 
-use crate::calendar::DateTime;
 use crate::settings::{LastAccess, Settings};
-use crate::time::UnixMillis;
+use crate::time::{DateTime, UnixMillis};
 
 /// The time to record for a use now; `None` if none is to be recorded.
 ///

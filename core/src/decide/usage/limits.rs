@@ -2,11 +2,11 @@
 
 use super::lock::Lock;
 use crate::audit::reason::FailureReason;
-use crate::calendar::parse_validity;
 use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::token_info::{self, InfoFault};
 use crate::user::RealmName;
+use crate::validity::parse_validity;
 
 /// Why a token takes no part in a login.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,7 +11,6 @@
 use crate::policy::value::LockEnds;
 use std::sync::Arc;
 
-use crate::calendar::DateTime;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::realms_concerned;
@@ -216,6 +215,5 @@ fn by_policy(
 
 /// A time as the audit trail shows it.
 fn shown(at: UnixMillis) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02} UTC")
+    at.format("%F %T UTC")
 }

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base64url;
-use crate::calendar::DateTime;
 use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::token::TokenFault;
@@ -79,6 +78,5 @@ pub(super) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
 
 /// A moment as LinOTP writes it here; texts in this form sort like the moments.
 pub(in crate::token) fn moment(at: UnixMillis) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}+00:00")
+    at.format("%FT%T+00:00")
 }

@@ -1,12 +1,11 @@
 //! `/gettoken`: which OTPs are shown, to whom, and how many.
 
-use tessera_core::calendar::DateTime;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtps, OneOtp};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_core::time::UnixMillis;
+use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::token::Foretold;
 
 use super::cases;

@@ -377,7 +377,7 @@ fn with_free_phone(mode: &str) -> TestState {
 
 #[track_caller]
 fn polled(state: &mut TestState) -> Vec<BTreeMap<&'static str, String>> {
-    let now = tessera_core::calendar::DateTime::of(state.now);
+    let now = tessera_core::time::DateTime::of(state.now);
     let (date, time) = ((now.year, now.month, now.day), (now.hour, now.minute, now.second));
     let timestamp = format!(
         "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.123456Z",
@@ -522,7 +522,7 @@ fn polls_of_others_are_refused_with_one_text() {
     assert!(
         state.run(&poll("P1", now, signed(&format!("P1|{now}")))).unwrap_err().to_string().contains("time")
     );
-    let time = tessera_core::calendar::DateTime::of(state.now);
+    let time = tessera_core::time::DateTime::of(state.now);
     let now = format!(
         "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}",
         time.year, time.month, time.day, time.hour, time.minute, time.second

@@ -1,9 +1,9 @@
 //! The one state of a token that matters most in a list, and how many tokens have it.
 
-use crate::calendar::parse_validity;
 use crate::decide::usage::lock::failures;
 use crate::record::{TokenHead, TokenType, UsageV1};
 use crate::time::UnixMillis;
+use crate::validity::parse_validity;
 
 /// A token that ends within this many seconds ends soon: two weeks, in which a new one can arrive.
 const SOON: u64 = 14 * 86_400;

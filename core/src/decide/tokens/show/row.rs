@@ -6,7 +6,6 @@ use std::sync::Arc;
 use super::filter::NO_USER_INFO;
 use super::group::Group;
 use super::names::{Asked, Name, Names};
-use crate::calendar::{DateTime, parse_validity};
 use crate::context::Context;
 use crate::decide::usage::lock;
 use crate::decide::usage::lock::Lock;
@@ -17,6 +16,7 @@ use crate::resolver_name::resolver_id;
 use crate::state::Slot;
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, Serial};
+use crate::validity::parse_validity;
 
 /// A token as administrators see it. Never carries a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,8 +136,7 @@ fn structured(key: &str, value: &InfoValue) -> serde_json::Value {
 }
 
 fn iso_date(text: &str) -> Option<String> {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(parse_validity(text)?);
-    Some(format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}"))
+    Some(parse_validity(text)?.format("%FT%T"))
 }
 
 fn json(value: &InfoValue) -> String {

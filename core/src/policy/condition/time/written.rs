@@ -7,7 +7,7 @@
 
 use super::super::entries;
 use super::{Entry, Field, InvalidTime, number};
-use crate::calendar::{DateTime, YEAR_MAX, days_in};
+use crate::time::{DateTime, YEAR_MAX};
 use crate::zone::Moment;
 
 /// What a field counts.
@@ -182,7 +182,7 @@ fn can_come(window: &str) -> Result<bool, InvalidTime> {
     let mut dates = years.flat_map(|year| (1..=12).map(move |month| (year, month)));
     Ok(dates.any(|(year, number)| {
         month.matches(number)
-            && (1..=days_in(year, number)).any(|date| {
+            && (1..=31).any(|date| {
                 let noon = DateTime { year, month: number, day: date, hour: 12, minute: 0, second: 0 };
                 let moment = noon.instant().map(Moment::of);
                 day.matches(date) && moment.is_some_and(|moment| weekday.matches(moment.weekday))
