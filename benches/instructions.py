@@ -45,7 +45,7 @@ def parse_dump(dump: Path) -> Costs:
     for line in dump.read_text().splitlines():
         if line.startswith("fn="):
             function = line[3:]
-            costs.serves_clients |= "tessera_api::" in function
+            costs.serves_clients |= "tessera_api" in function
         elif line.startswith("cfn="):
             called = line[4:]
         elif line[:1].isdigit():

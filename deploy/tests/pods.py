@@ -710,7 +710,7 @@ def loss(world):
         found = [pod.container.spec["name"] for pod in world.pods.values() if pod.container]
         assert set(found) <= {"provision"}, f"a second cluster was made: {found}"
         said = log.read_bytes()[start:].decode(errors="replace").replace("\n", " ")
-        return len(found) == 3 and "there has been a cluster" in said and f"delete the ConfigMap {RELEASE}-founded" in said
+        return len(found) == 3 and "a cluster already exists" in said and f"delete the ConfigMap {RELEASE}-founded" in said
 
     wait_for("the first pod to report that it makes no second cluster", is_waiting)
     # No later attempt makes one either. Without the mark, the cluster would be there after four seconds.

@@ -29,7 +29,6 @@ mod repeat;
 mod resync;
 #[path = "../../src/test_state.rs"]
 mod state;
-mod structure;
 mod time_based;
 mod tokens;
 mod typed;

@@ -106,8 +106,7 @@ impl RadiusLogin {
             // They may be what restricts the user, so nobody gets in without them.
             Err(problem) => {
                 cx.audit.success = false;
-                cx.audit.action_detail =
-                    FailureReason::RadiusReplyInvalid.sentence_with(&problem.to_string()).into();
+                cx.audit.action_detail = FailureReason::RadiusReplyInvalid.sentence_with(&problem).into();
                 verdict = Verdict::default();
             }
         }
