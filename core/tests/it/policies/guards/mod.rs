@@ -21,6 +21,7 @@ use tessera_core::decide::selfservice::session::Presented;
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, Typed};
 use tessera_core::decide::stored::sessions::Door;
 use tessera_core::decide::system::gateway::SetGateway;
+use tessera_core::decision::Refusal;
 use tessera_core::facts::Administrator;
 use tessera_core::record::{EntryPoint, Key, Record, Stage};
 use tessera_core::settings::security;
@@ -142,13 +143,17 @@ impl Site {
 
     /// The second step of an administrator whose password a resolver has accepted.
     fn administer(&mut self, resolver: &str, otp: &str) -> SecondStep {
+        self.try_administer(resolver, otp).unwrap()
+    }
+
+    fn try_administer(&mut self, resolver: &str, otp: &str) -> Result<SecondStep, Refusal> {
         let administrator = Administrator {
             login: "hans".to_owned(),
             folded: None,
             realm: ADMINS.to_owned(),
             resolver: TestState::spec(resolver),
         };
-        self.state.run(&SecondFactor { administrator, otp: Some(otp.into()), transaction: None }).unwrap()
+        self.state.run(&SecondFactor { administrator, otp: Some(otp.into()), transaction: None })
     }
 
     /// Gives hans the push token `P1` with the privacyIDEA Authenticator, on which a tap confirms.

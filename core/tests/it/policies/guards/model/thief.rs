@@ -132,9 +132,10 @@ impl Thief {
     fn administer(&self, world: &mut World) {
         let otp = self.guess(world);
         world.tell(format!("thief signs in as an administrator with {otp:?}"));
-        let step = world.site.administer("res1", &otp);
+        // The request is rejected if the thief has used up the quota of push prompts.
+        let step = world.site.try_administer("res1", &otp);
         world.require(
-            !matches!(step, SecondStep::Right | SecondStep::NotNeeded),
+            !matches!(step, Ok(SecondStep::Right | SecondStep::NotNeeded)),
             "the thief is an administrator",
         );
     }
