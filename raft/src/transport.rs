@@ -38,7 +38,7 @@ use crate::{
     reason = "generated code"
 )]
 pub(crate) mod proto {
-    include!("../../proto/tessera.raft.v1.rs");
+    include!("../proto/tessera.raft.v1.rs");
 }
 
 /// Longest message in either direction, in bytes. An append request holds at most 256 KiB of entries unless a single

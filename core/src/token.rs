@@ -473,7 +473,7 @@ mod tests {
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .filter(|name| {
-                !["mod.rs", "challenge.rs", "exchange.rs", "init.rs", "phone", "phone.rs", "profile.rs"]
+                !["challenge.rs", "exchange.rs", "init.rs", "phone", "phone.rs", "profile.rs"]
                     .contains(&name.as_str())
             })
             .map(|name| name.trim_end_matches(".rs").to_owned())
