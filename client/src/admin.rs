@@ -44,52 +44,34 @@ struct Created {
 
 impl Client {
     /// Lists the login names of the local administrators (`/admins/list`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn list_admins(&self) -> Result<Vec<String>, ClientError> {
         let admins: Vec<Administrator> = self.get("/admins/list", &[]).await?.into_value()?;
         Ok(admins.into_iter().map(|admin| admin.username).collect())
     }
 
     /// Creates a local administrator (`/admins/add`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn add_admin(&self, login: &str, password: &Secret) -> Result<(), ClientError> {
         let parameters = [("username", login), ("password", password.expose())];
         self.post("/admins/add", &parameters).await.map(|_| ())
     }
 
     /// Sets a local administrator's password, which ends their sessions (`/admins/password`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn set_admin_password(&self, login: &str, password: &Secret) -> Result<(), ClientError> {
         let parameters = [("username", login), ("password", password.expose())];
         self.post("/admins/password", &parameters).await.map(|_| ())
     }
 
     /// Removes a local administrator, unless they are the last one (`/admins/remove`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn remove_admin(&self, login: &str) -> Result<(), ClientError> {
         self.post("/admins/remove", &[("username", login)]).await.map(|_| ())
     }
 
     /// Lists the API keys (`/admins/keys`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn list_api_keys(&self) -> Result<Vec<ApiKey>, ClientError> {
         self.get("/admins/keys", &[]).await?.into_value()
     }
 
     /// Creates an API key (`/admins/keys/create`). It expires after `lifetime` seconds, or never if `None`.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn create_api_key(
         &self,
         name: &str,
@@ -104,9 +86,6 @@ impl Client {
     }
 
     /// Revokes an API key (`/admins/keys/revoke`). Returns false if no key has this name.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn revoke_api_key(&self, name: &str) -> Result<bool, ClientError> {
         self.post("/admins/keys/revoke", &[("name", name)]).await?.flag()
     }

@@ -110,9 +110,6 @@ impl Client {
     /// Makes any API call and returns the whole JSON reply, whatever its shape.
     ///
     /// Sends the session if there is one. On 503, only a GET to a read-only path is retried on another node.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn call(
         &self,
         method: Method,
@@ -129,9 +126,6 @@ impl Client {
     }
 
     /// Makes any API call whose reply is text (CSV lists, exported policies, metrics).
-    ///
-    /// # Errors
-    /// Same as [`Client::call`].
     pub async fn fetch_text(&self, path: &str, parameters: &[(&str, &str)]) -> Result<String, ClientError> {
         let path = absolute_path(path);
         let raw = self.raw(&path, parameters, Access::Session, reqwest::Method::GET).await?;

@@ -10,18 +10,12 @@ use crate::lenient;
 
 impl Client {
     /// Returns all configuration entries. Encrypted values are returned as ciphertext.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn config(&self) -> Result<BTreeMap<String, String>, ClientError> {
         let entries: Map<String, Value> = self.get("/system/getConfig", &[]).await?.into_value()?;
         Ok(entries.iter().map(|(key, value)| (key.clone(), lenient::to_string(value))).collect())
     }
 
     /// Returns one configuration entry, or `None` if it is not set.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn config_entry(&self, key: &str) -> Result<Option<String>, ClientError> {
         let reply = self.get("/system/getConfig", &[("key", key)]).await?;
         let value = reply.value.get(format!("getConfig {key}"));
@@ -54,9 +48,6 @@ impl Client {
     }
 
     /// Deletes a configuration entry. Succeeds even if the entry does not exist.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn delete_config(&self, key: &str) -> Result<(), ClientError> {
         self.post("/system/delConfig", &[("key", key)]).await.map(|_| ())
     }

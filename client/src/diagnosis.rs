@@ -73,9 +73,6 @@ pub struct LastLogin {
 impl Client {
     /// Diagnoses why a user cannot log in (`/admin/why`, Tessera only). `client` is the user's source
     /// address, for policies that depend on it.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn why(
         &self,
         user: &str,

@@ -38,9 +38,6 @@ pub struct TokenLink {
 
 impl Client {
     /// Creates a pending token and an enrollment link for its owner (`/admin/invite`, Tessera only).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn invite_to_token(&self, request: &InviteRequest) -> Result<TokenLink, ClientError> {
         let optional = [
             ("type", request.token_type.as_deref()),

@@ -117,9 +117,6 @@ impl Client {
 
     /// Lists a token's challenges, newest first (`/admin/checkstatus`). Set `closed` to include those that
     /// can no longer be answered.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn token_challenges(
         &self,
         serial: &str,
@@ -162,9 +159,6 @@ impl Client {
 
     /// Limits the use of tokens (`/admin/setValidity`), for example by `validityPeriodEnd` or `countAuthMax`. Unknown serials
     /// are skipped.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn limit_tokens(&self, serials: &[&str], limits: &[(&str, &str)]) -> Result<(), ClientError> {
         let mut parameters: Vec<(&str, &str)> = serials.iter().map(|serial| ("tokens[]", *serial)).collect();
         parameters.extend_from_slice(limits);

@@ -102,18 +102,12 @@ impl PolicyFilter {
 
 impl Client {
     /// Lists policies, sorted by name (`/system/getPolicy`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn list_policies(&self, filter: &PolicyFilter) -> Result<Vec<Policy>, ClientError> {
         Ok(policies(self.get("/system/getPolicy", &filter.parameters()).await?.into_value()?))
     }
 
     /// Exports policies in the format that [`Self::import_policies`] reads (`/system/getPolicy` with
     /// `export`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn export_policies(&self, filter: &PolicyFilter) -> Result<String, ClientError> {
         let mut parameters = filter.parameters();
         parameters.push(("export", "true"));
@@ -193,9 +187,6 @@ impl Client {
     }
 
     /// Returns the policies that would apply to a request (`/system/checkPolicy`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn check_policy(&self, question: &PolicyQuestion) -> Result<PolicyAnswer, ClientError> {
         let PolicyQuestion { scope, action, user, realm, client } = question;
         let parameters: [(&str, &str); 5] =
@@ -221,9 +212,6 @@ pub struct ExplainedPolicy {
 impl Client {
     /// Explains, for each policy that sets the action, whether it applies to a request
     /// (`/system/explainPolicy`, Tessera only).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn explain_policy(
         &self,
         question: &PolicyQuestion,

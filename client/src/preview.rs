@@ -62,9 +62,6 @@ pub struct PoliciesPreview {
 
 impl Client {
     /// Previews [`Self::import_users`] with the same parameters (`/tools/import_users` with `dryrun`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn preview_users(
         &self,
         parameters: &[(&str, &str)],

@@ -93,9 +93,6 @@ impl fmt::Debug for NewProvider {
 
 impl Client {
     /// Lists the providers of a type, sorted by name (`/system/getProvider`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn list_providers(&self, sends: ProviderType) -> Result<Vec<Provider>, ClientError> {
         let reply = self.get("/system/getProvider", &[("type", sends.name())]).await?;
         let by_name: BTreeMap<String, Provider> = reply.into_value()?;
@@ -121,9 +118,6 @@ impl Client {
 
     /// Makes a provider the default, used when no policy names another (`/system/setDefaultProvider`). Returns the reason if
     /// the server refuses.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn set_default_provider(
         &self,
         sends: ProviderType,
@@ -135,9 +129,6 @@ impl Client {
 
     /// Deletes a provider (`/system/delProvider`). Returns the reason if the server refuses because the
     /// provider is in use.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn delete_provider(
         &self,
         sends: ProviderType,

@@ -82,18 +82,12 @@ struct SetClientReply {
 
 impl Client {
     /// Lists the RADIUS clients (`/system/getRadiusClients`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn radius_clients(&self) -> Result<RadiusClients, ClientError> {
         self.get("/system/getRadiusClients", &[]).await?.into_value()
     }
 
     /// Adds or changes a RADIUS client (`/system/setRadiusClient`). Returns the secret if the server
     /// generated one.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn set_radius_client(
         &self,
         name: &str,
@@ -125,9 +119,6 @@ impl Client {
     }
 
     /// Simulates a login through a RADIUS client (`/system/testRadiusClient`). This consumes the OTP.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn test_radius_client(
         &self,
         name: &str,

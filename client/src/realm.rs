@@ -29,9 +29,6 @@ pub struct Realm {
 
 impl Client {
     /// Lists the realms, sorted by name (`/system/getRealms`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn list_realms(&self) -> Result<Vec<Realm>, ClientError> {
         realms(self.get("/system/getRealms", &[]).await?)
     }
@@ -47,9 +44,6 @@ impl Client {
     }
 
     /// Deletes a realm (`/system/delRealm`). Returns false if it does not exist.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn delete_realm(&self, name: &str) -> Result<bool, ClientError> {
         let reply = self.post("/system/delRealm", &[("realm", name)]).await?;
         let result = reply.value.pointer("/delRealm/result").map(lenient::to_flag);
@@ -57,25 +51,16 @@ impl Client {
     }
 
     /// Makes a realm the default (`/system/setDefaultRealm`). Returns false if it does not exist.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn set_default_realm(&self, name: &str) -> Result<bool, ClientError> {
         self.post("/system/setDefaultRealm", &[("realm", name)]).await?.flag()
     }
 
     /// Clears the default realm. Users must then be named with an explicit realm.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn clear_default_realm(&self) -> Result<(), ClientError> {
         self.post("/system/setDefaultRealm", &[]).await.map(|_| ())
     }
 
     /// Returns the default realm (`/system/getDefaultRealm`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn default_realm(&self) -> Result<Option<Realm>, ClientError> {
         // If there is no default, the server lists all realms, so check the flag.
         let realms = realms(self.get("/system/getDefaultRealm", &[]).await?)?;

@@ -74,9 +74,6 @@ pub fn passwd_resolver_spec(name: &str) -> String {
 
 impl Client {
     /// Lists the resolvers, sorted by name (`/system/getResolvers`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn list_resolvers(&self) -> Result<Vec<Resolver>, ClientError> {
         let by_name: BTreeMap<String, Resolver> =
             self.get("/system/getResolvers", &[]).await?.into_value()?;
@@ -84,9 +81,6 @@ impl Client {
     }
 
     /// Returns a resolver with its parameters (`/system/getResolver`), or `None` if it does not exist.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn resolver(&self, name: &str) -> Result<Option<ResolverDetail>, ClientError> {
         let detail: ResolverDetail =
             self.get("/system/getResolver", &[("resolver", name)]).await?.into_value()?;

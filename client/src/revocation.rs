@@ -20,9 +20,6 @@ pub struct EndedSessions {
 
 impl Client {
     /// Revokes all sessions of a user or administrator, except this client's own (Tessera only).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn end_sessions(&self, user: &UserRef) -> Result<EndedSessions, ClientError> {
         let parameters: Vec<(&str, &str)> = user.parameters().collect();
         self.post("/admin/endsessions", &parameters).await?.into_value()

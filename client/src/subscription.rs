@@ -10,9 +10,6 @@ use crate::lenient;
 
 impl Client {
     /// Returns the contents of the subscription file (`/system/getSupportInfo`); empty if none is installed.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn support_info(&self) -> Result<BTreeMap<String, String>, ClientError> {
         let entries: BTreeMap<String, Value> = self.get("/system/getSupportInfo", &[]).await?.into_value()?;
         Ok(entries.iter().map(|(name, value)| (name.clone(), lenient::to_string(value))).collect())
@@ -41,9 +38,6 @@ impl Client {
 
     /// Returns the name of the active security module and whether it is ready
     /// (`/system/setupSecurityModule`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn security_module(&self) -> Result<(String, bool), ClientError> {
         let reply = self.post("/system/setupSecurityModule", &[]).await?;
         let member = |name: &str| reply.value.get("setupSecurityModule")?.get(name);

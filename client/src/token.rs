@@ -189,25 +189,16 @@ impl Client {
     }
 
     /// Enables tokens (`/admin/enable`); returns the number of tokens affected.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn enable_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
         self.post("/admin/enable", &selector.parameters()).await?.count()
     }
 
     /// Disables tokens (`/admin/disable`); returns the number of tokens affected.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn disable_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
         self.post("/admin/disable", &selector.parameters()).await?.count()
     }
 
     /// Resets fail counters to 0 (`/admin/reset`); returns the number of tokens.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn reset_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
         self.post("/admin/reset", &selector.parameters()).await?.count()
     }
@@ -240,9 +231,6 @@ impl Client {
     ///
     /// Returns the number of tokens changed for each setting, keyed by the server's label (such as
     /// `set pin`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn set_tokens(
         &self,
         selector: &TokenSelector,
@@ -255,18 +243,12 @@ impl Client {
 
     /// Sets the user PIN of an mOTP or OCRA2 token (`/admin/setPin`). To set the OTP PIN, use
     /// [`Client::set_tokens`].
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn set_user_pin(&self, serial: &str, pin: &str) -> Result<(), ClientError> {
         self.post("/admin/setPin", &[("serial", serial), ("userpin", pin)]).await.map(|_| ())
     }
 
     /// Resynchronises a token from two consecutive OTPs (`/admin/resync`). Returns false if they do not
     /// match.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn resync_token(
         &self,
         selector: &TokenSelector,

@@ -198,9 +198,6 @@ impl Client {
 
     /// Lists the tokens that an operation with this selector would affect, resolving the owner in the same
     /// way.
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn selected_tokens(&self, selector: &TokenSelector) -> Result<Vec<TokenRow>, ClientError> {
         let user = selector.user.as_ref();
         if user.is_some_and(|user| !is_login(&user.login)) {

@@ -328,9 +328,6 @@ fn sensitive(text: &str) -> HeaderValue {
 }
 
 /// Calls `each` for every line of an NDJSON reply as it arrives. Any other content type is an error.
-///
-/// # Errors
-/// Transport and API errors.
 pub(crate) async fn read_lines(
     url: &str,
     path: &str,

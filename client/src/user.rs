@@ -136,9 +136,6 @@ impl Client {
     }
 
     /// Lists users (`/admin/userlist`).
-    ///
-    /// # Errors
-    /// Transport and API errors.
     pub async fn list_users(&self, query: &UserQuery) -> Result<UserPage, ClientError> {
         let (page, page_size) = (query.page.map(|n| n.to_string()), query.page_size.map(|n| n.to_string()));
         let optional = [

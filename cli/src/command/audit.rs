@@ -170,7 +170,7 @@ async fn verify(client: &Client, node: String, url: String) -> NodeResult {
 
 fn violation(outcome: &NodeResult) -> Option<String> {
     if outcome.is_unsigned() {
-        return Some(format!("node {}: no row of the audit trail is signed", outcome.node));
+        return Some(format!("node {}: no row of the audit log is signed", outcome.node));
     }
     let fault = outcome.check.as_ref()?.fault.as_ref()?;
     Some(format!("node {}: {}", outcome.node, fault.text))
@@ -198,7 +198,7 @@ async fn first_difference(client: &Client, nodes: &[NodeResult]) -> anyhow::Resu
             }
         }
         return Ok(Some(format!(
-            "node {} and node {} have different rows {different}; each chain fits in itself",
+            "node {} and node {} differ at row {different}, although each hash chain is valid",
             first.node, other.node
         )));
     }

@@ -299,7 +299,7 @@ mod tests {
             choose(&path, &urls("https://live2")).unwrap() && !choose(&path, &urls("https://no")).unwrap()
         );
         assert_eq!((token(&path, "").as_deref(), load(&path).unwrap().all().count()), (Some("live"), 2));
-        assert!(choose(&path, &urls("https://test3")).unwrap(), "a node by its own name");
+        assert!(choose(&path, &urls("https://test3")).unwrap(), "a node's URL must match");
         forget(&path, &urls("https://test1")).unwrap();
         assert_eq!(token(&path, ""), None, "the next command would reach another cluster");
         add(&path, saved("https://live2", "again")).unwrap();

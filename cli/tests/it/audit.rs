@@ -105,7 +105,7 @@ fn the_audit_log_is_searched_exported_and_verified_offline() {
     let trail = std::fs::read_to_string(env.path("trail.jsonl")).unwrap();
     std::fs::write(env.path("saved.jsonl"), format!("\u{feff}{trail}\n\n")).unwrap();
     let (code, text) = check(&env, "saved.jsonl");
-    assert!(code == Some(0), "an editor saved it without a change: {text}");
+    assert!(code == Some(0), "an export re-saved by an editor must verify: {text}");
     std::fs::write(env.path("changed.jsonl"), trail.replace("\"A2\"", "\"A9\"")).unwrap();
     let (code, text) = check(&env, "changed.jsonl");
     assert!(code == Some(1) && text.contains("was changed"), "{text}");

@@ -88,7 +88,7 @@ fn a_backup_of_a_running_cluster_becomes_a_new_cluster() {
     runtime.block_on(async {
         let stale = target.client().await;
         stale.set_session(Some(old_session));
-        assert!(stale.key_status().await.is_err(), "a session of the old cluster");
+        assert!(stale.key_status().await.is_err(), "old sessions must be rejected");
         let client = target.client().await;
         each(&client, tokens, |client, number| async move {
             let next = used(number);

@@ -176,7 +176,7 @@ fn a_cluster_of_one_serves_stops_and_continues() {
     use_as_administrator(&url, &home);
 
     dev.stop();
-    assert!(!is_alive(pid), "the node must end with its parent");
+    assert!(!is_alive(pid), "the node must exit with its parent");
     let mut dev = Dev::start(&directory, &["--no-demo"]);
     dev.ready();
     let rows =
@@ -196,7 +196,7 @@ fn a_ready_cluster_stops_cleanly() {
         let dev = Dev::start(temp.path(), &["--no-demo", "--http-port", &http, "--cluster-port", &cluster]);
         let started = Instant::now();
         while !is_ready(&http) {
-            assert!(started.elapsed() < WAIT_LIMIT, "it does not get ready");
+            assert!(started.elapsed() < WAIT_LIMIT, "timed out waiting for readiness");
             std::thread::park_timeout(Duration::from_millis(1));
         }
         dev.stop();

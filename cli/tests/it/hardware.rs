@@ -144,7 +144,7 @@ fn change_by_filter(fixture: &Fixture) {
     let named = fixture.json("token disable M* --type hmac --dry-run");
     assert_eq!((&named["dry_run"], named["tokens"].as_array().unwrap().len()), (&json!(true), 40));
     let (code, text) = fixture.run_failing("token disable --filter imported");
-    assert_eq!(code, Some(2), "nobody is there to be asked: {text}");
+    assert_eq!(code, Some(2), "cannot confirm without a terminal: {text}");
     assert!(text.contains("42 tokens would be disabled") && text.contains("--yes"), "{text}");
     assert_eq!(active(false), Vec::<String>::new());
 
@@ -175,7 +175,7 @@ fn print_a_list(fixture: &Fixture) {
     let rows = fixture.json("token otp L1 --count 9");
     let otps: Vec<&str> = rows.as_array().unwrap().iter().map(|row| row["otp"].as_str().unwrap()).collect();
     assert_eq!(otps, ["755224", "287082", "359152"]);
-    assert!(fixture.is_accepted("L1", "755224"), "it is still good");
+    assert!(fixture.is_accepted("L1", "755224"), "listing must not consume the OTP");
 }
 
 /// Returns the command lines for `ykman`.

@@ -47,7 +47,7 @@ fn idle_connections_neither_crash_a_node_nor_block_clients() {
     assert!(silent.len() > 600, "{} connections", silent.len());
     let started = Instant::now();
     while !is_ready(&http) {
-        assert!(started.elapsed() < WAIT_LIMIT, "nobody is served");
+        assert!(started.elapsed() < WAIT_LIMIT, "timed out waiting for a response");
     }
     let url = format!("http://127.0.0.1:{http}");
     json(&["cluster", "snapshot", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], &home);

@@ -60,7 +60,7 @@ fn peak_kib(pid: u64) -> u64 {
     line.trim().trim_end_matches(" kB").parse().unwrap()
 }
 
-/// Too few tokens to exceed the limit on memory; `soak::lists` has enough.
+/// Uses too few tokens to exceed the memory limit; `soak::lists` covers that.
 #[test]
 fn ten_lists_at_once_are_complete_and_hold_up_no_login() {
     list_ten_times_during_logins(2000);

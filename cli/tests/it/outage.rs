@@ -142,7 +142,7 @@ async fn logins_do_not_wait_for_unrelated_servers() {
         }
     };
     log_in(OTPS[0]).await;
-    assert!(!dead.was_contacted(), "a login asked a server that it does not need");
+    assert!(!dead.was_contacted(), "a login contacted a server that it does not need");
 
     // Gina's login waits for as long as the mail server keeps the connection open.
     let client = env.clients[0].clone();

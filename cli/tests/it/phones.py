@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plays phones against a cluster: LinOTP's app for QR and push tokens, and the privacyIDEA Authenticator.
+"""Simulates phones against a cluster: LinOTP's app for QR and push tokens, and the privacyIDEA Authenticator.
 
 Usage: phones.py PASSWORD URL...   with the password of the administrator `admin`, and the address of each node
 
@@ -49,7 +49,7 @@ def bytes_of(text):
 
 
 class Cluster:
-    """The nodes, asked in turn."""
+    """A client that rotates requests across the nodes."""
 
     def __init__(self, password, urls):
         self.urls = urls
@@ -78,7 +78,7 @@ class Cluster:
         fields = {"name": name, "scope": scope, "action": action, "realm": "*", "user": "*", "client": "*", "active": "True"}
         self.manage("/system/setPolicy", fields)
 
-    def enrol(self, token_type, serial):
+    def enroll(self, token_type, serial):
         return self.manage("/admin/init", {"type": token_type, "serial": serial, "pin": PIN})["detail"]["pairing_url"]
 
     def challenge(self, serial, **more):
@@ -99,7 +99,7 @@ def xor(*parts):
 
 
 class Eax:
-    """AES-128 in EAX mode, after the paper of its authors."""
+    """AES-128 in EAX mode, implemented from the original paper."""
 
     def __init__(self, key, nonce, header):
         self.key = key
@@ -129,7 +129,7 @@ def sha(data):
 
 
 class Pairing:
-    """What a phone reads from the QR code of a new token."""
+    """The pairing data in a new token's QR code."""
 
     def __init__(self, url, kind):
         data = bytes_of(url.removeprefix("lseqr://pair/"))
@@ -148,8 +148,8 @@ class Pairing:
 
 
 def check_qr(cluster):
-    """A token whose phone reads QR codes."""
-    pairing = Pairing(cluster.enrol("qr", "QR1"), 2)
+    """Tests a QR token."""
+    pairing = Pairing(cluster.enroll("qr", "QR1"), 2)
     secret = os.urandom(32)
     inner = struct.pack("<BI", 2, 77) + crypto_scalarmult_base(secret) + pairing.serial + b"\0alice\0"
     reply = cluster.ask("/validate/pair", {"pairing_response": pairing.answer(inner)})
@@ -163,7 +163,7 @@ def check_qr(cluster):
         plain = Eax(first[:16], second[16:], raw[:5]).open(raw[37:])
         flags, texts = plain[1], plain[10:]
         if flags & 8:
-            # The phone knows the server by the key that it has agreed on.
+            # The phone authenticates the server with the agreed key.
             shared = crypto_scalarmult(secret, crypto_sign_ed25519_pk_to_curve25519(pairing.server))
             signed = second[16:] + plain[:10] + texts[32:]
             assert texts[:32] == hmac.digest(shared, signed, "sha256"), "not this server"
@@ -176,11 +176,11 @@ def check_qr(cluster):
     transaction, url = cluster.challenge("QR1")
     message, signature, _ = read(url)
     assert message == "QR1", message
-    # The phone is online, and answers by itself.
+    # Online: the phone sends the response itself.
     reply = cluster.ask("/validate/check_t", {"transactionid": transaction, "pass": signature})
     assert reply["result"]["value"] == {"value": True, "failcount": 0}, reply
     assert cluster.status(transaction)["valid_tan"]
-    # It is offline, and somebody types its code.
+    # Offline: the user types the code that the phone shows.
     transaction, url = cluster.challenge("QR1", data="Transfer 10 EUR")
     message, _, code = read(url)
     assert message == "Transfer 10 EUR", message
@@ -190,7 +190,7 @@ def check_qr(cluster):
 
 
 class PushService(http.server.BaseHTTPRequestHandler):
-    """The service that reaches phones with LinOTP's app."""
+    """A mock push notification service for LinOTP's app."""
 
     arrived = queue.Queue()
 
@@ -209,7 +209,7 @@ class PushPhone:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.pairing = Pairing(cluster.enrol("push", "PU1"), 4)
+        self.pairing = Pairing(cluster.enroll("push", "PU1"), 4)
         self.key = SigningKey.generate()
         inner = struct.pack("<BI", 4, 9) + bytes(self.key.verify_key) + self.pairing.serial + b"\0\0DEADBEEF\0"
         response = self.pairing.answer(inner + self.key.sign(inner).signature)
@@ -217,7 +217,7 @@ class PushPhone:
         assert reply["result"]["status"], reply
 
     def asked(self):
-        """The transaction of the next question, its text, and what an answer has to sign."""
+        """Returns the next challenge's transaction ID, its message, and the data to sign."""
         sent = PushService.arrived.get(timeout=120)["challenge"]
         assert sent["gda"] == "DEADBEEF", sent
         raw = bytes_of(sent["challenge"].removeprefix("lseqr://push/"))
@@ -239,7 +239,7 @@ class PushPhone:
 
 
 def check_push(cluster):
-    """A token whose phone is reached by a push service."""
+    """Tests a push token with LinOTP's app."""
     service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), PushService)
     threading.Thread(target=service.serve_forever, daemon=True).start()
     config = json.dumps({"push_url": f"http://127.0.0.1:{service.server_port}/"})
@@ -252,7 +252,7 @@ def check_push(cluster):
     assert (asked, shown) == (transaction, "PU1"), (asked, shown)
     assert phone.decide(transaction, signed, "ACCEPT")
 
-    # The same acceptance at all nodes at once closes the challenge once, and one login goes on.
+    # An approval sent to all nodes at once closes the challenge once and allows one login.
     transaction, _ = cluster.challenge("PU1", data="Is it you?")
     _, shown, signed = phone.asked()
     assert shown == "Is it you?", shown
@@ -262,7 +262,7 @@ def check_push(cluster):
         gone_on = list(pool.map(lambda _: cluster.answer("PU1", transaction, ""), range(6)))
         assert gone_on.count(True) == 1, gone_on
 
-    # A repeated request does not make the phone ring again.
+    # A retried request does not send a second notification.
     fields, key = {"serial": "PU1", "pass": PIN, "data": "No"}, {"Idempotency-Key": "declined"}
     (transaction,) = {cluster.ask("/validate/check_s", fields, headers=key)["detail"]["transactionid"] for _ in range(2)}
     _, _, signed = phone.asked()
@@ -276,7 +276,7 @@ def check_push(cluster):
 
 
 def check_waiting(cluster, phone):
-    """Clients that cannot ask again wait for the phone."""
+    """For clients that cannot poll, the request blocks until the phone responds."""
     cluster.policy("wait", "authentication", "push_wait=30")
     with ThreadPoolExecutor() as pool:
         for url, word in zip(cluster.urls, ("ACCEPT", "DENY", "ACCEPT"), strict=True):
@@ -295,11 +295,11 @@ def check_waiting(cluster, phone):
     cluster.manage("/system/delPolicy", {"name": "wait"})
 
 
-def check_free_push(cluster):
-    """A token whose phone has the privacyIDEA Authenticator, which asks the server itself."""
+def check_privacyidea_push(cluster):
+    """Tests a push token with the privacyIDEA Authenticator, which polls the server."""
     cluster.policy("app", "enrollment", "push_app=privacyidea")
     cluster.policy("tap", "authentication", "push_confirmation=presence")
-    uri = urllib.parse.urlsplit(cluster.enrol("push", "PI1"))
+    uri = urllib.parse.urlsplit(cluster.enroll("push", "PI1"))
     sent = dict(urllib.parse.parse_qsl(uri.query))
     assert (uri.scheme, uri.netloc, sent["url"], sent["v"], sent["poll_only"]) == ("otpauth", "pipush", PAIRING, "1", "True")
     key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
@@ -372,7 +372,7 @@ def main():
         "pushtoken_challenge_callback_url": ANSWERS,
     }
     cluster.policy("phones", "authentication", ", ".join(f"{name}={url}" for name, url in actions.items()))
-    for check in (check_qr, check_push, check_free_push):
+    for check in (check_qr, check_push, check_privacyidea_push):
         check(cluster)
         print(check.__doc__.strip(), "ok")
 

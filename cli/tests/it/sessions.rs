@@ -128,7 +128,7 @@ fn ca_certificates_are_saved_at_login_and_can_be_overridden() {
     let login = ["login", "--user", "admin", "--password", PASSWORD];
     until("a login with TESSERA_CA", || with_ca(&login, &ca).status.success());
     let status = ["cluster", "status", "--url", &url];
-    assert!(run(&status, &home).status.success(), "the login remembers them");
+    assert!(run(&status, &home).status.success(), "the login must save the CA");
     assert_public(&[&status[..], &["--ca", ""]].concat(), &home);
     // An empty variable counts as unset.
     assert!(with_ca(&status[..2], "").status.success());

@@ -59,7 +59,7 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     // Only the upstream server can distinguish a replayed OTP from a wrong one.
     assert_eq!((env.fail_count("U1").await, second.fail_count("T1").await), (json!(2), json!(1)));
     env.check("hans", &format!("wrong{}", SECOND_OTPS[1]), false).await;
-    assert_eq!(second.fail_count("T1").await, 1, "without the PIN nobody is asked");
+    assert_eq!(second.fail_count("T1").await, 1, "a wrong PIN must not reach upstream");
     env.check("hans", &with_pin(SECOND_OTPS[1]), true).await;
 
     // The second cluster checks the PIN as well, which is 1234 there.

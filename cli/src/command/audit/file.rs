@@ -16,7 +16,7 @@ use crate::output::{self, Format};
 
 /// Anyone can recompute the hashes, so a chain without a signature proves nothing.
 const UNSIGNED: &str =
-    "no row is signed: the signatures were removed, or the cluster had made none yet; export again";
+    "no row is signed: the signatures were removed, or the cluster had not signed any rows yet; export again";
 
 /// A position in the exported chain.
 #[derive(Deserialize)]

@@ -90,6 +90,6 @@ mod tests {
             "  tessera policy set root_reporting_access --scope reporting.access --action '*' --admin admin";
         let cluster = "  tessera policy set root_cluster --scope cluster --action '*' --admin admin";
         assert_eq!(commands(&[]), [own, cluster]);
-        assert_eq!(commands(&[policy("system", "*", "*", "admin")]), [own], "it was closed before");
+        assert_eq!(commands(&[policy("system", "*", "*", "admin")]), [own], "already restricted");
     }
 }
