@@ -1,4 +1,4 @@
-// What is set up once: every button does what it says, as the calls of the HTTP interface then tell.
+// Exercises the setup pages of the admin UI and verifies each change through the HTTP API.
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -6,220 +6,220 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
-import { openBrowser, openPage, visitor } from "./harness/browser.js";
-import { Cluster, until } from "./harness/cluster.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
+import { Cluster, waitUntil } from "./harness/cluster.js";
 import { codeAt, seedOf } from "./harness/code.js";
-import { Office, PIN, REALM } from "./harness/office.js";
+import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
 
 const cluster = await Cluster.start();
-const office = new Office(cluster);
-await office.open(1);
+const fixtures = new Fixtures(cluster);
+await fixtures.createRealm(1);
 const browser = await openBrowser(cluster);
-const { page, complaints } = await openPage(await visitor(browser, { cookies: cluster.cookies }));
+const { page, errors } = await openPage(await createContext(browser, { cookies: cluster.cookies }));
 const admin = new Administrator(page);
 after(async () => {
   await browser.close();
   await cluster.stop();
 });
 
-/** Opens a page and presses buttons; all of them together say what the way is. */
-async function does(address, ...words) {
+/** Opens a page and presses the given buttons in order. */
+async function openAndPress(address, ...labels) {
   await page.goto(cluster.nodes[0].http + address);
-  for (const word of words) await admin.presses(word);
+  for (const label of labels) await admin.press(label);
 }
 
-test("the navigation leads to serious findings, and a finding to its policy", async () => {
+test("the navigation links to serious findings, and a finding links to its policy", async () => {
   await cluster.call("/system/setPolicy", { name: "until_friday", scope: "authentication", action: "passthru", realm: REALM, user: "*" });
-  await does("/manage/doctor", "[0-9]+ serious findings");
+  await openAndPress("/manage/doctor", "[0-9]+ serious findings");
   await page.getByRole("listitem").filter({ hasText: "Policy until_friday" }).getByRole("link", { name: "Open" }).click();
   await page.waitForURL("**/manage/policies/until_friday");
   await cluster.call("/system/delPolicy", { name: "until_friday" });
-  await does("/manage/settings", "Doctor");
-  await admin.reads("admin_without_token");
+  await openAndPress("/manage/settings", "Doctor");
+  await admin.expectText("admin_without_token");
   assert.equal(await page.getByText("until_friday").count(), 0);
 });
 
-test("a token is given away, renamed, put right and taken back", async () => {
-  const seed = await office.equip("hmac", "KEY1", "");
-  await does("/manage/tokens/KEY1", "Assign");
-  await admin.types("Login", "bob");
-  await admin.presses("Assign$");
-  await admin.reads("KEY1 assigned");
-  await does("/manage/tokens/KEY1", "Edit");
-  await admin.types("Description", "<b>Bob’s</b> key");
-  await admin.presses("Save");
-  await admin.reads("KEY1 changed");
-  assert.equal(await office.logIn("bob", PIN + codeAt(seed, 500)), false);
-  await does("/manage/tokens/KEY1", "Try a code");
-  await admin.types("Code", codeAt(seed, 500));
-  await admin.presses("Try$");
-  await admin.reads("the device is out of step");
-  await admin.types("Code", codeAt(seed, 0));
-  await admin.presses("Try$");
-  await admin.reads("KEY1 shows the right code");
-  await does("/manage/tokens/KEY1", "Codes refused");
-  await admin.types("First code", codeAt(seed, 500));
-  await admin.types("Next code", codeAt(seed, 501));
-  await admin.presses("Put right");
-  await admin.reads("KEY1 put right");
-  assert.equal(await office.logIn("bob", PIN + codeAt(seed, 502)), true);
-  assert.equal((await office.token("KEY1"))["LinOtp.TokenDesc"], "<b>Bob’s</b> key");
-  await does("/manage/tokens/KEY1", "Take from owner");
-  await admin.reads("KEY1 taken from the owner");
-  assert.equal((await office.token("KEY1"))["User.username"], "");
-  await does("/manage/tokens/KEY1", "Delete", "Delete$");
-  await admin.reads("KEY1 deleted");
+test("assign, edit, resync, unassign and delete a token", async () => {
+  const seed = await fixtures.enroll("hmac", "KEY1", "");
+  await openAndPress("/manage/tokens/KEY1", "Assign");
+  await admin.fill("Login", "bob");
+  await admin.press("Assign$");
+  await admin.expectText("KEY1 assigned");
+  await openAndPress("/manage/tokens/KEY1", "Edit");
+  await admin.fill("Description", "<b>Bob’s</b> key");
+  await admin.press("Save");
+  await admin.expectText("KEY1 changed");
+  assert.equal(await fixtures.logIn("bob", PIN + codeAt(seed, 500)), false);
+  await openAndPress("/manage/tokens/KEY1", "Try a code");
+  await admin.fill("Code", codeAt(seed, 500));
+  await admin.press("Try$");
+  await admin.expectText("the device is out of step");
+  await admin.fill("Code", codeAt(seed, 0));
+  await admin.press("Try$");
+  await admin.expectText("KEY1 shows the right code");
+  await openAndPress("/manage/tokens/KEY1", "Codes refused");
+  await admin.fill("First code", codeAt(seed, 500));
+  await admin.fill("Next code", codeAt(seed, 501));
+  await admin.press("Put right");
+  await admin.expectText("KEY1 put right");
+  assert.equal(await fixtures.logIn("bob", PIN + codeAt(seed, 502)), true);
+  assert.equal((await fixtures.token("KEY1"))["LinOtp.TokenDesc"], "<b>Bob’s</b> key");
+  await openAndPress("/manage/tokens/KEY1", "Take from owner");
+  await admin.expectText("KEY1 taken from the owner");
+  assert.equal((await fixtures.token("KEY1"))["User.username"], "");
+  await openAndPress("/manage/tokens/KEY1", "Delete", "Delete$");
+  await admin.expectText("KEY1 deleted");
 });
 
-test("a device that has its key already is set up with it", async () => {
+test("enroll a device with an existing seed", async () => {
   const seed = seedOf("carla");
-  await does("/manage/tokens/new?user=carla@office", "More", "App that counts", "For certain devices");
-  await admin.types("Its key", seed.toString("hex"));
+  await openAndPress("/manage/tokens/new?user=carla@office", "More", "App that counts", "For certain devices");
+  await admin.fill("Its key", seed.toString("hex"));
   await page.getByLabel("Digits of a code").selectOption("8");
-  await admin.presses("Show the code");
-  await admin.types(/code/i, codeAt(seed, 0, 8));
-  await admin.reads("Carla can log in");
-  const [token] = await office.tokensOf("carla");
+  await admin.press("Show the code");
+  await admin.fill(/code/i, codeAt(seed, 0, 8));
+  await admin.expectText("Carla can log in");
+  const [token] = await fixtures.tokensOf("carla");
   assert.deepEqual([token["LinOtp.OtpLen"], token["LinOtp.Isactive"]], [8, true]);
 });
 
-test("a user store is tried, saved and put into a realm, and goes again", async () => {
-  const file = join(cluster.folder, "staff");
+test("test a resolver, add it to a realm and delete it", async () => {
+  const file = join(cluster.dir, "staff");
   writeFileSync(file, "erna:x:1:1:Erna Ernst,,,,erna@example.com:/:/\n");
-  await does("/manage/stores", "New store", "File in passwd format");
-  await admin.types("Which file?", join(cluster.folder, "nothing"));
-  await admin.presses("Test");
-  await admin.reads("There is no such file on this node");
-  await admin.types("Which file?", file);
-  await admin.presses("Test");
-  await admin.reads("It answers: 1 person");
+  await openAndPress("/manage/stores", "New store", "File in passwd format");
+  await admin.fill("Which file?", join(cluster.dir, "nothing"));
+  await admin.press("Test");
+  await admin.expectText("There is no such file on this node");
+  await admin.fill("Which file?", file);
+  await admin.press("Test");
+  await admin.expectText("It answers: 1 person");
   await page.getByLabel("Which realm are they in?").selectOption({ label: "A new realm" });
-  await admin.types("Name of the new realm", "works");
-  await admin.types("What shall the store be called?", "staff");
-  await admin.presses("Save");
-  await admin.reads("staff");
+  await admin.fill("Name of the new realm", "works");
+  await admin.fill("What shall the store be called?", "staff");
+  await admin.press("Save");
+  await admin.expectText("staff");
   const realms = await cluster.call("/system/getRealms");
   assert.deepEqual(realms.works.useridresolver, ["useridresolver.PasswdIdResolver.IdResolver.staff"]);
-  await does("/manage/realms/works", "Make default");
-  await admin.reads("is the default now");
-  await does("/manage/stores/staff", "Delete");
-  await admin.reads("staff is still in use");
-  await does("/manage/realms/works", "Delete", "Delete$");
-  await admin.reads("works deleted");
-  await does("/manage/stores/staff", "Delete", "Delete$");
-  await admin.reads("staff deleted");
+  await openAndPress("/manage/realms/works", "Make default");
+  await admin.expectText("is the default now");
+  await openAndPress("/manage/stores/staff", "Delete");
+  await admin.expectText("staff is still in use");
+  await openAndPress("/manage/realms/works", "Delete", "Delete$");
+  await admin.expectText("works deleted");
+  await openAndPress("/manage/stores/staff", "Delete", "Delete$");
+  await admin.expectText("staff deleted");
   assert.deepEqual(Object.keys(await cluster.call("/system/getResolvers")).sort(), ["LinOTP_local_admins", "people"]);
 });
 
-test("a message provider is tested, saved, made the default and deleted", async () => {
-  await does("/manage/messages/sms/new", "File, for tests");
-  await admin.types("Name", "diary");
-  await admin.types("File", "sms.txt");
-  await admin.types("Folder", cluster.folder);
-  await admin.types("Send a test message to", "+49 170 1001");
-  await admin.presses("Test$");
-  await admin.reads("It took the message");
-  assert.match(readFileSync(join(cluster.folder, "sms.txt"), "utf8"), /49 ?170 ?1001/);
-  await admin.presses("Save");
-  await admin.reads("diary");
+test("test, save and delete a message provider", async () => {
+  await openAndPress("/manage/messages/sms/new", "File, for tests");
+  await admin.fill("Name", "diary");
+  await admin.fill("File", "sms.txt");
+  await admin.fill("Folder", cluster.dir);
+  await admin.fill("Send a test message to", "+49 170 1001");
+  await admin.press("Test$");
+  await admin.expectText("It took the message");
+  assert.match(readFileSync(join(cluster.dir, "sms.txt"), "utf8"), /49 ?170 ?1001/);
+  await admin.press("Save");
+  await admin.expectText("diary");
   assert.ok("diary" in (await cluster.call("/system/getProvider", { type: "sms" })));
-  await does("/manage/messages/sms/diary", "Delete", "Delete$");
-  await admin.reads("diary deleted");
+  await openAndPress("/manage/messages/sms/diary", "Delete", "Delete$");
+  await admin.expectText("diary deleted");
 });
 
-test("a setting is changed and goes back", async () => {
+test("change a setting and undo the change", async () => {
   const setting = async () => (await cluster.call("/system/getConfig")).DefaultMaxFailCount;
   const before = await setting();
-  await does("/manage/settings");
-  await admin.types(/Wrong codes/, "7");
-  await admin.presses("Save");
-  await admin.reads("Undo");
+  await openAndPress("/manage/settings");
+  await admin.fill(/Wrong codes/, "7");
+  await admin.press("Save");
+  await admin.expectText("Undo");
   assert.equal(await setting(), "7");
-  await admin.presses("Undo");
+  await admin.press("Undo");
   await page.waitForURL(/saved=/);
-  await until("the setting has its former value", async () => (await setting()) === before);
+  await waitUntil("the setting is restored", async () => (await setting()) === before);
 });
 
-test("an administrator and a key come and go", async () => {
-  await does("/manage/administrators", "New administrator");
-  await admin.types("Login", "eve");
-  await admin.types("New password", "correct horse battery");
-  await admin.presses("Add");
-  await admin.reads("eve created");
-  await does("/manage/administrators?ask=remove&about=eve", "Remove$");
-  await admin.reads("eve deleted");
-  await does("/manage/keys", "New key");
-  await admin.types("Name", "backup");
+test("create and remove an administrator and an API key", async () => {
+  await openAndPress("/manage/administrators", "New administrator");
+  await admin.fill("Login", "eve");
+  await admin.fill("New password", "correct horse battery");
+  await admin.press("Add");
+  await admin.expectText("eve created");
+  await openAndPress("/manage/administrators?ask=remove&about=eve", "Remove$");
+  await admin.expectText("eve deleted");
+  await openAndPress("/manage/keys", "New key");
+  await admin.fill("Name", "backup");
   await page.getByLabel(/backup/i).and(page.getByRole("checkbox")).first().check();
-  await admin.presses("Show the key");
+  await admin.press("Show the key");
   const key = (await page.locator(".secret, .command").first().innerText()).trim();
-  const asks = (path) => fetch(cluster.nodes[1].http + path, { headers: { Authorization: `Bearer ${key}` } });
-  assert.equal((await asks("/cluster/status")).status, 200);
-  await does("/manage/keys", "Revoke", "Revoke$");
-  await admin.reads("backup revoked");
-  assert.equal((await asks("/cluster/status")).status, 401);
+  const fetchWithKey = (path) => fetch(cluster.nodes[1].http + path, { headers: { Authorization: `Bearer ${key}` } });
+  assert.equal((await fetchWithKey("/cluster/status")).status, 200);
+  await openAndPress("/manage/keys", "Revoke", "Revoke$");
+  await admin.expectText("backup revoked");
+  assert.equal((await fetchWithKey("/cluster/status")).status, 401);
 });
 
-test("a gateway is added, changed, tried and removed", async () => {
-  const seed = await office.equip("hmac", "VPN1", "alice");
-  await does("/manage/radius", "New gateway");
-  await admin.types(/^Name$/, "vpn");
-  await admin.types("Addresses", "<b>vpn</b>");
-  await admin.presses("Save");
-  await admin.reads("'<b>vpn</b>' is neither");
-  await admin.types("Addresses", "192.0.2.10");
+test("add, edit, test and remove a RADIUS client", async () => {
+  const seed = await fixtures.enroll("hmac", "VPN1", "alice");
+  await openAndPress("/manage/radius", "New gateway");
+  await admin.fill(/^Name$/, "vpn");
+  await admin.fill("Addresses", "<b>vpn</b>");
+  await admin.press("Save");
+  await admin.expectText("'<b>vpn</b>' is neither");
+  await admin.fill("Addresses", "192.0.2.10");
   await page.getByLabel("Realm").selectOption(REALM);
-  await admin.presses("Save");
+  await admin.press("Save");
   assert.match(await page.locator(".secret").innerText(), /^\w{28}$/);
-  await does("/manage/radius", "Change");
-  await admin.types("Addresses", "192.0.2.11");
-  await admin.presses("Save");
-  await admin.reads("vpn changed");
-  await does("/manage/radius", "Try");
-  await admin.types("Login", "alice");
+  await openAndPress("/manage/radius", "Change");
+  await admin.fill("Addresses", "192.0.2.11");
+  await admin.press("Save");
+  await admin.expectText("vpn changed");
+  await openAndPress("/manage/radius", "Try");
+  await admin.fill("Login", "alice");
   for (const reply of ["Access-Accept", "Access-Reject"]) {
-    await admin.types("PIN and code", PIN + codeAt(seed, 0));
-    await admin.presses("Log in");
-    await admin.reads(reply);
+    await admin.fill("PIN and code", PIN + codeAt(seed, 0));
+    await admin.press("Log in");
+    await admin.expectText(reply);
   }
-  await does("/manage/radius", "Remove", "Remove$");
-  await admin.reads("No gateways yet");
+  await openAndPress("/manage/radius", "Remove", "Remove$");
+  await admin.expectText("No gateways yet");
 });
 
-test("a policy is switched off, changed back and exported", async () => {
-  await does("/manage/policies", "People type the password of the user store, then the code$");
-  await admin.types("Name", "pin_office");
-  await admin.presses("Save");
-  await admin.reads("saved");
-  await admin.presses("Switch off");
-  await admin.reads("Switched off");
+test("disable, re-enable and delete a policy", async () => {
+  await openAndPress("/manage/policies", "People type the password of the user store, then the code$");
+  await admin.fill("Name", "pin_office");
+  await admin.press("Save");
+  await admin.expectText("saved");
+  await admin.press("Switch off");
+  await admin.expectText("Switched off");
   const active = async () => (await cluster.call("/system/getPolicy", { name: "pin_office", display_inactive: "1" })).pin_office.active;
   assert.equal(await active(), "False");
-  await admin.presses("Undo");
+  await admin.press("Undo");
   await page.waitForLoadState();
-  await admin.reads("In force");
+  await admin.expectText("In force");
   assert.equal(await active(), "True");
-  await does("/manage/policies/pin_office", "Delete", "Delete$");
-  await admin.reads("pin_office deleted");
+  await openAndPress("/manage/policies/pin_office", "Delete", "Delete$");
+  await admin.expectText("pin_office deleted");
 });
 
-test("the cluster is compared, led by another node and backed up", async () => {
-  await does("/manage/cluster", "Compare now");
-  await admin.reads("hold the same data");
+test("compare nodes, transfer leadership and download a backup", async () => {
+  await openAndPress("/manage/cluster", "Compare now");
+  await admin.expectText("hold the same data");
   const leader = await cluster.leader();
-  await does("/manage/cluster");
+  await openAndPress("/manage/cluster");
   await page.locator("tbody tr").filter({ hasText: "Let it lead" }).first().locator("summary").click();
-  await admin.presses("Let it lead");
-  await admin.reads("leads now");
+  await admin.press("Let it lead");
+  await admin.expectText("leads now");
   assert.notEqual((await cluster.leader()).id, leader.id);
-  await does("/manage/cluster", "Back up now");
-  await admin.types("Passphrase of the file", "a long passphrase");
-  await admin.types("Once more", "a long passphrase");
-  const [download] = await Promise.all([page.waitForEvent("download"), admin.presses("Download the backup")]);
+  await openAndPress("/manage/cluster", "Back up now");
+  await admin.fill("Passphrase of the file", "a long passphrase");
+  await admin.fill("Once more", "a long passphrase");
+  const [download] = await Promise.all([page.waitForEvent("download"), admin.press("Download the backup")]);
   assert.ok(readFileSync(await download.path()).length > 1000);
-  await does("/manage/cluster", "Add a node");
-  await admin.types("Name or address of the new machine", "otp4.example.com");
-  await admin.presses("Show the commands");
-  await admin.reads("otp4.example.com");
-  assert.deepEqual(complaints, []);
+  await openAndPress("/manage/cluster", "Add a node");
+  await admin.fill("Name or address of the new machine", "otp4.example.com");
+  await admin.press("Show the commands");
+  await admin.expectText("otp4.example.com");
+  assert.deepEqual(errors, []);
 });

@@ -6,14 +6,14 @@ export default [
   { rules: { eqeqeq: "error", "no-var": "error", "prefer-const": "error" } },
   { files: ["web-tests/**/*.js"], languageOptions: { globals: { ...globals.node, ...globals.browser } } },
   {
-    // The server joins these files into one script. So names of one are known in the others, which only `tsc` can see.
+    // The server concatenates these files, so they share one scope. Only `tsc` can check names across files.
     files: ["web/js/*.js"],
     languageOptions: { sourceType: "script", globals: globals.browser },
     rules: {
       "no-undef": "off",
       "no-unused-vars": ["error", { vars: "local" }],
       "no-restricted-properties": ["error", {
-        object: "form", property: "action", message: "A button of that name stands in its place: use addressOf(form).",
+        object: "form", property: "action", message: "A button named `action` shadows this property. Use formUrl(form).",
       }],
     },
   },

@@ -1,22 +1,22 @@
-// Everything that LinOTP's own pages can do is at most two clicks away from the first page.
+// Checks that every feature of LinOTP's web UI is at most two clicks from the start page.
 
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
-import { openBrowser, openPage, visitor } from "./harness/browser.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
-import { Office } from "./harness/office.js";
+import { Fixtures } from "./harness/fixtures.js";
 
-const CLICKS_MAX = 2;
-/** The features of LinOTP's overview of its clients: what is pressed, and what can be read or pressed then. */
+const MAX_CLICKS = 2;
+/** The features in LinOTP's client overview, each with the labels to press and the text to expect. */
 const FEATURES = {
-  "user stores": [["User stores", "New store"], ["Active Directory", "LDAP directory", "SQL database", "File in passwd format"]],
+  resolvers: [["User stores", "New store"], ["Active Directory", "LDAP directory", "SQL database", "File in passwd format"]],
   realms: [["User stores", "office"], ["People are looked for in"]],
   licence: [["Settings", "Subscription"], ["Subscription file"]],
   "token files": [["Import"], ["Choose the file", "PSKC", "XML of SafeNet"]],
-  "tokens with a clock": [["New token"], ["Authenticator app"]],
-  "tokens from stock, phones and passkeys": [
+  "time-based tokens": [["New token"], ["Authenticator app"]],
+  "hardware tokens, phones and passkeys": [
     ["New token"], ["Hardware token", "SMS", "Phone that asks", "Security key", "Recovery codes"],
   ],
   "all other types": [
@@ -30,24 +30,24 @@ const FEATURES = {
 };
 
 const cluster = await Cluster.start();
-const office = new Office(cluster);
-await office.open();
-await office.furnish();
+const fixtures = new Fixtures(cluster);
+await fixtures.createRealm();
+await fixtures.enrollSamples();
 const browser = await openBrowser(cluster);
 after(async () => {
   await browser.close();
   await cluster.stop();
 });
 
-describe("two clicks lead to", async () => {
-  const { page } = await openPage(await visitor(browser, { cookies: cluster.cookies }));
-  for (const [feature, [path, found]] of Object.entries(FEATURES)) {
+describe("reachable in two clicks", async () => {
+  const { page } = await openPage(await createContext(browser, { cookies: cluster.cookies }));
+  for (const [feature, [path, expected]] of Object.entries(FEATURES)) {
     test(feature, async () => {
       await page.goto(`${cluster.nodes[0].http}/manage/`);
       const admin = new Administrator(page);
-      for (const words of path) await admin.presses(words);
-      for (const words of found) await admin.reads(words);
-      assert.ok(admin.clicks <= CLICKS_MAX);
+      for (const text of path) await admin.press(text);
+      for (const text of expected) await admin.expectText(text);
+      assert.ok(admin.clicks <= MAX_CLICKS);
     });
   }
 });

@@ -1,19 +1,18 @@
-// Every page, at three widths, light and dark, in both languages: accessible, silent, and as wide as the screen.
+// Checks every admin page for accessibility, console errors and overflow: three widths, light and dark, both languages.
 
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 
 import { Balancer } from "./harness/balancer.js";
-import { openBrowser, openPage, visitor } from "./harness/browser.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
-import { Office, REALM } from "./harness/office.js";
+import { Fixtures, REALM } from "./harness/fixtures.js";
 
 const SERIAL = "TOTP0001A3F2";
-/** Questions about a token, with nothing else in the list beside it. */
+/** URL prefix of the token dialogs. The query narrows the list to that token. */
 const ASK = `/manage/tokens/${SERIAL}?q=${SERIAL}&ask=`;
 
-/** Name and address. */
 const PAGES = {
   login: "/manage/login",
   tokens: "/manage/tokens",
@@ -50,9 +49,9 @@ const PAGES = {
 };
 
 const cluster = await Cluster.start();
-const office = new Office(cluster);
-await office.open();
-await office.furnish();
+const fixtures = new Fixtures(cluster);
+await fixtures.createRealm();
+await fixtures.enrollSamples();
 const balancer = await Balancer.start(cluster.nodes);
 await cluster.call("/system/setRadiusClient", { name: "vpn", address: "192.0.2.10, 2001:db8::/32", allow_unsigned: "1" });
 const browser = await openBrowser(cluster);
@@ -62,25 +61,25 @@ after(async () => {
   await cluster.stop();
 });
 
-// Each device and language has a window of its own, which goes from page to page: opening one takes longer than a page.
-describe("pages without faults", { concurrency: DEVICES.length }, () => {
+// Reuse one window per device and language, because opening a window takes longer than loading a page.
+describe("admin pages pass accessibility and layout checks", { concurrency: DEVICES.length }, () => {
   for (const device of DEVICES) {
     describe(`${device.widths.join(" and ")} pixels wide, ${device.locale}`, { concurrency: 1 }, () => {
-      let page, complaints;
+      let page, errors;
       before(async () => {
         const { locale, height, hasTouch, widths } = device;
         const viewport = { width: widths[0], height };
-        const context = await visitor(browser, { cookies: cluster.cookies, locale, hasTouch, viewport });
+        const context = await createContext(browser, { cookies: cluster.cookies, locale, hasTouch, viewport });
         if (locale === "en") await context.addInitScript(axe);
-        ({ page, complaints } = await openPage(context));
+        ({ page, errors } = await openPage(context));
       });
       for (const [name, address] of Object.entries(PAGES)) {
         test(name, async () => {
           const reply = await page.goto(balancer.address + address);
-          const before = complaints.splice(0);
+          const before = errors.splice(0);
           assert.deepEqual([reply.status(), page.url()], [200, balancer.address + address]);
           const found = await inspect(page, name, device);
-          assert.deepEqual([...before, ...found, ...complaints.splice(0)], []);
+          assert.deepEqual([...before, ...found, ...errors.splice(0)], []);
         });
       }
     });

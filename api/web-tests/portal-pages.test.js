@@ -1,26 +1,26 @@
-// Every page of the portal, at three widths, light and dark, in both languages. Many of them answer a form, so each window walks
-// there as a user does.
+// Checks every portal page at three widths, light and dark, in both languages. Many pages are form responses, so the
+// test navigates to them as a user would.
 
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 
-import { openBrowser, openPage, visitor } from "./harness/browser.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { codeNow } from "./harness/code.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
-import { Office, PIN, REALM } from "./harness/office.js";
+import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
 import { RIGHTS, User } from "./harness/user.js";
 
-const PEOPLE = ["alice", "bob", "carla", "david"];
+const USERS = ["alice", "bob", "carla", "david"];
 
 const cluster = await Cluster.start();
-const office = new Office(cluster);
-await office.open();
-// Inspecting a page takes long, so neither the second factor nor a challenge may expire meanwhile.
+const fixtures = new Fixtures(cluster);
+await fixtures.createRealm();
+// Inspecting pages is slow, and neither the second factor nor a challenge may expire in the meantime.
 await cluster.call("/system/setConfig", { DefaultChallengeValidityTime: 3600 });
-await office.rule("fresh", "selfservice", "fresh_factor=1h");
-await office.rule("portal", "selfservice", `${RIGHTS}, mfa_login, helpdesk_text="Tel. 4711", imprint_url=https://example.com/imprint`);
-await office.rule("passkeys", "enrollment", "fido2_rp_id=localhost");
+await fixtures.setPolicy("fresh", "selfservice", "fresh_factor=1h");
+await fixtures.setPolicy("portal", "selfservice", `${RIGHTS}, mfa_login, helpdesk_text="Tel. 4711", imprint_url=https://example.com/imprint`);
+await fixtures.setPolicy("passkeys", "enrollment", "fido2_rp_id=localhost");
 await cluster.call("/system/setConfig", { "selfservice.url": cluster.nodes[0].http });
 const browser = await openBrowser(cluster);
 after(async () => {
@@ -28,69 +28,69 @@ after(async () => {
   await cluster.stop();
 });
 
-async function walk(user, login, number, looks) {
+async function walk(user, login, number, checkPage) {
   const serial = `TOTP0001A3F${number}`;
-  const seed = await office.equip("totp", serial, login, "iPhone");
-  await office.equip("totp", `TOTP0002B7C${number}`, login, "Tablet");
-  await office.equip("email", `EMAL0003D20${number}`, login);
-  const opens = async (name, path = `/selfservice/${name}`) => {
+  const seed = await fixtures.enroll("totp", serial, login, "iPhone");
+  await fixtures.enroll("totp", `TOTP0002B7C${number}`, login, "Tablet");
+  await fixtures.enroll("email", `EMAL0003D20${number}`, login);
+  const openAndCheck = async (name, path = `/selfservice/${name}`) => {
     const reply = await user.page.goto(user.site + path);
     assert.deepEqual([reply.status(), user.page.url()], [200, user.site + path]);
-    await looks(name);
+    await checkPage(name);
   };
-  const sees = async (name, words) => {
-    await user.reads(words);
+  const waitAndCheck = async (name, text) => {
+    await user.expectText(text);
     await user.page.waitForLoadState();
-    await looks(name);
+    await checkPage(name);
   };
 
-  await user.signsIn(login, "wrong");
-  await sees("login", /not right|nicht richtig/);
-  await user.signsIn(login);
-  await sees("confirm", /Password accepted|Passwort stimmt/);
-  await user.enters(codeNow(seed));
-  await sees("home", "Tablet");
-  for (const name of ["lost", "moved", "refused", "pin", "history", "help", "ready"]) await opens(name);
-  await opens("way", `/selfservice/tokens/${serial}`);
-  await opens("delete", `/selfservice/tokens/${serial}?ask=delete`);
-  await opens("try", `/selfservice/try/${serial}`);
-  await opens("stock", "/selfservice/new/stock");
-  await opens("new");
-  await user.presses("Authenticator");
-  await sees("scan", "Aegis");
+  await user.signIn(login, "wrong");
+  await waitAndCheck("login", /not right|nicht richtig/);
+  await user.signIn(login);
+  await waitAndCheck("confirm", /Password accepted|Passwort stimmt/);
+  await user.enterCode(codeNow(seed));
+  await waitAndCheck("home", "Tablet");
+  for (const name of ["lost", "moved", "refused", "pin", "history", "help", "ready"]) await openAndCheck(name);
+  await openAndCheck("way", `/selfservice/tokens/${serial}`);
+  await openAndCheck("delete", `/selfservice/tokens/${serial}?ask=delete`);
+  await openAndCheck("try", `/selfservice/try/${serial}`);
+  await openAndCheck("stock", "/selfservice/new/stock");
+  await openAndCheck("new");
+  await user.press("Authenticator");
+  await waitAndCheck("scan", "Aegis");
   await user.page.goto(`${user.site}/selfservice/new/tan`);
-  await user.presses("(Show my codes|Codes anzeigen)");
-  await sees("codes", /only now|nur jetzt/);
+  await user.press("(Show my codes|Codes anzeigen)");
+  await waitAndCheck("codes", /only now|nur jetzt/);
   const { pathname, search } = new URL((await cluster.call("/admin/invite", { user: login, realm: REALM, type: "fido2", send: "false" })).link);
-  await opens("link", pathname + search);
-  await user.presses("Begin");
-  await sees("passkey", /Create the passkey|Passkey anlegen/);
+  await openAndCheck("link", pathname + search);
+  await user.press("Begin");
+  await waitAndCheck("passkey", /Create the passkey|Passkey anlegen/);
   await user.page.goto(`${user.site}/auth/index3`);
-  await user.types(/Login|Benutzername/, login);
-  await user.types("PIN", PIN);
-  await user.types("Code", codeNow(seed, 1));
-  await user.presses("(Check|Prüfen)");
-  await sees("auth", /was accepted|wurde angenommen/);
+  await user.fill(/Login|Benutzername/, login);
+  await user.fill("PIN", PIN);
+  await user.fill("Code", codeNow(seed, 1));
+  await user.press("(Check|Prüfen)");
+  await waitAndCheck("auth", /was accepted|wurde angenommen/);
 }
 
-describe("pages of the portal without faults", { concurrency: DEVICES.length }, () => {
+describe("portal pages pass accessibility and layout checks", { concurrency: DEVICES.length }, () => {
   for (const [number, device] of DEVICES.entries()) {
     test(`${device.widths.join(" and ")} pixels wide, ${device.locale}`, async () => {
       const { locale, height, hasTouch, widths } = device;
-      const context = await visitor(browser, { locale, hasTouch, viewport: { width: widths[0], height } });
+      const context = await createContext(browser, { locale, hasTouch, viewport: { width: widths[0], height } });
       if (locale === "en") await context.addInitScript(axe);
-      const { page, complaints } = await openPage(context);
-      await walk(new User(page, cluster.nodes[number % 3].http), PEOPLE[number], number, async (name) => {
-        complaints.push(...(await inspect(page, `portal-${name}`, device)).map((fault) => `${name}: ${fault}`));
+      const { page, errors } = await openPage(context);
+      await walk(new User(page, cluster.nodes[number % 3].http), USERS[number], number, async (name) => {
+        errors.push(...(await inspect(page, `portal-${name}`, device)).map((issue) => `${name}: ${issue}`));
       });
-      assert.deepEqual(complaints, []);
+      assert.deepEqual(errors, []);
     });
   }
 });
 
-test("the first visit takes at most 4 requests and 40 KB, and nothing moves", async () => {
-  const { page } = await openPage(await visitor(browser));
-  // Only a slow device gets to paint before it has read the whole page.
+test("the first visit takes at most 4 requests and 40 KB, with no layout shift", async () => {
+  const { page } = await openPage(await createContext(browser));
+  // Throttle the CPU so that the browser paints before it has parsed the whole page.
   await (await page.context().newCDPSession(page)).send("Emulation.setCPUThrottlingRate", { rate: 20 });
   await page.goto(`${cluster.nodes[0].http}/selfservice/login`, { waitUntil: "networkidle" });
   const { sizes, shifts } = await page.evaluate(() => {

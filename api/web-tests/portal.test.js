@@ -1,302 +1,302 @@
-// A user's day in the portal, with the clicks counted. Each request goes to another node.
+// Tests common portal tasks and their click budgets. Requests rotate across the nodes.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { after, before, describe, test } from "node:test";
 
 import { Balancer } from "./harness/balancer.js";
-import { openBrowser, openPage, plugInKey, visitor } from "./harness/browser.js";
-import { ADMINISTRATOR, Cluster, PATIENCE } from "./harness/cluster.js";
+import { openBrowser, openPage, plugInKey, createContext } from "./harness/browser.js";
+import { ADMINISTRATOR, Cluster, TIMEOUT_MS } from "./harness/cluster.js";
 import { codeNow } from "./harness/code.js";
-import { openMailbox } from "./harness/mailbox.js";
-import { Office, PASSWORD, PIN, REALM } from "./harness/office.js";
+import { startMailbox } from "./harness/mailbox.js";
+import { Fixtures, PASSWORD, PIN, REALM } from "./harness/fixtures.js";
 import { pairPhone } from "./harness/phone.js";
 import { RIGHTS, User } from "./harness/user.js";
 
 const LINK = /http:\S+\/selfservice\/link\S+/;
 const SENT_CODE = /^\d{6}\s*$/m;
 
-/** One column of somebody's tokens. */
-const column = async (login, name) => (await office.tokensOf(login)).map((token) => token[`LinOtp.${name}`]).sort();
+/** Returns one field of each of the user's tokens, sorted. */
+const column = async (login, name) => (await fixtures.tokensOf(login)).map((token) => token[`LinOtp.${name}`]).sort();
 
-/** Asserts that somebody has one token, and that it has this seed. */
-async function hasOnly(login, seed, pin = PIN) {
+/** Asserts that the user has exactly one token and that it has this seed. */
+async function assertOnlyToken(login, seed, pin = PIN) {
   assert.deepEqual(await column(login, "Isactive"), [true]);
-  assert.equal(await office.logIn(login, pin + codeNow(seed, 1)), true);
+  assert.equal(await fixtures.logIn(login, pin + codeNow(seed, 1)), true);
 }
 
-async function addsPasskey(user, midway) {
-  await user.presses("Add another");
+async function addPasskey(user, midway) {
+  await user.press("Add another");
   await midway?.();
-  await user.presses("Passkey");
-  await user.reads("It is set up");
+  await user.press("Passkey");
+  await user.expectText("It is set up");
 }
 
-async function followsLink(user, link, midway) {
+async function followLink(user, link, midway) {
   await user.page.context().clearCookies();
   await user.page.goto(link);
-  await user.presses("Begin");
-  const seed = await user.setsUpPhone(midway);
-  await user.reads("You are all set");
+  await user.press("Begin");
+  const seed = await user.setUpPhone(midway);
+  await user.expectText("You are all set");
   await user.page.goto(link);
-  await user.reads("This link does not work any more");
+  await user.expectText("This link does not work any more");
   return seed;
 }
 
 /**
- * A task begins at home, signed in with a phone, unless the user `isNew`. It may take so many `clicks`, and `plain` ones
- * without scripts. `midway` is the moment at which the leader can die.
+ * Unless `isNew` is set, a task starts on the home page, signed in with a TOTP token. `clicks` and
+ * `clicksWithoutScripts` are its click budgets. `midway` marks the point at which the leader may be killed.
  */
 const TASKS = [
   {
-    name: "the first phone", clicks: 0, plain: 1, isNew: true,
-    async does(user, { login, midway }) {
-      await user.signsIn(login);
-      await user.types("Choose a PIN", PIN);
-      const seed = await user.setsUpPhone(midway);
-      await user.reads("It is set up");
-      await hasOnly(login, seed);
+    name: "enrolling the first phone", clicks: 0, clicksWithoutScripts: 1, isNew: true,
+    async run(user, { login, midway }) {
+      await user.signIn(login);
+      await user.fill("Choose a PIN", PIN);
+      const seed = await user.setUpPhone(midway);
+      await user.expectText("It is set up");
+      await assertOnlyToken(login, seed);
     },
   },
   {
-    name: "signing in with a code", clicks: 0, plain: 1,
-    async does(user, { login, seed, midway }) {
-      await user.signsIn(login);
-      await user.reads("Password accepted");
+    name: "signing in with a code", clicks: 0, clicksWithoutScripts: 1,
+    async run(user, { login, seed, midway }) {
+      await user.signIn(login);
+      await user.expectText("Password accepted");
       await midway();
       const code = codeNow(seed, 1);
-      await user.enters(code);
-      await user.reads("Your ways to log in");
-      assert.equal(await office.logIn(login, PIN + code), false, "the code is used up");
+      await user.enterCode(code);
+      await user.expectText("Your ways to log in");
+      assert.equal(await fixtures.logIn(login, PIN + code), false, "the code must not be reusable");
     },
   },
   {
     name: "signing in with a passkey", clicks: 1,
-    async does(user, { login, midway, key }) {
-      await addsPasskey(user);
-      // It would sign the user in by itself, before the password is typed.
+    async run(user, { login, midway, key }) {
+      await addPasskey(user);
+      // Otherwise the key would sign the user in before the password is typed.
       await key("setAutomaticPresenceSimulation", { enabled: false });
-      await user.signsIn(login);
-      await user.reads("Password accepted");
+      await user.signIn(login);
+      await user.expectText("Password accepted");
       await key("setAutomaticPresenceSimulation", { enabled: true });
       await midway();
-      await user.presses("Use my passkey");
-      await user.reads("You are well protected");
+      await user.press("Use my passkey");
+      await user.expectText("You are well protected");
     },
   },
   {
-    name: "a lost phone", clicks: 2, plain: 2,
-    async does(user, { login, seed, midway }) {
-      await user.presses("I lost my phone");
+    name: "reporting a lost phone", clicks: 2, clicksWithoutScripts: 2,
+    async run(user, { login, seed, midway }) {
+      await user.press("I lost my phone");
       await midway();
-      await user.presses("Block it");
-      await user.reads("It is blocked");
-      assert.equal(await office.logIn(login, PIN + codeNow(seed, 1)), false);
-      await mailbox.finds(login, /A way to log in was blocked/);
-      assert.equal(mailbox.of(login).length, 1);
+      await user.press("Block it");
+      await user.expectText("It is blocked");
+      assert.equal(await fixtures.logIn(login, PIN + codeNow(seed, 1)), false);
+      await mailbox.waitForMatch(login, /A way to log in was blocked/);
+      assert.equal(mailbox.messagesTo(login).length, 1);
     },
   },
   {
-    name: "a new phone", clicks: 1, plain: 2,
-    async does(user, { login, midway }) {
-      await user.presses("I have a new phone");
-      const seed = await user.setsUpPhone(midway);
-      await user.reads("It is set up");
-      await hasOnly(login, seed);
+    name: "moving to a new phone", clicks: 1, clicksWithoutScripts: 2,
+    async run(user, { login, midway }) {
+      await user.press("I have a new phone");
+      const seed = await user.setUpPhone(midway);
+      await user.expectText("It is set up");
+      await assertOnlyToken(login, seed);
     },
   },
   {
     name: "adding a passkey", clicks: 2,
-    async does(user, { login, midway }) {
-      await addsPasskey(user, midway);
+    async run(user, { login, midway }) {
+      await addPasskey(user, midway);
       assert.deepEqual(await column(login, "Isactive"), [true, true]);
     },
   },
   {
-    name: "does it work?", clicks: 1, plain: 2,
-    async does(user, { seed, midway }) {
-      await user.presses("Try it");
+    name: "testing a token", clicks: 1, clicksWithoutScripts: 2,
+    async run(user, { seed, midway }) {
+      await user.press("Try it");
       await midway();
-      await user.enters(codeNow(seed, 1));
-      await user.reads("That was right");
+      await user.enterCode(codeNow(seed, 1));
+      await user.expectText("That was right");
     },
   },
   {
-    name: "codes are refused", clicks: 1, plain: 2,
-    async does(user, { login, seed, midway }) {
-      await user.presses("My codes are refused");
+    name: "resyncing a token", clicks: 1, clicksWithoutScripts: 2,
+    async run(user, { login, seed, midway }) {
+      await user.press("My codes are refused");
       await midway();
       const [first, second, third] = [40, 41, 42].map((steps) => codeNow(seed, steps));
-      assert.equal(await office.logIn(login, PIN + third), false);
-      await user.types("The code it shows now", first);
-      await user.enters(second, "The next code");
-      await user.reads("in step again");
-      assert.equal(await office.logIn(login, PIN + third), true);
+      assert.equal(await fixtures.logIn(login, PIN + third), false);
+      await user.fill("The code it shows now", first);
+      await user.enterCode(second, "The next code");
+      await user.expectText("in step again");
+      assert.equal(await fixtures.logIn(login, PIN + third), true);
     },
   },
   {
-    name: "another PIN", clicks: 2, plain: 2,
-    async does(user, { login, seed, midway }) {
-      await user.presses("I want another PIN");
-      await user.types("New PIN", "90210");
-      await user.types("Once more", "90210");
+    name: "changing the PIN", clicks: 2, clicksWithoutScripts: 2,
+    async run(user, { login, seed, midway }) {
+      await user.press("I want another PIN");
+      await user.fill("New PIN", "90210");
+      await user.fill("Once more", "90210");
       await midway();
-      await user.presses("Save");
-      await user.reads("Your new PIN counts");
-      await hasOnly(login, seed, "90210");
+      await user.press("Save");
+      await user.expectText("Your new PIN counts");
+      await assertOnlyToken(login, seed, "90210");
     },
   },
   {
-    name: "another name", clicks: 3, plain: 3,
-    async does(user, { login, midway }) {
-      await user.presses("More for");
-      await user.types("Name", "<b>Büro");
+    name: "renaming a token", clicks: 3, clicksWithoutScripts: 3,
+    async run(user, { login, midway }) {
+      await user.press("More for");
+      await user.fill("Name", "<b>Büro");
       await midway();
-      await user.presses("Save");
-      await user.reads("<b>Büro");
+      await user.press("Save");
+      await user.expectText("<b>Büro");
       assert.deepEqual(await column(login, "TokenDesc"), ["<b>Büro"]);
     },
   },
   {
-    name: "was that me?", clicks: 1, plain: 1,
-    async does(user, { login, midway }) {
+    name: "reviewing the login history", clicks: 1, clicksWithoutScripts: 1,
+    async run(user, { login, midway }) {
       await midway();
-      await office.logIn(login, `${PIN}000000`);
-      await user.presses("Was that me");
-      await user.reads("Wrong code");
+      await fixtures.logIn(login, `${PIN}000000`);
+      await user.press("Was that me");
+      await user.expectText("Wrong code");
     },
   },
 ];
 
-/** Done once, while the leader dies. */
+/** These tasks run only in the leader failure test. */
 const RARER_TASKS = [
   {
-    name: "a passkey alone",
-    async does(user, { midway }) {
-      await addsPasskey(user);
-      // The key of the tests would take the offer in the login field before anybody can press a button.
+    name: "passwordless sign-in with a passkey",
+    async run(user, { midway }) {
+      await addPasskey(user);
+      // Otherwise the virtual key would accept the autofill prompt before the button is pressed.
       await user.page.addInitScript(() => (PublicKeyCredential.isConditionalMediationAvailable = undefined));
-      await user.presses("Sign out");
-      await user.reads("You are signed out");
+      await user.press("Sign out");
+      await user.expectText("You are signed out");
       await midway();
-      await user.presses("Use my passkey");
-      await user.reads("You are well protected");
+      await user.press("Use my passkey");
+      await user.expectText("You are well protected");
     },
   },
   {
     name: "recovery codes",
-    async does(user, { login, midway }) {
-      await user.presses("Add another");
-      await user.presses("Recovery codes");
+    async run(user, { login, midway }) {
+      await user.press("Add another");
+      await user.press("Recovery codes");
       await midway();
-      await user.presses("Show my codes");
-      await user.reads("shown only now");
+      await user.press("Show my codes");
+      await user.expectText("shown only now");
       const codes = await user.page.getByRole("listitem").allInnerTexts();
       assert.equal(new Set(codes).size, 10);
-      await user.signsIn(login);
-      await user.presses("Use a recovery code");
-      await user.enters(codes[3], /Recovery codes/);
-      await user.reads("9 left");
+      await user.signIn(login);
+      await user.press("Use a recovery code");
+      await user.enterCode(codes[3], /Recovery codes/);
+      await user.expectText("9 left");
     },
   },
   {
-    name: "a phone that asks",
-    async does(user, { login, midway }) {
+    name: "push login",
+    async run(user, { login, midway }) {
       const letter = async () => (await user.page.getByText(/^Press \w$/).innerText()).at(-1);
-      await user.presses("Add another");
-      await user.presses("Phone that asks");
+      await user.press("Add another");
+      await user.press("Phone that asks");
       const code = await user.page.getByRole("link", { name: "Open the app", includeHidden: true }).getAttribute("href");
       await midway();
       const phone = await pairPhone(code);
-      await phone.presses(await letter());
-      await user.reads("It is set up");
-      await user.signsIn(login);
-      await user.presses("Confirm on my phone");
+      await phone.press(await letter());
+      await user.expectText("It is set up");
+      await user.signIn(login);
+      await user.press("Confirm on my phone");
       await letter();
-      await phone.declines();
-      await user.reads("The request was declined");
-      await user.presses("Confirm on my phone");
-      await phone.presses(await letter());
-      await user.reads("You are well protected");
+      await phone.decline();
+      await user.expectText("The request was declined");
+      await user.press("Confirm on my phone");
+      await phone.press(await letter());
+      await user.expectText("You are well protected");
     },
   },
   {
     name: "codes by e-mail",
-    async does(user, { login, midway }) {
-      await user.presses("Add another");
-      await user.presses("E-mail");
-      await user.presses("Set it up");
-      await user.reads("Finish setting up");
+    async run(user, { login, midway }) {
+      await user.press("Add another");
+      await user.press("E-mail");
+      await user.press("Set it up");
+      await user.expectText("Finish setting up");
       await midway();
-      await user.enters((await mailbox.finds(login, SENT_CODE)).trim());
-      await user.reads("It is set up");
-      await user.signsIn(login);
-      await user.presses("Send a code to n•••@example.com");
-      await user.enters((await mailbox.finds(login, SENT_CODE, 1)).trim(), /E-mail/);
-      await user.reads("You are well protected");
+      await user.enterCode((await mailbox.waitForMatch(login, SENT_CODE)).trim());
+      await user.expectText("It is set up");
+      await user.signIn(login);
+      await user.press("Send a code to n•••@example.com");
+      await user.enterCode((await mailbox.waitForMatch(login, SENT_CODE, 1)).trim(), /E-mail/);
+      await user.expectText("You are well protected");
     },
   },
   {
-    name: "the password alone leads to no seed", isNew: true,
-    async does(user, { login, midway }) {
-      await user.isSignedIn(login);
-      const old = await office.equip("totp", "TOTP0000AAAA", login);
+    name: "a password alone does not allow enrolling a replacement", isNew: true,
+    async run(user, { login, midway }) {
+      await user.signInDirectly(login);
+      const old = await fixtures.enroll("totp", "TOTP0000AAAA", login);
       await user.page.reload();
-      await user.presses("I have a new phone");
-      await user.reads("This change needs your second factor");
+      await user.press("I have a new phone");
+      await user.expectText("This change needs your second factor");
       await midway();
-      await user.enters(codeNow(old));
-      await user.reads("Set up your new phone");
-      await user.enters("000000");
-      await user.reads("That code was not right");
-      const seed = await user.setsUpPhone();
-      await user.reads("It is set up");
-      await hasOnly(login, seed);
+      await user.enterCode(codeNow(old));
+      await user.expectText("Set up your new phone");
+      await user.enterCode("000000");
+      await user.expectText("That code was not right");
+      const seed = await user.setUpPhone();
+      await user.expectText("It is set up");
+      await assertOnlyToken(login, seed);
     },
   },
   {
     name: "a link from the helpdesk", isNew: true,
-    async does(user, { login, midway }) {
+    async run(user, { login, midway }) {
       await user.page.context().addCookies(cluster.cookies);
       await user.page.goto(`${balancer.address}/manage/tokens/new?user=${login}@${REALM}`);
-      await user.presses("PIN and description");
-      await user.types("PIN", PIN);
-      await user.presses("Send a link instead");
-      await user.reads(`${login}@example.com`);
-      await hasOnly(login, await followsLink(user, await mailbox.finds(login, LINK), midway));
+      await user.press("PIN and description");
+      await user.fill("PIN", PIN);
+      await user.press("Send a link instead");
+      await user.expectText(`${login}@example.com`);
+      await assertOnlyToken(login, await followLink(user, await mailbox.waitForMatch(login, LINK), midway));
     },
   },
   {
     name: "a link from the command line", isNew: true,
-    async does(user, { login, midway }) {
-      const env = { HOME: cluster.folder, TESSERA_URL: cluster.nodes[0].http, TESSERA_USER: ADMINISTRATOR.login, TESSERA_PASSWORD: ADMINISTRATOR.password };
-      const command = ["token", "invite", login, "--pin", PIN, "--print", `--timeout=${PATIENCE / 1000}`];
-      const said = execFileSync(process.env.TESSERA_BIN, command, { env, encoding: "utf8", stdio: "pipe" });
-      await hasOnly(login, await followsLink(user, said.match(LINK)[0], midway));
+    async run(user, { login, midway }) {
+      const env = { HOME: cluster.dir, TESSERA_URL: cluster.nodes[0].http, TESSERA_USER: ADMINISTRATOR.login, TESSERA_PASSWORD: ADMINISTRATOR.password };
+      const command = ["token", "invite", login, "--pin", PIN, "--print", `--timeout=${TIMEOUT_MS / 1000}`];
+      const stdout = execFileSync(process.env.TESSERA_BIN, command, { env, encoding: "utf8", stdio: "pipe" });
+      await assertOnlyToken(login, await followLink(user, stdout.match(LINK)[0], midway));
     },
   },
   {
     name: "a link from the first login at a VPN", isNew: true,
-    async does(user, { login, midway }) {
-      await office.rule("first", "enrollment", "autoenrollment=totp, autoenrollment_link", login);
-      assert.equal(await office.logIn(login, PASSWORD), false);
-      await hasOnly(login, await followsLink(user, await mailbox.finds(login, LINK), midway), PASSWORD);
+    async run(user, { login, midway }) {
+      await fixtures.setPolicy("first", "enrollment", "autoenrollment=totp, autoenrollment_link", login);
+      assert.equal(await fixtures.logIn(login, PASSWORD), false);
+      await assertOnlyToken(login, await followLink(user, await mailbox.waitForMatch(login, LINK), midway), PASSWORD);
     },
   },
 ];
 
-const WAYS = { "with the keyboard": { keysOnly: true }, "without scripts": { javaScriptEnabled: false } };
+const MODES = { "with the keyboard": { keyboardOnly: true }, "without scripts": { javaScriptEnabled: false } };
 
 const cluster = await Cluster.start();
-const office = new Office(cluster);
-await office.open(60);
+const fixtures = new Fixtures(cluster);
+await fixtures.createRealm(60);
 const balancer = await Balancer.start(cluster.nodes);
-const mailbox = await openMailbox(cluster);
-// Tasks wait half-way for all the others, so neither their second factor nor their challenge may expire meanwhile.
-await office.rule("portal", "selfservice", `${RIGHTS}, mfa_login, mfa_passOnNoToken, fresh_factor=1h`);
+const mailbox = await startMailbox(cluster);
+// Tasks pause midway until all others get there, so second factors and challenges need a long lifetime.
+await fixtures.setPolicy("portal", "selfservice", `${RIGHTS}, mfa_login, mfa_passOnNoToken, fresh_factor=1h`);
 await cluster.call("/system/setConfig", { DefaultChallengeValidityTime: 3600, EmailChallengeValidityTime: 3600 });
-await office.rule("passkeys", "enrollment", "fido2_rp_id=localhost, push_app=privacyidea");
-await office.rule("phones", "authentication", `pushtoken_pairing_callback_url=${balancer.address}/ttype/push`);
+await fixtures.setPolicy("passkeys", "enrollment", "fido2_rp_id=localhost, push_app=privacyidea");
+await fixtures.setPolicy("phones", "authentication", `pushtoken_pairing_callback_url=${balancer.address}/ttype/push`);
 await cluster.call("/system/setConfig", { "selfservice.url": balancer.address });
 const browser = await openBrowser(cluster);
 after(async () => {
@@ -306,63 +306,63 @@ after(async () => {
   mailbox.stop();
 });
 
-async function openWindow(way = {}) {
-  const { page, complaints } = await openPage(await visitor(browser, { javaScriptEnabled: way.javaScriptEnabled }));
-  return { user: new User(page, balancer.address, way), complaints, key: await plugInKey(page) };
+async function openWindow(mode = {}) {
+  const { page, errors } = await openPage(await createContext(browser, { javaScriptEnabled: mode.javaScriptEnabled }));
+  return { user: new User(page, balancer.address, mode), errors, key: await plugInKey(page) };
 }
 
-async function perform(task, { user, complaints, key }, midway = () => {}) {
-  const { login } = office.hire();
+async function perform(task, { user, errors, key }, midway = () => {}) {
+  const { login } = fixtures.nextUser();
   await key("clearCredentials");
   let seed;
   if (!task.isNew) {
-    seed = await office.equip("totp", `TOTP00000${login.slice(3)}`, login);
-    await user.isSignedIn(login, codeNow(seed));
+    seed = await fixtures.enroll("totp", `TOTP00000${login.slice(3)}`, login);
+    await user.signInDirectly(login, codeNow(seed));
   }
   user.clicks = 0;
-  await task.does(user, { login, seed, midway, key });
-  assert.ok(user.clicks <= ((user.hasScripts ? task.clicks : task.plain) ?? Infinity), `it took ${user.clicks} clicks`);
-  assert.deepEqual(complaints.splice(0), []);
+  await task.run(user, { login, seed, midway, key });
+  assert.ok(user.clicks <= ((user.hasScripts ? task.clicks : task.clicksWithoutScripts) ?? Infinity), `it took ${user.clicks} clicks`);
+  assert.deepEqual(errors.splice(0), []);
 }
 
-describe("a user's day", { concurrency: true }, () => {
-  for (const [name, way] of Object.entries(WAYS)) {
+describe("common user tasks", { concurrency: true }, () => {
+  for (const [name, mode] of Object.entries(MODES)) {
     describe(name, { concurrency: 1 }, () => {
       let window;
-      before(async () => (window = await openWindow(way)));
+      before(async () => (window = await openWindow(mode)));
       after(() => window.user.page.context().close());
-      for (const task of TASKS.filter(({ plain }) => way.javaScriptEnabled !== false || plain)) test(task.name, () => perform(task, window));
+      for (const task of TASKS.filter(({ clicksWithoutScripts }) => mode.javaScriptEnabled !== false || clicksWithoutScripts)) test(task.name, () => perform(task, window));
     });
   }
 });
 
-// One after the other they go half the way and wait. Then the leader is killed, and they go on, a few at a time: the first ones
-// while there is no leader.
-describe("with the mouse, while the leader dies", { concurrency: 4 }, () => {
-  const halted = new Map();
+// Each task runs to its midpoint and pauses. Then the leader is killed and the tasks resume a few at a time, the first
+// of them before a new leader is elected.
+describe("with the mouse, during a leader failure", { concurrency: 4 }, () => {
+  const paused = new Map();
   before(async () => {
     for (const task of [...RARER_TASKS, ...TASKS].reverse()) {
       const window = await openWindow();
-      await new Promise((arrives) => {
-        const flow = { goesOn: () => {} };
+      await new Promise((onPaused) => {
+        const flow = { resume: () => {} };
         const midway = async () => {
           await window.user.page.waitForLoadState();
-          await new Promise((goesOn) => arrives((flow.goesOn = goesOn)));
+          await new Promise((resume) => onPaused((flow.resume = resume)));
         };
-        flow.ends = perform(task, window, midway).finally(() => window.user.page.context().close());
-        flow.ends.catch(arrives);
-        halted.set(task, flow);
+        flow.done = perform(task, window, midway).finally(() => window.user.page.context().close());
+        flow.done.catch(onPaused);
+        paused.set(task, flow);
       });
     }
     const leader = await cluster.leader();
     await cluster.kill(leader);
-    // The calls of the test itself go to the first node.
+    // The test's own API calls go to the first node, which must be alive.
     cluster.nodes = cluster.nodes.filter((node) => node !== leader);
   });
   for (const task of [...RARER_TASKS, ...TASKS]) {
     test(task.name, () => {
-      halted.get(task).goesOn();
-      return halted.get(task).ends;
+      paused.get(task).resume();
+      return paused.get(task).done;
     });
   }
 });

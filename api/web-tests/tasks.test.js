@@ -1,160 +1,160 @@
-// An administrator's day: each task takes no more clicks than laid down here, with the mouse and with the keyboard alone, and
-// most also without scripts. Each request of a task goes to another node.
+// Checks that common administrator tasks stay within their click budgets, by mouse, by keyboard and, for most tasks,
+// without scripts. Requests rotate across the nodes.
 
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
 import { Balancer } from "./harness/balancer.js";
-import { openBrowser, openPage, visitor } from "./harness/browser.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { codeNow, fromBase32 } from "./harness/code.js";
-import { Office, PIN, REALM } from "./harness/office.js";
+import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
 
 /**
- * What is done, in how many clicks, and whether it has to work without scripts. `given` prepares it for somebody whom no other
- * task knows, `does` is what the administrator does, `then` looks at what came of it.
+ * Each task has a click budget. `given` sets up a fresh user, `run` performs the administrator's steps, and `then`
+ * verifies the result.
  */
 const TASKS = [
   {
-    name: "unlock somebody, and know why the token was locked",
+    name: "see why a token is locked and unlock it",
     clicks: 2,
-    plain: true,
-    given: (login, serial) => office.equip("totp", serial, login).then(() => office.lock(login)),
-    async does(admin, login) {
-      await admin.searches(login);
-      await admin.reads(/too many wrong codes/);
-      await admin.presses("Unlock");
-      await admin.reads(/unlocked/);
+    worksWithoutScripts: true,
+    given: (login, serial) => fixtures.enroll("totp", serial, login).then(() => fixtures.lock(login)),
+    async run(admin, login) {
+      await admin.search(login);
+      await admin.expectText(/too many wrong codes/);
+      await admin.press("Unlock");
+      await admin.expectText(/unlocked/);
     },
-    then: async (login, serial) => assert.equal((await office.token(serial))["LinOtp.FailCount"], 0),
+    then: async (login, serial) => assert.equal((await fixtures.token(serial))["LinOtp.FailCount"], 0),
   },
   {
     name: "replace a lost phone",
     clicks: 3,
-    plain: true,
-    given: (login, serial) => office.equip("totp", serial, login),
-    async does(admin, login) {
-      await admin.searches(login);
-      await admin.presses("Lost phone");
-      await admin.presses("Replace");
-      await admin.reads(/takes the place of the code/);
+    worksWithoutScripts: true,
+    given: (login, serial) => fixtures.enroll("totp", serial, login),
+    async run(admin, login) {
+      await admin.search(login);
+      await admin.press("Lost phone");
+      await admin.press("Replace");
+      await admin.expectText(/takes the place of the code/);
     },
     async then(login, serial) {
-      const tokens = await office.tokensOf(login);
+      const tokens = await fixtures.tokensOf(login);
       const states = tokens.map((token) => [token["LinOtp.TokenSerialnumber"] === serial, token["LinOtp.Isactive"]]);
       assert.deepEqual(states.sort(), [[false, true], [true, false]]);
     },
   },
   {
-    name: "new authenticator app with QR code, tried out",
+    name: "enroll and verify an authenticator app by QR code",
     clicks: 3,
-    plain: true,
-    // Without scripts nothing sends the code but a click.
+    worksWithoutScripts: true,
+    // Without scripts, submitting the code takes an extra click.
     clicksWithoutScripts: 4,
-    async does(admin, login, _serial, hasScripts) {
-      await admin.searches(login);
-      await admin.presses("New token");
-      await admin.presses("Show the code");
-      const seed = fromBase32(await admin.scans());
-      await admin.types(/Enter the code/, codeNow(seed));
-      if (!hasScripts) await admin.presses("Finish");
-      await admin.reads(/can log in/);
+    async run(admin, login, _serial, hasScripts) {
+      await admin.search(login);
+      await admin.press("New token");
+      await admin.press("Show the code");
+      const seed = fromBase32(await admin.scanQrCode());
+      await admin.fill(/Enter the code/, codeNow(seed));
+      if (!hasScripts) await admin.press("Finish");
+      await admin.expectText(/can log in/);
     },
     async then(login) {
-      const [token, ...others] = await office.tokensOf(login);
+      const [token, ...others] = await fixtures.tokensOf(login);
       assert.deepEqual([token["LinOtp.Isactive"], others], [true, []]);
     },
   },
   {
-    name: "hand out a hardware token from stock",
+    name: "assign a hardware token",
     clicks: 4,
-    plain: true,
-    given: (login, serial) => office.equip("hmac", serial),
-    async does(admin, login, serial) {
-      await admin.searches(login);
-      await admin.presses("New token");
-      await admin.presses("Hardware token");
-      await admin.types("Serial", serial);
-      await admin.presses("Assign");
-      await admin.reads(/assigned/);
+    worksWithoutScripts: true,
+    given: (login, serial) => fixtures.enroll("hmac", serial),
+    async run(admin, login, serial) {
+      await admin.search(login);
+      await admin.press("New token");
+      await admin.press("Hardware token");
+      await admin.fill("Serial", serial);
+      await admin.press("Assign");
+      await admin.expectText(/assigned/);
     },
-    then: async (login, serial) => assert.equal((await office.token(serial))["User.username"], login),
+    then: async (login, serial) => assert.equal((await fixtures.token(serial))["User.username"], login),
   },
   {
     name: "set a PIN",
     clicks: 3,
-    plain: true,
-    given: (login, serial) => office.equip("pw", serial, login),
-    async does(admin, login) {
-      await admin.searches(login);
-      await admin.presses("Set PIN");
-      await admin.types("PIN", "2468");
-      await admin.presses("Save");
-      await admin.reads(/has a new PIN/);
+    worksWithoutScripts: true,
+    given: (login, serial) => fixtures.enroll("pw", serial, login),
+    async run(admin, login) {
+      await admin.search(login);
+      await admin.press("Set PIN");
+      await admin.fill("PIN", "2468");
+      await admin.press("Save");
+      await admin.expectText(/has a new PIN/);
     },
     async then(login, serial, seed) {
       const password = seed.toString("hex");
-      assert.deepEqual([await office.logIn(login, PIN + password), await office.logIn(login, `2468${password}`)], [false, true]);
+      assert.deepEqual([await fixtures.logIn(login, PIN + password), await fixtures.logIn(login, `2468${password}`)], [false, true]);
     },
   },
   {
-    name: "block everything of somebody who left",
+    name: "disable all tokens of a departed user",
     clicks: 2,
-    plain: true,
-    given: (login, serial) => office.equip("totp", serial, login).then(() => office.equip("hmac", `${serial}B`, login)),
-    async does(admin, login) {
-      await admin.searches(login);
-      await admin.presses("Block all");
-      await admin.reads(/cannot log in/);
+    worksWithoutScripts: true,
+    given: (login, serial) => fixtures.enroll("totp", serial, login).then(() => fixtures.enroll("hmac", `${serial}B`, login)),
+    async run(admin, login) {
+      await admin.search(login);
+      await admin.press("Block all");
+      await admin.expectText(/cannot log in/);
     },
-    then: async (login) => assert.deepEqual((await office.tokensOf(login)).map((token) => token["LinOtp.Isactive"]), [false, false]),
+    then: async (login) => assert.deepEqual((await fixtures.tokensOf(login)).map((token) => token["LinOtp.Isactive"]), [false, false]),
   },
   {
     name: "import a token file",
     clicks: 3,
-    plain: true,
-    // Without scripts the preview takes a click, and the browser forgets the file over it.
+    worksWithoutScripts: true,
+    // Without scripts, the preview takes a click and the file must then be selected again.
     clicksWithoutScripts: 5,
-    async does(admin, _login, serial, hasScripts) {
+    async run(admin, _login, serial, hasScripts) {
       const lines = [1, 2, 3].map((number) => `${serial}${number},3132333435363738393031323334353637383930,hotp,6`);
       const file = { name: "order.csv", mimeType: "text/csv", buffer: Buffer.from(lines.join("\n")) };
-      await admin.presses("Import");
-      await admin.chooses("Choose the file", file);
+      await admin.press("Import");
+      await admin.chooseFile("Choose the file", file);
       if (!hasScripts) {
-        await admin.presses("Show what is in it");
-        await admin.chooses("Choose the file", file);
+        await admin.press("Show what is in it");
+        await admin.chooseFile("Choose the file", file);
       }
-      await admin.presses("Import these 3");
-      await admin.reads("3 tokens imported");
+      await admin.press("Import these 3");
+      await admin.expectText("3 tokens imported");
     },
-    then: async (_login, serial) => assert.equal((await office.token(`${serial}3`))["LinOtp.TokenSerialnumber"], `${serial}3`),
+    then: async (_login, serial) => assert.equal((await fixtures.token(`${serial}3`))["LinOtp.TokenSerialnumber"], `${serial}3`),
   },
   {
-    name: "when did somebody log in last night?",
+    name: "look up a user's recent logins",
     clicks: 2,
-    plain: true,
-    given: (login, serial) => office.equip("pw", serial, login).then((seed) => office.logIn(login, PIN + seed.toString("hex"))),
-    async does(admin, login, serial) {
-      await admin.searches(login);
-      await admin.presses("All events");
-      await admin.reads(/^Logged in/);
-      await admin.reads(serial);
+    worksWithoutScripts: true,
+    given: (login, serial) => fixtures.enroll("pw", serial, login).then((seed) => fixtures.logIn(login, PIN + seed.toString("hex"))),
+    async run(admin, login, serial) {
+      await admin.search(login);
+      await admin.press("All events");
+      await admin.expectText(/^Logged in/);
+      await admin.expectText(serial);
     },
   },
   {
-    name: "lay down a PIN rule and know whom it touches",
+    name: "create a PIN policy and preview the affected users",
     clicks: 6,
-    async does(admin, login, serial) {
-      await admin.presses("Policies");
-      await admin.presses("People type the password of the user store, then the code$");
-      await admin.types("Name", serial);
-      await admin.types("Users", login);
-      await admin.types("Who", `${login}@${REALM}`);
-      await admin.reads(`${login}@${REALM}: People type the password of the user store`);
-      await admin.reads(/^Concerns /);
-      await admin.presses("Save");
-      await admin.reads(`${serial} saved`);
+    async run(admin, login, serial) {
+      await admin.press("Policies");
+      await admin.press("People type the password of the user store, then the code$");
+      await admin.fill("Name", serial);
+      await admin.fill("Users", login);
+      await admin.fill("Who", `${login}@${REALM}`);
+      await admin.expectText(`${login}@${REALM}: People type the password of the user store`);
+      await admin.expectText(/^Concerns /);
+      await admin.press("Save");
+      await admin.expectText(`${serial} saved`);
     },
     async then(login, serial) {
       const { [serial]: policy } = await cluster.call("/system/getPolicy", { name: serial });
@@ -162,51 +162,51 @@ const TASKS = [
     },
   },
   {
-    name: "is the service healthy, may a node be stopped?",
+    name: "check cluster health and fault tolerance",
     clicks: 0,
-    async does(admin) {
-      await admin.reads("3 nodes, 1 may fail");
+    async run(admin) {
+      await admin.expectText("3 nodes, 1 may fail");
     },
   },
 ];
-const WAYS = {
+const MODES = {
   "with the mouse": {},
-  "with the keyboard alone": { keysOnly: true },
+  "with the keyboard alone": { keyboardOnly: true },
   "without scripts": { javaScriptEnabled: false },
 };
 
 const cluster = await Cluster.start();
-const office = new Office(cluster);
-await office.open(TASKS.length * Object.keys(WAYS).length);
+const fixtures = new Fixtures(cluster);
+await fixtures.createRealm(TASKS.length * Object.keys(MODES).length);
 const browser = await openBrowser(cluster);
 after(async () => {
   await browser.close();
   await cluster.stop();
 });
 
-// Each way has a window of its own, which goes from task to task.
-describe("an administrator's day", { concurrency: true }, () => {
-  for (const [way, { keysOnly, javaScriptEnabled = true }] of Object.entries(WAYS)) {
-    describe(way, { concurrency: 1 }, () => {
-      let balancer, page, complaints;
+// Each input mode reuses one window for all tasks.
+describe("common administrator tasks", { concurrency: true }, () => {
+  for (const [mode, { keyboardOnly, javaScriptEnabled = true }] of Object.entries(MODES)) {
+    describe(mode, { concurrency: 1 }, () => {
+      let balancer, page, errors;
       before(async () => {
         balancer = await Balancer.start(cluster.nodes);
-        ({ page, complaints } = await openPage(await visitor(browser, { cookies: cluster.cookies, javaScriptEnabled })));
+        ({ page, errors } = await openPage(await createContext(browser, { cookies: cluster.cookies, javaScriptEnabled })));
       });
       after(() => balancer.stop());
-      for (const task of TASKS.filter(({ plain }) => javaScriptEnabled || plain)) {
+      for (const task of TASKS.filter(({ worksWithoutScripts }) => javaScriptEnabled || worksWithoutScripts)) {
         test(task.name, async () => {
-          const { login } = office.hire();
+          const { login } = fixtures.nextUser();
           const serial = `T${login.toUpperCase()}`;
           const given = await task.given?.(login, serial);
           await page.goto(`${balancer.address}/manage/`);
-          complaints.length = 0;
-          const admin = new Administrator(page, { keysOnly });
-          await task.does(admin, login, serial, javaScriptEnabled);
+          errors.length = 0;
+          const admin = new Administrator(page, { keyboardOnly });
+          await task.run(admin, login, serial, javaScriptEnabled);
           await task.then?.(login, serial, given);
           const { clicks, clicksWithoutScripts = clicks } = task;
           assert.ok(admin.clicks <= (javaScriptEnabled ? clicks : clicksWithoutScripts), `it took ${admin.clicks} clicks`);
-          assert.deepEqual(complaints.splice(0), []);
+          assert.deepEqual(errors.splice(0), []);
         });
       }
     });

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Tries every alert rule with `promtool test rules`: one Prometheus watches two clusters on Kubernetes and one without, and
-for each alert something happens to one of them. Exactly the alerts that belong to it fire, for that cluster alone. The
-dashboard shows one cluster at a time.
+"""Tests every alert rule with `promtool test rules`.
 
-Needs `promtool` and `helm` in the search path. The rules are those of the chart, which has all of `monitoring/alerts.yml`.
+One Prometheus monitors two Kubernetes clusters and a standalone one. Each case injects a fault into one cluster and checks
+that exactly the expected alerts fire, and only for that cluster. Also checks that dashboard queries select a single cluster.
+
+Requires `promtool` and `helm` in PATH. The rules come from the chart, which includes all of `monitoring/alerts.yml`.
 """
 
 import json
@@ -19,65 +20,65 @@ import chart
 from tools import require
 
 HERE = Path(__file__).resolve().parent
-# The labels that the Prometheus operator gives pods, and those of a list of targets.
+# Target labels, as set by the Prometheus operator or by a static configuration.
 CLUSTERS = {
     "login": {"job": "tessera", "namespace": "login", "service": "otp-nodes"},
     "test": {"job": "tessera", "namespace": "test", "service": "otp-nodes"},
     "": {"job": "tessera"},
 }
-GROWS, RESTS = "0+1000x{count}", "0x{count}"
-# Every metric of the rules on a healthy node. `{age}` differs between the clusters, like every counter.
+RISING, ZERO = "0+1000x{count}", "0x{count}"
+# Values on a healthy node for every metric that the rules use. `{age}` makes the counters differ between clusters.
 HEALTHY = {
     "up": "1x{count}",
     "tessera_raft_quorum": "1x{count}",
     "tessera_raft_leader": "{first}x{count}",
-    'tessera_api_requests_total{endpoint="/validate/check",result="answered"}': GROWS,
-    'tessera_api_requests_total{endpoint="/validate/check",result="unavailable"}': RESTS,
-    'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="0.25"}': GROWS,
-    'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="1"}': GROWS,
-    'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="+Inf"}': GROWS,
-    "tessera_raft_refused_total": RESTS,
-    "tessera_raft_diverged_nodes": RESTS,
-    "tessera_raft_history_contradictions_total": RESTS,
+    'tessera_api_requests_total{endpoint="/validate/check",result="answered"}': RISING,
+    'tessera_api_requests_total{endpoint="/validate/check",result="unavailable"}': ZERO,
+    'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="0.25"}': RISING,
+    'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="1"}': RISING,
+    'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="+Inf"}': RISING,
+    "tessera_raft_refused_total": ZERO,
+    "tessera_raft_diverged_nodes": ZERO,
+    "tessera_raft_history_contradictions_total": ZERO,
     "tessera_raft_history_rows": "{age}+10x{count}",
     "tessera_raft_history_complete_rows": "{age}+10x{count}",
     "tessera_node_clock_offset_seconds": "0.2x{count}",
     "tessera_raft_supported_format_level": "{level}x{count}",
     "tessera_raft_format_level": "{level}x{count}",
     "tessera_raft_applied_index": "{age}+10x{count}",
-    'tessera_raft_sync_seconds_bucket{le="0.1"}': GROWS,
-    'tessera_raft_sync_seconds_bucket{le="1"}': GROWS,
-    'tessera_raft_sync_seconds_bucket{le="+Inf"}': GROWS,
+    'tessera_raft_sync_seconds_bucket{le="0.1"}': RISING,
+    'tessera_raft_sync_seconds_bucket{le="1"}': RISING,
+    'tessera_raft_sync_seconds_bucket{le="+Inf"}': RISING,
     "tessera_node_certificate_days": "80x{count}",
-    'tessera_connector_questions_total{question="user_by_login",result="answered"}': GROWS,
-    'tessera_connector_questions_total{question="user_by_login",result="unavailable"}': RESTS,
-    "tessera_connector_blocked_servers": RESTS,
+    'tessera_connector_questions_total{question="user_by_login",result="answered"}': RISING,
+    'tessera_connector_questions_total{question="user_by_login",result="unavailable"}': ZERO,
+    "tessera_connector_blocked_servers": ZERO,
     'tessera_passwd_file_hash{resolver="files"}': "{age}x{count}",
-    'tessera_otp_results_total{result="accepted",type="any"}': GROWS,
+    'tessera_otp_results_total{result="accepted",type="any"}': RISING,
     'tessera_otp_results_total{result="rejected",type="any"}': "0+100x{count}",
     "tessera_node_disk_free_bytes": "6000000000x{count}",
     "tessera_node_disk_bytes": "8000000000x{count}",
-    "tessera_cluster_time_ahead_seconds": RESTS,
+    "tessera_cluster_time_ahead_seconds": ZERO,
 }
 ALL = (0, 1, 2)
-GONE = "_x{count}"
-DOWN = dict.fromkeys((metric for metric in HEALTHY if metric.startswith("tessera_")), GONE) | {"up": RESTS}
-# What happens, on which nodes, with which metrics (by their beginning), and which alerts fire. What waits for a day is last.
+ABSENT = "_x{count}"
+DOWN = dict.fromkeys((metric for metric in HEALTHY if metric.startswith("tessera_")), ABSENT) | {"up": ZERO}
+# Name, affected nodes, metric overrides (by prefix) and expected alerts. The alert with a one-day delay must come last.
 CASES = [
     ("a node is down", (2,), DOWN, {"TesseraNodeDown"}),
     ("the leader is down and no other is elected", (0,), DOWN, {"TesseraNodeDown", "TesseraNoLeader"}),
     ("two nodes are down", (1, 2), DOWN, {"TesseraNodeDown", "TesseraNoMajority"}),
     ("all nodes are down", ALL, DOWN, {"TesseraNodeDown", "TesseraNoMajority"}),
-    ("there are no pods", ALL, dict.fromkeys(HEALTHY, GONE), {"TesseraGone"}),
-    ("a node is cut off", (1,), {"tessera_raft_quorum": RESTS}, {"TesseraNoQuorum"}),
-    ("nobody leads", ALL, {"tessera_raft_leader": RESTS}, {"TesseraNoLeader"}),
+    ("there are no pods", ALL, dict.fromkeys(HEALTHY, ABSENT), {"TesseraGone"}),
+    ("a node is cut off", (1,), {"tessera_raft_quorum": ZERO}, {"TesseraNoQuorum"}),
+    ("there is no leader", ALL, {"tessera_raft_leader": ZERO}, {"TesseraNoLeader"}),
     (
         "clients get 503",
         (1,),
-        {'tessera_api_requests_total{endpoint="/validate/check",result="un': GROWS},
+        {'tessera_api_requests_total{endpoint="/validate/check",result="un': RISING},
         {"TesseraUnavailableReplies"},
     ),
-    ("more requests than the leader takes", (0,), {"tessera_raft_refused_total": GROWS}, {"TesseraOverload"}),
+    ("the leader is overloaded", (0,), {"tessera_raft_refused_total": RISING}, {"TesseraOverload"}),
     (
         "slow logins",
         (1,),
@@ -91,29 +92,29 @@ CASES = [
     ("a clock is fast", (1,), {"tessera_node_clock_offset_seconds": "-3x{count}"}, {"TesseraClockOff"}),
     ("a node is behind", (1,), {"tessera_raft_applied_index": "5x{count}"}, {"TesseraNodeBehind"}),
     ("a slow disk", (1,), {'tessera_raft_sync_seconds_bucket{le="0.1"}': "0+900x{count}"}, {"TesseraSlowDisk"}),
-    ("a certificate ends", (1,), {"tessera_node_certificate_days": "20x{count}"}, {"TesseraCertificateEnds"}),
+    ("a certificate expires soon", (1,), {"tessera_node_certificate_days": "20x{count}"}, {"TesseraCertificateEnds"}),
     (
-        "a directory does not answer",
+        "a resolver is unavailable",
         (1,),
-        {'tessera_connector_questions_total{question="user_by_login",result="un': GROWS},
+        {'tessera_connector_questions_total{question="user_by_login",result="un': RISING},
         {"TesseraConnectorUnavailable"},
     ),
-    ("a server is left alone", (1,), {"tessera_connector_blocked_servers": "1x{count}"}, {"TesseraServerLeftAlone"}),
-    ("another passwd file", (1,), {"tessera_passwd_file_hash": "7x{count}"}, {"TesseraPasswdFilesDiffer"}),
-    ("somebody guesses", ALL, {'tessera_otp_results_total{result="rejected"': "0+3000x{count}"}, {"TesseraManyRejectedLogins"}),
+    ("a server is blocked", (1,), {"tessera_connector_blocked_servers": "1x{count}"}, {"TesseraServerLeftAlone"}),
+    ("passwd files differ", (1,), {"tessera_passwd_file_hash": "7x{count}"}, {"TesseraPasswdFilesDiffer"}),
+    ("OTP guessing", ALL, {'tessera_otp_results_total{result="rejected"': "0+3000x{count}"}, {"TesseraManyRejectedLogins"}),
     ("a disk is nearly full", (1,), {"tessera_node_disk_free_bytes": "1000000000x{count}"}, {"TesseraDiskFull"}),
-    ("a stored time of tomorrow", ALL, {"tessera_cluster_time_ahead_seconds": "86400x{count}"}, {"TesseraTimeAhead"}),
+    ("cluster time is a day ahead", ALL, {"tessera_cluster_time_ahead_seconds": "86400x{count}"}, {"TesseraTimeAhead"}),
     ("an upgrade is not complete", (1,), {"tessera_raft_supported_format_level": "9x{count}"}, {"TesseraMixedVersions"}),
 ]
 
 
 def series(changed, nodes, changes, count):
-    """All metrics of all nodes, with the changes at some nodes of one cluster."""
+    """Yields the series of all nodes, applying `changes` to the given nodes of the cluster `changed`."""
     for age, (cluster, common) in enumerate(CLUSTERS.items(), 1):
         for node in ALL:
             for metric, values in HEALTHY.items():
                 if cluster == changed and node in nodes:
-                    values = next((new for begin, new in changes.items() if metric.startswith(begin)), values)
+                    values = next((new for prefix, new in changes.items() if metric.startswith(prefix)), values)
                 labels = common | {"instance": f"{cluster or 'host'}{node}:7480"}
                 name, _, own = metric.rstrip("}").partition("{")
                 pairs = [own] * bool(own) + [f'{key}="{value}"' for key, value in labels.items()]
@@ -121,8 +122,8 @@ def series(changed, nodes, changes, count):
                 yield {"series": f"{name}{{{','.join(pairs)}}}", "values": text}
 
 
-def story(name, changed, nodes, changes, alerts, interval=15, count=80):
-    """A test for `promtool`: what fires at the end, by cluster."""
+def rule_test(name, changed, nodes, changes, alerts, interval=15, count=80):
+    """Builds a `promtool` test that checks which alerts are firing at the end, per cluster."""
     samples = [{"labels": f'{{alertname="{alert}",namespace="{changed}"}}', "value": 1} for alert in sorted(alerts)]
     for sample in samples:
         sample["labels"] = sample["labels"].replace(',namespace=""', "")
@@ -136,7 +137,7 @@ def story(name, changed, nodes, changes, alerts, interval=15, count=80):
 
 
 def rules():
-    """The rules of the releases `login/otp` and `test/otp`, each rule once."""
+    """Returns the deduplicated rules of the releases `login/otp` and `test/otp`."""
     groups = {}
     for namespace in ("login", "test"):
         values = ["monitoring.rules=true"]
@@ -148,7 +149,7 @@ def rules():
 
 
 def panels():
-    """The dashboard's queries as rules, with the values Grafana inserts for its variables."""
+    """Yields the dashboard's queries as recording rules, with the Grafana variables substituted."""
     dashboard = json.loads((HERE.parent / "monitoring/grafana-dashboard.json").read_text())
     for panel in dashboard["panels"]:
         for number, target in enumerate(panel["targets"]):
@@ -159,26 +160,26 @@ def panels():
 
 
 def main():
-    """Runs all cases for the cluster on Kubernetes, and the most telling ones for the other."""
+    """Runs all cases against a Kubernetes cluster, and the main ones against the standalone cluster."""
     require("helm", "promtool")
     found = rules()
     names = {rule["alert"] for group in found["groups"] for rule in group["rules"]}
-    tried = set().union(*(alerts for *_, alerts in CASES))
-    assert names == tried, f"alerts without a case, or the other way round: {names ^ tried}"
+    covered = set().union(*(alerts for *_, alerts in CASES))
+    assert names == covered, f"alerts and test cases do not match: {names ^ covered}"
     day = CASES[-1]
-    tests = [story("all is well", "", (), {}, set())]
-    tests += [story(name, "login", *rest) for name, *rest in CASES[:-1]]
-    tests += [story(f"{name}, without Kubernetes", "", *rest) for name, *rest in CASES[:4]]
-    # Evaluated less often; otherwise it would take longer than all others.
-    slow = [story(day[0], "login", *day[1:], interval=240, count=375)]
-    with tempfile.TemporaryDirectory(prefix="tessera-alerts-") as folder:
-        (Path(folder) / "rules.yml").write_text(yaml.safe_dump(found))
-        for interval, some in (("15s", tests), ("240s", slow)):
-            content = {"rule_files": ["rules.yml"], "evaluation_interval": interval, "tests": some}
-            (Path(folder) / f"{interval}.yml").write_text(yaml.safe_dump(content))
-        (Path(folder) / "panels.yml").write_text(yaml.safe_dump({"groups": [{"name": "panels", "rules": list(panels())}]}))
+    tests = [rule_test("all is well", "", (), {}, set())]
+    tests += [rule_test(name, "login", *rest) for name, *rest in CASES[:-1]]
+    tests += [rule_test(f"{name}, without Kubernetes", "", *rest) for name, *rest in CASES[:4]]
+    # Use a longer interval, or this case would take longer than all the others.
+    slow = [rule_test(day[0], "login", *day[1:], interval=240, count=375)]
+    with tempfile.TemporaryDirectory(prefix="tessera-alerts-") as directory:
+        (Path(directory) / "rules.yml").write_text(yaml.safe_dump(found))
+        for interval, cases in (("15s", tests), ("240s", slow)):
+            content = {"rule_files": ["rules.yml"], "evaluation_interval": interval, "tests": cases}
+            (Path(directory) / f"{interval}.yml").write_text(yaml.safe_dump(content))
+        (Path(directory) / "panels.yml").write_text(yaml.safe_dump({"groups": [{"name": "panels", "rules": list(panels())}]}))
         for command in (["check", "rules", "panels.yml"], ["test", "rules", "15s.yml", "240s.yml"]):
-            done = subprocess.run(["promtool", *command], cwd=folder, capture_output=True, text=True, check=False)
+            done = subprocess.run(["promtool", *command], cwd=directory, capture_output=True, text=True, check=False)
             if done.returncode:
                 sys.exit(done.stdout + done.stderr)
     print(f"{len(names)} alert rules, {len(tests) + len(slow)} cases")

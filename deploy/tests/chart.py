@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks the Helm chart: lint, rendering and the Kubernetes schemas for every file in `deploy/helm/tessera/ci`, and what the
-schemas cannot see. `chart.py readme` writes the table of values into the chart's README.
+"""Lints and renders the Helm chart with every values file in `deploy/helm/tessera/ci`, then checks the output against the
+Kubernetes schemas and additional invariants. `chart.py readme` regenerates the values table in the chart's README.
 
 Needs `helm` in the search path, and the packages PyYAML, jsonschema and kubernetes-validate (`./test deploy` installs them).
 """
@@ -25,19 +25,19 @@ KUBERNETES = ["1.29", "1.33"]
 TEXT = {"type": "string", "minLength": 1}
 
 
-def closed(required, **properties):
-    """An object with these members and no others."""
+def strict_object(required, **properties):
+    """Returns the schema of an object that allows only the given properties."""
     return {"type": "object", "additionalProperties": False, "required": required, "properties": properties}
 
 
-ISSUER = closed(["name"], name=TEXT, kind={"enum": ["Issuer", "ClusterIssuer"]}, group=TEXT)
-REFERENCE = closed(["group", "kind", "name"], group={"type": "string"}, kind=TEXT, name=TEXT)
-SECRET_KEY = closed(["name", "key"], name=TEXT, key=TEXT)
-# What the chart uses of custom resources, after the definitions that cert-manager 1, the Prometheus operator and the
-# Gateway API install.
+ISSUER = strict_object(["name"], name=TEXT, kind={"enum": ["Issuer", "ClusterIssuer"]}, group=TEXT)
+REFERENCE = strict_object(["group", "kind", "name"], group={"type": "string"}, kind=TEXT, name=TEXT)
+SECRET_KEY = strict_object(["name", "key"], name=TEXT, key=TEXT)
+# Schemas for the custom resource fields that the chart uses, based on the CRDs of cert-manager 1, the Prometheus operator
+# and the Gateway API.
 CUSTOM = {
-    ("cert-manager.io/v1", "Issuer"): closed(["selfSigned"], selfSigned=closed([])),
-    ("cert-manager.io/v1", "Certificate"): closed(
+    ("cert-manager.io/v1", "Issuer"): strict_object(["selfSigned"], selfSigned=strict_object([])),
+    ("cert-manager.io/v1", "Certificate"): strict_object(
         ["secretName", "issuerRef"],
         secretName=TEXT,
         commonName={"type": "string", "maxLength": 64},
@@ -45,7 +45,7 @@ CUSTOM = {
         isCA={"type": "boolean"},
         usages={"type": "array", "items": {"enum": ["cert sign", "crl sign", "server auth", "client auth"]}},
         duration={"type": "string", "pattern": "^[0-9]+h$"},
-        privateKey=closed(
+        privateKey=strict_object(
             [],
             algorithm={"enum": ["RSA", "ECDSA", "Ed25519"]},
             size={"type": "integer"},
@@ -54,29 +54,32 @@ CUSTOM = {
         ),
         issuerRef=ISSUER,
     ),
-    ("monitoring.coreos.com/v1", "ServiceMonitor"): closed(
+    ("monitoring.coreos.com/v1", "ServiceMonitor"): strict_object(
         ["selector", "endpoints"],
-        selector=closed(["matchLabels"], matchLabels={"type": "object"}),
+        selector=strict_object(["matchLabels"], matchLabels={"type": "object"}),
         jobLabel=TEXT,
         endpoints={
             "type": "array",
-            "items": closed(
+            "items": strict_object(
                 ["port"],
                 port=TEXT,
                 path=TEXT,
                 interval={"type": "string", "pattern": "^[0-9]+s$"},
                 scheme={"enum": ["http", "https"]},
-                relabelings={"type": "array", "items": closed(["action", "regex"], action={"enum": ["labeldrop"]}, regex=TEXT)},
-                tlsConfig=closed([], serverName=TEXT, ca=closed(["secret"], secret=SECRET_KEY)),
+                relabelings={
+                    "type": "array",
+                    "items": strict_object(["action", "regex"], action={"enum": ["labeldrop"]}, regex=TEXT),
+                },
+                tlsConfig=strict_object([], serverName=TEXT, ca=strict_object(["secret"], secret=SECRET_KEY)),
             ),
         },
     ),
-    ("monitoring.coreos.com/v1", "PrometheusRule"): closed(
+    ("monitoring.coreos.com/v1", "PrometheusRule"): strict_object(
         ["groups"],
         groups={
             "type": "array",
             "minItems": 1,
-            "items": closed(
+            "items": strict_object(
                 ["name", "rules"],
                 name=TEXT,
                 interval=TEXT,
@@ -92,26 +95,26 @@ CUSTOM = {
             ),
         },
     ),
-    ("gateway.networking.k8s.io/v1", "BackendTLSPolicy"): closed(
+    ("gateway.networking.k8s.io/v1", "BackendTLSPolicy"): strict_object(
         ["targetRefs", "validation"],
         targetRefs={"type": "array", "minItems": 1, "items": REFERENCE},
-        validation=closed(
+        validation=strict_object(
             ["caCertificateRefs", "hostname"],
             caCertificateRefs={"type": "array", "minItems": 1, "maxItems": 8, "items": REFERENCE},
             hostname=TEXT,
         ),
     ),
-    ("gateway.networking.k8s.io/v1", "HTTPRoute"): closed(
+    ("gateway.networking.k8s.io/v1", "HTTPRoute"): strict_object(
         ["parentRefs", "rules"],
-        parentRefs={"type": "array", "items": closed(["name"], name=TEXT, namespace=TEXT, sectionName=TEXT)},
+        parentRefs={"type": "array", "items": strict_object(["name"], name=TEXT, namespace=TEXT, sectionName=TEXT)},
         hostnames={"type": "array", "items": TEXT},
         rules={
             "type": "array",
-            "items": closed(
+            "items": strict_object(
                 ["backendRefs"],
                 backendRefs={
                     "type": "array",
-                    "items": closed(["name", "port"], name=TEXT, port={"type": "integer", "minimum": 1}),
+                    "items": strict_object(["name", "port"], name=TEXT, port={"type": "integer", "minimum": 1}),
                 },
             ),
         },
@@ -120,44 +123,44 @@ CUSTOM = {
 
 
 def helm(*arguments, values=None, text=None):
-    """Runs helm; its output and whether it succeeded."""
+    """Runs helm and returns a success flag, stdout and stderr."""
     command = ["helm", *arguments]
     if values is not None:
         command += ["--values", str(values)]
-    # The caller's configuration can name a real cluster, and programs that fetch its credentials.
+    # Ignore the caller's kubeconfig, which may point to a real cluster and run credential plugins.
     environment = {**os.environ, "KUBECONFIG": os.devnull}
     run = subprocess.run(command, env=environment, input=text, capture_output=True, text=True, check=False)
     return run.returncode == 0, run.stdout, run.stderr
 
 
 def parse(text):
-    """The objects in helm's output."""
-    # The parser in C is much faster, where PyYAML has it.
+    """Parses helm's output into objects."""
+    # Prefer the much faster C parser.
     loader = yaml.CSafeLoader if yaml.__with_libyaml__ else yaml.SafeLoader
     return [document for document in yaml.load_all(text, loader) if document]
 
 
 def render(values=None, sets=(), namespace="login", options=()):
-    """The objects of the chart."""
-    done, output, problem = template(values, sets, namespace, options)
+    """Renders the chart and returns its objects."""
+    done, output, stderr = template(values, sets, namespace, options)
     if not done:
-        raise AssertionError(f"{values}: {problem}")
+        raise AssertionError(f"{values}: {stderr}")
     return parse(output)
 
 
 def template(values=None, sets=(), namespace="login", options=()):
-    """The rendered chart, or why rendering failed."""
+    """Runs `helm template`."""
     options = [*options, *(part for pair in sets for part in ("--set", pair))]
     return helm("template", "otp", str(CHART), "--namespace", namespace, *options, values=values)
 
 
 def find(documents, kind, name="otp"):
-    """The object of this kind and name, if there is one."""
+    """Returns the object with this kind and name, or None."""
     return next((each for each in documents if (each["kind"], each["metadata"]["name"]) == (kind, name)), None)
 
 
 def validate(document):
-    """Against the schema of Kubernetes, or ours of a custom resource."""
+    """Validates an object against the Kubernetes schema or its entry in `CUSTOM`."""
     custom = CUSTOM.get((document["apiVersion"], document["kind"]))
     if custom is not None:
         jsonschema.validate(document["spec"], custom)
@@ -167,7 +170,7 @@ def validate(document):
 
 
 def secrets_of(node, found):
-    """Names of all secrets and config maps that an object refers to."""
+    """Collects the names of all secrets and config maps that an object refers to."""
     if isinstance(node, dict):
         for key, value in node.items():
             if key in ("secretKeyRef", "configMapKeyRef", "configMap") and isinstance(value, dict):
@@ -183,17 +186,17 @@ def secrets_of(node, found):
 
 def check_references(name, documents, given):
     """Everything a pod mounts comes from the chart, cert-manager or Kubernetes, or is named in the values."""
-    made = {"kube-root-ca.crt"} | {
+    defined = {"kube-root-ca.crt"} | {
         document["metadata"]["name"] for document in documents if document["kind"] in ("Secret", "ConfigMap")
     }
-    made |= {document["spec"]["secretName"] for document in documents if document["kind"] == "Certificate"}
-    missing = {used for document in documents for used in secrets_of(document.get("spec", {}), set())} - made
-    foreign = {word for word in missing if word not in given}
-    assert not foreign, f"{name}: nobody makes {foreign}"
+    defined |= {document["spec"]["secretName"] for document in documents if document["kind"] == "Certificate"}
+    missing = {used for document in documents for used in secrets_of(document.get("spec", {}), set())} - defined
+    undefined = {word for word in missing if word not in given}
+    assert not undefined, f"{name}: undefined references: {undefined}"
 
 
 def check_selectors(name, documents):
-    """Services, budget, policy and spreading select exactly the nodes' pods."""
+    """Every selector matches the node pods and no others."""
     nodes = next(document for document in documents if document["kind"] == "StatefulSet")
     pods = [nodes["spec"]["template"]["metadata"]["labels"]]
     jobs = [document["spec"] for document in documents if document["kind"] == "Job"]
@@ -236,15 +239,15 @@ def check_security(name, documents):
 
 
 def check_budget():
-    """Whatever the number of nodes, an eviction leaves a majority."""
+    """An eviction never causes loss of quorum, whatever the cluster size."""
     for replicas in range(1, 10):
         documents = render(sets=[f"replicas={replicas}"])
         budgets = [document["spec"] for document in documents if document["kind"] == "PodDisruptionBudget"]
         if replicas == 1:
-            assert not budgets, "a single node could never be moved"
+            assert not budgets, "a budget would prevent evicting a single node"
             continue
         left = replicas - budgets[0]["maxUnavailable"]
-        assert left > replicas // 2, f"{replicas} nodes: {left} are no majority"
+        assert left > replicas // 2, f"{replicas} nodes: {left} are not a quorum"
 
 
 def check_scaling():
@@ -259,7 +262,7 @@ def check_scaling():
 
 
 def running(ready, replicas=3, pods=""):
-    """A StatefulSet as Kubernetes describes it, and its pods: `1` for a ready one, `0` for the others."""
+    """Yields a StatefulSet and its pods. In `pods`, `1` means ready and `0` means not ready."""
     name = {"name": "otp", "namespace": "login"}
     found = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": name, "spec": {"replicas": replicas}}
     yield found | {"status": {"replicas": replicas, "readyReplicas": ready} if ready else {"replicas": replicas}}
@@ -270,22 +273,22 @@ def running(ready, replicas=3, pods=""):
 
 
 def in_cluster(objects, *sets, upgrade=True):
-    """What Helm renders when these objects exist, or why it refuses."""
+    """Renders the chart against a cluster that contains `objects`. Returns the rendered objects or Helm's error."""
     with Cluster(*objects) as address:
         options = ["--dry-run=server", "--disable-openapi-validation", "--kube-apiserver", address]
-        done, output, problem = template(sets=sets, options=[*options, *["--is-upgrade"] * upgrade])
-    return parse(output) if done else problem
+        done, output, stderr = template(sets=sets, options=[*options, *["--is-upgrade"] * upgrade])
+    return parse(output) if done else stderr
 
 
 def check_degraded():
-    """Only upgrades that would cost the majority are refused."""
+    """An upgrade is rejected only if it would cause loss of quorum."""
     for pods, refused in [
         ("111", False),
         ("011", True),
         ("101", True),
-        # It is replaced first.
+        # The unready pod is replaced first.
         ("110", False),
-        # There is no majority to lose.
+        # Quorum is already lost.
         ("001", False),
         ("000", False),
         ("11", False),
@@ -293,7 +296,7 @@ def check_degraded():
         ("0111", True),
         ("01111", False),
         ("00111", True),
-        # The highest one is replaced first, and the controller waits for it.
+        # The highest ordinal is replaced first, and the controller waits for it.
         ("10110", False),
         ("11100", False),
     ]:
@@ -311,21 +314,21 @@ def check_degraded():
 
 
 def check_founded():
-    """A release that has had a cluster stays marked while it is installed."""
+    """Once a release has formed a cluster, it keeps its marker for as long as it is installed."""
     own = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "otp-founded", "namespace": "login"}}
     own["data"] = {"founder": "7c9e6679-7425-40de-944b-e07fc1f90ae7"}
-    mark = own | {"data": {"TESSERA_CLUSTER_JOIN": "the-former-cluster.invalid:7580"}}
+    marker = own | {"data": {"TESSERA_CLUSTER_JOIN": "the-former-cluster.invalid:7580"}}
     hook, policy = "helm.sh/hook", "helm.sh/hook-delete-policy"
     replaced = {hook: "pre-upgrade", policy: "before-hook-creation"}
     for what, objects, upgrade, expected in [
         ("a first installation", [], False, None),
-        ("another try before there was a cluster", running(0), True, None),
+        ("a retry before the cluster was formed", running(0), True, None),
         ("an upgrade", running(2, 3, "110"), True, replaced),
-        ("the mark of the founder, who may go on after a crash", [*running(3), own], True, replaced),
-        ("the same, before there was a cluster", [*running(0), own], True, None),
-        ("all pods are away", running(0, 0), True, None),
-        ("a marked release", [*running(3), mark], True, None),
-        ("installed again", [mark], False, {hook: "pre-install", policy: "before-hook-creation,hook-succeeded"}),
+        ("the founder's marker, which lets it resume after a crash", [*running(3), own], True, replaced),
+        ("the founder's marker before the cluster was formed", [*running(0), own], True, None),
+        ("no pods are running", running(0, 0), True, None),
+        ("a marked release", [*running(3), marker], True, None),
+        ("installed again", [marker], False, {hook: "pre-install", policy: "before-hook-creation,hook-succeeded"}),
     ]:
         found = find(in_cluster(objects, upgrade=upgrade), "ConfigMap", "otp-founded")
         assert (found and found["metadata"]["annotations"]) == expected, f"{what}: {found}"
@@ -333,7 +336,7 @@ def check_founded():
 
 
 def check_account():
-    """The first pod may create the mark under the expected name, and nothing else."""
+    """The first pod may create the marker under the expected name, and nothing else."""
     for sets, rights, marks in [
         ([], True, True),
         (["fullnameOverride=authentication"], True, True),
@@ -357,46 +360,46 @@ def check_account():
         assert allowed == [(["configmaps"], None, ["create"]), (["configmaps"], [f"{name}-founded"], ["get"])]
         assert binding["subjects"] == [{"kind": "ServiceAccount", "name": name, "namespace": "login"}]
         assert binding["roleRef"]["name"] == name
-        # Pods still refer to it when the chart that created it is gone.
+        # Pods may still refer to the service account after the chart stops rendering it.
         kept = {"helm.sh/resource-policy": "keep", "argocd.argoproj.io/sync-options": "Prune=false"}
         assert find(documents, "ServiceAccount", name)["metadata"]["annotations"] == kept
-        # Nothing blocks its access to the Kubernetes API.
+        # Egress to the Kubernetes API must stay open.
         policy = find(documents, "NetworkPolicy", name)
         assert policy["spec"]["policyTypes"] == ["Ingress"]
 
 
-def check_leaving():
-    """Nodes leave the cluster before their pods go, whatever removes them, and the volumes stay."""
+def check_scale_down():
+    """Nodes leave the cluster before their pods are removed, by whatever means, and their volumes are retained."""
     five = find(render(sets=["replicas=5"]), "ConfigMap")
     five["metadata"]["namespace"] = "login"
     for what, objects, sets, upgrade, events in [
         ("an installation", [], [], False, "pre-rollback"),
         ("`kubectl scale`, which Helm has not seen", [*running(3), five], [], True, "pre-upgrade,pre-rollback"),
-        ("the same, to be taken back", [*running(3), five], ["replicas=5"], True, "pre-rollback"),
+        ("reverting `kubectl scale`", [*running(3), five], ["replicas=5"], True, "pre-rollback"),
         ("more nodes", running(3), ["replicas=5"], True, "pre-rollback"),
         ("fewer nodes", running(3), ["replicas=1"], True, "pre-upgrade,pre-rollback"),
         ("never", running(3), ["replicas=1", "scaleDown.job=never"], True, None),
         ("a stopped cluster", [*running(0, 0), five], ["replicas=5"], True, "pre-rollback"),
-        ("a stopped cluster that nobody asks", [*running(0, 0), five], ["scaleDown.job=never"], True, None),
+        ("a stopped cluster with the job disabled", [*running(0, 0), five], ["scaleDown.job=never"], True, None),
     ]:
         job = find(in_cluster(objects, *sets, upgrade=upgrade), "Job", "otp-scale-down")
         assert (job and job["metadata"]["annotations"]["helm.sh/hook"]) == events, f"{what}: {job}"
     refused = in_cluster([*running(0, 0), five])
     assert "scale statefulset otp --replicas=5" in refused, refused
     assert not find(render(), "Job", "otp-scale-down"), "`kubectl apply` would run it"
-    # The job reads the existing configuration, which is the previous one, if any.
+    # The job reads the previous revision's configuration, if there is one.
     job = find(render(sets=["scaleDown.job=always"]), "Job", "otp-scale-down")["spec"]["template"]["spec"]
     assert "--until-now=/etc/tessera/node.toml" in job["containers"][0]["command"]
     assert {"name": "config", "configMap": {"name": "otp", "optional": True}} in job["volumes"]
-    # Argo CD runs it before creating anything, so cert-manager's CA does not exist yet.
+    # Argo CD runs the job before creating anything, so cert-manager's CA does not exist yet.
     sets = ["scaleDown.job=always", "keys.certManager.enabled=true", "keys.existingSecret=otp-keys", "backup.enabled=true"]
     documents = render(sets=sets)
     early = find(documents, "Job", "otp-scale-down")["spec"]["template"]["spec"]
     nightly = find(documents, "CronJob", "otp-backup")["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     for spec, optional in [(early, True), (nightly, None)]:
-        authority = next(volume["secret"] for volume in spec["volumes"] if volume["name"] == "ca")
-        assert (authority["secretName"], authority.get("optional")) == ("otp-ca", optional)
-    assert not secrets_of(early, set()) - {"otp", "otp-ca", "otp-admin"}, "what else has to be there first?"
+        ca_source = next(volume["secret"] for volume in spec["volumes"] if volume["name"] == "ca")
+        assert (ca_source["secretName"], ca_source.get("optional")) == ("otp-ca", optional)
+    assert not secrets_of(early, set()) - {"otp", "otp-ca", "otp-admin"}, "the job has an unexpected dependency"
     policy = find(render(), "StatefulSet")["spec"]["persistentVolumeClaimRetentionPolicy"]
     assert policy == {"whenScaled": "Retain", "whenDeleted": "Retain"}
 
@@ -410,12 +413,12 @@ def check_restore():
 
 
 def node_toml(*sets, values=None):
-    """The configuration of the nodes."""
+    """Returns the rendered node configuration."""
     return tomllib.loads(find(render(values, sets), "ConfigMap")["data"]["node.toml"])
 
 
 def check_configuration():
-    """What is derived from the values is consistent."""
+    """Settings derived from the chart values are consistent."""
     plain = "http.tls.mode=off"
     gateway = ["gateway.enabled=true", "gateway.parentRefs[0].name=public"]
     for sets, secure in [
@@ -434,7 +437,7 @@ def check_configuration():
     for sets, seconds in [([], 10), (["http.drainSeconds=25"], 25), (["config.http.drain_seconds=90"], 90)]:
         assert node_toml(*sets)["http"]["drain_seconds"] == seconds
         pod = find(render(sets=sets), "StatefulSet")["spec"]["template"]["spec"]
-        assert pod["terminationGracePeriodSeconds"] >= seconds + 15, f"{sets}: killed while it serves its last clients"
+        assert pod["terminationGracePeriodSeconds"] >= seconds + 15, f"{sets}: the grace period is too short for draining"
     for sets, seconds in [
         ([], 30),
         (["config.cluster.commit_timeout_ms=30500"], 56),
@@ -445,10 +448,10 @@ def check_configuration():
 
 
 def check_routes():
-    """Whatever is in front of the nodes speaks their protocol and accepts what they accept."""
+    """The Gateway and Ingress match the nodes' TLS settings and body size limit."""
     known = ["--api-versions", "gateway.networking.k8s.io/v1/BackendTLSPolicy"]
     gateway = ["gateway.enabled=true", "gateway.parentRefs[0].name=public"]
-    for sets, authority in [
+    for sets, ca_source in [
         ([], "otp-ca"),
         (["keys.existingSecret=otp-keys", "gateway.caConfigMap=company"], "company"),
         (["keys.existingSecret=otp-keys"], None),
@@ -456,7 +459,7 @@ def check_routes():
     ]:
         documents = render(sets=[*gateway, *sets], options=known)
         policy = find(documents, "BackendTLSPolicy")
-        assert (policy and policy["spec"]["validation"]["caCertificateRefs"][0]["name"]) == authority, sets
+        assert (policy and policy["spec"]["validation"]["caCertificateRefs"][0]["name"]) == ca_source, sets
         if policy:
             validate(policy)
             container = find(documents, "StatefulSet")["spec"]["template"]["spec"]["initContainers"][0]
@@ -472,15 +475,15 @@ def check_routes():
     assert find(render(sets=[*ingress, own]), "Ingress")["metadata"]["annotations"][size] == "8m"
 
 
-def check_former_values():
+def check_reused_values():
     """`helm upgrade --reuse-values` hides the defaults of new keys."""
     new = ["ipv6", "radius", "rbac", "upgradeWhileDegraded", "ingress.snippets", "gateway.caConfigMap"]
     routes = ["gateway.enabled=true", "gateway.parentRefs[0].name=a", "ingress.enabled=true", "ingress.hosts[0]=b"]
     assert len(render(sets=routes)) == len(render(sets=[*routes, *(f"{key}=null" for key in new)]))
 
 
-def check_refusals():
-    """Impossible values are refused with the name of the key."""
+def check_invalid_values():
+    """Invalid values are rejected with an error that names the key."""
     for setting, word in [
         ("replicas=0", "replicas"),
         ("replicas=11", "replicas"),
@@ -495,12 +498,12 @@ def check_refusals():
         ("antiAffinity=none", "antiAffinity"),
         ("restore.file=a.backup", "restore.file"),
     ]:
-        done, _, problem = helm("template", "otp", str(CHART), "--set", setting)
-        assert not done and word in problem, f"{setting}: {problem}"
+        done, _, stderr = helm("template", "otp", str(CHART), "--set", setting)
+        assert not done and word in stderr, f"{setting}: {stderr}"
 
 
 def table():
-    """The values with their defaults and comments, in the order of the file."""
+    """Builds a Markdown table of the values, their defaults and their comments, in file order."""
     rows, path, comment = [], [], []
     for line in (CHART / "values.yaml").read_text().splitlines():
         stripped = line.strip()
@@ -522,7 +525,7 @@ def table():
 
 
 def readme():
-    """README.md with the correct table."""
+    """Returns README.md with an up-to-date values table."""
     begin, end = "<!-- values: written by `deploy/tests/chart.py readme` -->\n", "<!-- end of values -->\n"
     text = (CHART / "README.md").read_text()
     head, rest = text.split(begin)
@@ -539,8 +542,8 @@ def main():
     assert len(sets) >= 12
     count = 0
     for values in sets:
-        done, output, problem = helm("lint", "--strict", str(CHART), values=values)
-        assert done, f"{values.name}: {output}{problem}"
+        done, output, stderr = helm("lint", "--strict", str(CHART), values=values)
+        assert done, f"{values.name}: {output}{stderr}"
         documents = render(values)
         for document in documents:
             try:
@@ -553,15 +556,15 @@ def main():
         count += len(documents)
     check_budget()
     check_scaling()
-    check_refusals()
+    check_invalid_values()
     check_degraded()
     check_founded()
     check_account()
-    check_leaving()
+    check_scale_down()
     check_restore()
     check_configuration()
     check_routes()
-    check_former_values()
+    check_reused_values()
     print(f"{len(sets)} sets of values, {count} objects valid for Kubernetes {' and '.join(KUBERNETES)}")
 
 

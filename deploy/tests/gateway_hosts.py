@@ -1,4 +1,4 @@
-"""For `gateways.py`: sshd and FreeRADIUS, set up as the manual says."""
+"""Sets up sshd and FreeRADIUS for `gateways.py`, following the documentation."""
 
 import itertools
 import re
@@ -10,15 +10,15 @@ import threading
 from gateway_nodes import HOST_USERS
 from gateway_packets import log_in, start_freeradius
 from package import REPOSITORY, run
-from pods import PATIENCE, wait_for
+from pods import TIMEOUT, wait_for
 
-# Everybody's password on the host.
+# The Unix password of every user.
 PASSWORD = "password-of-the-host"
-# The port of a second sshd, without the emergency rule. Its name is that of its PAM service.
+# The port of a second sshd, which uses the PAM service `strict` and has no emergency rule.
 STRICT = 23
-# The highest value of the option, for logins that must be decided. A login that expects an outage waits for the whole timeout.
+# The maximum timeout, for logins that must get a result. Outage tests omit it, because they wait for the full timeout.
 LONG_TIMEOUT = "timeout=120"
-# Hands the prompts of ssh to the test, a line each, and its answers back.
+# Relays ssh's prompts to the test, one per line, and returns the test's answers.
 ASKPASS = """#!/bin/sh
 printf 'prompt %s' "$1" | tr '\\n' '\\t' >&2; echo >&2
 IFS= read -r answer; printf '%s\\n' "$answer"
@@ -32,7 +32,7 @@ def blocks(page, kind):
 class SshHost:
     def __init__(self, root, nodes, package):
         self.root, self.lines, self.services = root, [], itertools.count()
-        # Devices of its own, for the socket of syslog.
+        # Use a private /dev to hold the syslog socket.
         run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", root / "dev")
         for name in ("null", "urandom", "random", "tty"):
             (root / "dev" / name).touch()
@@ -64,7 +64,7 @@ class SshHost:
         return run("chroot", self.root, "sh", "-ec", script)
 
     def set_long_timeout(self, is_long):
-        """Adds `LONG_TIMEOUT` to the rules of the manual, or removes it."""
+        """Adds `LONG_TIMEOUT` to the documented PAM rules, or removes it."""
         plain, extended = "pam_tessera.so", f"pam_tessera.so {LONG_TIMEOUT}"
         for service in ("tessera", "alone"):
             file = self.root / "etc/pam.d" / service
@@ -78,9 +78,9 @@ class SshHost:
         return "\n".join(self.lines)
 
     def ssh(self, user, *answers, port=22):
-        """Whether the user gets in, and the prompts. An answer that is a function is called with the prompt, and is Enter."""
+        """Returns whether the login succeeded, and the prompts. A callable answer gets the prompt, then Enter is sent."""
         command = ["chroot", self.root, "env", "LC_ALL=C.UTF-8", "SSH_ASKPASS=/askpass", "SSH_ASKPASS_REQUIRE=force"]
-        command += f"timeout {PATIENCE} ssh -p {port} -F none -i /key".split()
+        command += f"timeout {TIMEOUT} ssh -p {port} -F none -i /key".split()
         command += ["-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null"]
         command += ["-o", "NumberOfPasswordPrompts=1", "-o", "KexAlgorithms=curve25519-sha256", f"{user}@127.0.0.1", "true"]
         answers, prompts = iter(answers), []
@@ -94,13 +94,11 @@ class SshHost:
         return ssh.returncode == 0, prompts
 
     def pam(self, options, user, typed, encoding="utf-8"):
-        """What pamtester says about the module alone, without an emergency rule."""
+        """Runs pamtester on the module alone, without an emergency rule, and returns its result message."""
         service = f"test-{next(self.services)}"
         (self.root / "etc/pam.d" / service).write_text(f"auth requisite pam_tessera.so {options}\n")
         command = ["chroot", self.root, "pamtester", service, user, "authenticate"]
-        done = subprocess.run(
-            command, input=f"{typed}\n", capture_output=True, encoding=encoding, timeout=PATIENCE, check=False
-        )
+        done = subprocess.run(command, input=f"{typed}\n", capture_output=True, encoding=encoding, timeout=TIMEOUT, check=False)
         return re.search("pamtester: (.*)", done.stdout + done.stderr)[1]
 
 
@@ -111,5 +109,5 @@ class Radius:
         host.run("\n".join(step for step in steps if not step.startswith("apt ") and "systemctl" not in step))
         start_freeradius(["chroot", host.root, "freeradius"], host.root / "radius.log")
 
-    def ask(self, user, password, state=None, seconds=PATIENCE):
+    def ask(self, user, password, state=None, seconds=TIMEOUT):
         return log_in(("127.0.0.1", 1812), "testing123", user, password, state, seconds)

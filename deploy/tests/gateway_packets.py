@@ -1,5 +1,5 @@
-"""For `gateways.py`: those who ask the nodes by RADIUS. radclient, FreeRADIUS as a proxy, and packets made by hand, because no
-program sends the same bytes to two servers."""
+"""RADIUS clients for `gateways.py`: radclient, a FreeRADIUS proxy, and hand-built packets. The last are needed because no
+existing tool sends identical bytes to two servers."""
 
 import collections
 import hashlib
@@ -11,7 +11,7 @@ import struct
 import subprocess
 
 from gateway_nodes import RADIUS
-from pods import PATIENCE, wait_for
+from pods import TIMEOUT, wait_for
 
 ACCEPT, REJECT, CHALLENGE = 2, 3, 11
 REPLY_MESSAGE, STATE, CALLING_STATION_ID, PROXY_STATE = 18, 24, 31, 33
@@ -19,23 +19,23 @@ REPLY_MESSAGE, STATE, CALLING_STATION_ID, PROXY_STATE = 18, 24, 31, 33
 REQUESTS = collections.defaultdict(itertools.count)
 
 
-def radclient(server, secret, attributes, kind="auth", seconds=PATIENCE):
-    """Type and attributes of the reply; nothing for silence, and for replies that it does not believe."""
+def radclient(server, secret, attributes, kind="auth", seconds=TIMEOUT):
+    """Returns the reply's type and attributes, or an empty dict if no valid reply arrives."""
     packet = "".join(f"{name} = {value}\n" for name, value in {**attributes, "Message-Authenticator": "0x00"}.items())
     command = ["radclient", "-x", "-r", "1", "-t", str(seconds), "{}:{}".format(*server), kind, secret]
-    said = subprocess.run(command, input=packet, capture_output=True, encoding="utf-8", check=False).stdout
-    assert "Sent " in said, said
-    kind = re.search(r"^Received (Access-\w+)(.*)", said, re.MULTILINE | re.DOTALL)
+    output = subprocess.run(command, input=packet, capture_output=True, encoding="utf-8", check=False).stdout
+    assert "Sent " in output, output
+    kind = re.search(r"^Received (Access-\w+)(.*)", output, re.MULTILINE | re.DOTALL)
     return {"type": kind[1], **dict(re.findall(r"\t(\S+) = (.*)", kind[2]))} if kind else {}
 
 
-def log_in(server, secret, user, password, state=None, seconds=PATIENCE):
+def log_in(server, secret, user, password, state=None, seconds=TIMEOUT):
     attributes = {"User-Name": f"'{user}'", "User-Password": f"'{password}'", **({"State": state} if state else {})}
     return radclient(server, secret, attributes, seconds=seconds)
 
 
 def signature(secret, packet, authenticator):
-    """Of a packet whose first attribute is the Message-Authenticator."""
+    """Computes the Message-Authenticator of a packet in which it is the first attribute."""
     return hmac.digest(secret, packet[:4] + authenticator + packet[20:22] + bytes(16) + packet[38:], "md5")
 
 
@@ -58,20 +58,20 @@ class Request:
         if signed:
             self.bytes = self.bytes[:22] + signature(self.secret, self.bytes, hidden[:16]) + self.bytes[38:]
 
-    def send(self, node, source="127.0.0.1", seconds=PATIENCE, times=1):
-        with socket.socket(type=socket.SOCK_DGRAM) as line:
-            line.bind((source, 0))
-            line.connect(RADIUS[node])
-            line.settimeout(seconds)
+    def send(self, node, source="127.0.0.1", seconds=TIMEOUT, times=1):
+        with socket.socket(type=socket.SOCK_DGRAM) as sock:
+            sock.bind((source, 0))
+            sock.connect(RADIUS[node])
+            sock.settimeout(seconds)
             for _ in range(times):
-                line.send(self.bytes)
+                sock.send(self.bytes)
             try:
-                return self.read(line.recv(4096))
+                return self.read(sock.recv(4096))
             except (TimeoutError, ConnectionRefusedError):
                 return None, []
 
     def read(self, reply):
-        """Code and attributes; both authenticators have to be right."""
+        """Verifies both authenticators and returns the reply's code and attributes."""
         assert reply[4:20] == response_authenticator(self.secret, reply, self.bytes)
         assert reply[20:38] == bytes([80, 18]) + signature(self.secret, reply, self.bytes[4:20])
         attributes, rest = [], reply[38:]
@@ -81,7 +81,7 @@ class Request:
         return reply[0], attributes
 
 
-# Port 1912 passes on by UDP, 1913 by TLS; 1914 ends EAP-TTLS and passes on the password inside.
+# Port 1912 proxies over UDP and 1913 over TLS. Port 1914 terminates EAP-TTLS and proxies the inner password.
 PROXY = """
 libdir = /usr/lib/freeradius
 run_dir = FOLDER
@@ -163,20 +163,20 @@ def start_freeradius(command, file):
 
 
 def start_proxy(nodes, secret, response_window):
-    """Starts FreeRADIUS, which gives up a node that has not answered for `response_window` seconds."""
+    """Starts FreeRADIUS, which gives up on a node that has not answered for `response_window` seconds."""
     files = f"private_key_file = {nodes.key}\ncertificate_file = {nodes.pem}\nca_file = {nodes.ca}"
     text = "".join(NODE.format(number, *node, secret, response_window) for number, node in enumerate(RADIUS))
-    text += PROXY.replace("FOLDER", str(nodes.folder)).replace("CERTIFICATE", files)
+    text += PROXY.replace("FOLDER", str(nodes.directory)).replace("CERTIFICATE", files)
     for server in [("udp", 1912, "udp"), ("tls", 1913, "tls"), ("eap", 1914, None), ("inner", None, "udp")]:
         text += virtual_server(*server)
-    (nodes.folder / "radiusd.conf").write_text(text)
-    return start_freeradius(["freeradius", "-d", nodes.folder], nodes.folder / "proxy.log")
+    (nodes.directory / "radiusd.conf").write_text(text)
+    return start_freeradius(["freeradius", "-d", nodes.directory], nodes.directory / "proxy.log")
 
 
 def eapol_test(nodes, server, secret, user, password):
-    """What it says about a login by EAP-TTLS with PAP inside."""
+    """Logs in with EAP-TTLS/PAP and returns the output of eapol_test."""
     lines = ["key_mgmt=WPA-EAP", "eap=TTLS", f'identity="{user}"', f"password={password.encode().hex()}", 'phase2="auth=PAP"']
-    (nodes.folder / "eap.conf").write_text("\n".join(["network={", *lines, f'ca_cert="{nodes.ca}"', "}\n"]))
-    command = ["eapol_test", "-c", nodes.folder / "eap.conf", "-a", server[0], "-p", str(server[1]), "-s", secret]
-    command += ["-t", str(PATIENCE)]
+    (nodes.directory / "eap.conf").write_text("\n".join(["network={", *lines, f'ca_cert="{nodes.ca}"', "}\n"]))
+    command = ["eapol_test", "-c", nodes.directory / "eap.conf", "-a", server[0], "-p", str(server[1]), "-s", secret]
+    command += ["-t", str(TIMEOUT)]
     return subprocess.run(command, capture_output=True, text=True, errors="replace", check=False).stdout

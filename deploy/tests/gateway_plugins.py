@@ -1,4 +1,4 @@
-"""For `gateways.py`: the requests of privacyIDEA's plug-ins and of linotpadm.py, each to another node."""
+"""Simulates privacyIDEA's plug-ins and linotpadm.py for `gateways.py`, rotating requests across the nodes."""
 
 import base64
 import hashlib
@@ -14,12 +14,12 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from gateway_nodes import PIN, URLS, Phone
 from package import run
-from pods import PATIENCE
+from pods import TIMEOUT
 
 WINDOWS = "privacyidea-cp/3.7.0 Windows/LAPTOP"
 
 
-def text(data):
+def base64url(data):
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
@@ -31,21 +31,21 @@ class Plugin:
         url, form = urllib.parse.urljoin(f"{next(self.urls)}/privacyidea/", path), urllib.parse.urlencode(fields)
         request = urllib.request.Request(*((f"{url}?{form}", None) if get else (url, form.encode())), self.headers)
         try:
-            reply = urllib.request.urlopen(request, timeout=PATIENCE, context=self.nodes.tls)
+            reply = urllib.request.urlopen(request, timeout=TIMEOUT, context=self.nodes.tls)
         except urllib.error.HTTPError as refused:
             reply = refused
         body = reply.read().decode()
         assert ": null" not in body and ":null" not in body, body
         return {"status": reply.status, **json.loads(body or "{}")}
 
-    def check(self, wanted, password="", **fields):
+    def check(self, expected, password="", **fields):
         reply = self.call("validate/check", **{"pass": password}, **fields)
-        assert reply["result"] == {"status": True, "value": wanted == "ACCEPT", "authentication": wanted}, reply
-        assert reply["detail"]["message"] and ("transaction_id" in reply["detail"]) == (wanted == "CHALLENGE"), reply
+        assert reply["result"] == {"status": True, "value": expected == "ACCEPT", "authentication": expected}, reply
+        assert reply["detail"]["message"] and ("transaction_id" in reply["detail"]) == (expected == "CHALLENGE"), reply
         return reply
 
     def refill(self, item, password=""):
-        """The new item, or the number of the error."""
+        """Returns the new offline item, or the error code."""
         reply = self.call(
             "validate/offlinerefill", serial=item["serial"], refilltoken=item["refilltoken"], **{"pass": password}
         )
@@ -65,21 +65,21 @@ class SecurityKey:
     def register(self, challenge):
         client, data = self.parts("webauthn.create", challenge, 0x45)
         data += bytes(17) + b"\x10" + self.id + self.cose
-        made = b"\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58" + bytes([len(data)]) + data
+        created = b"\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58" + bytes([len(data)]) + data
         return {
-            "credential_id": text(self.id),
+            "credential_id": base64url(self.id),
             "clientDataJSON": base64.b64encode(client),
-            "attestationObject": base64.b64encode(made),
+            "attestationObject": base64.b64encode(created),
         }
 
     def sign(self, challenge, origin="https://example.com"):
         client, data = self.parts("webauthn.get", challenge, 0x05, origin)
         signed = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256(), deterministic_signing=True))
         return {
-            "credentialid": text(self.id),
-            "clientdata": text(client),
-            "authenticatordata": text(data),
-            "signaturedata": text(signed),
+            "credentialid": base64url(self.id),
+            "clientdata": base64url(client),
+            "authenticatordata": base64url(data),
+            "signaturedata": base64url(signed),
         }
 
 
@@ -91,9 +91,9 @@ def codes(nodes, plugin):
     right = nodes.password_of("ida")
     assert "auth_items" not in plugin.check("ACCEPT", right, user="ida", realm="", transaction_id="")
     assert plugin.check("REJECT", right, user="ida")["detail"] == plugin.check("REJECT", right, user="nobody")["detail"]
-    (asked,) = plugin.check("CHALLENGE", PIN, user="ida")["detail"]["multi_challenge"]
-    assert (asked["type"], asked["serial"], asked["client_mode"]) == ("hotp", "ida", "interactive"), asked
-    plugin.check("ACCEPT", nodes.otp("ida"), user="ida", state=asked["transaction_id"])
+    (offer,) = plugin.check("CHALLENGE", PIN, user="ida")["detail"]["multi_challenge"]
+    assert (offer["type"], offer["serial"], offer["client_mode"]) == ("hotp", "ida", "interactive"), offer
+    plugin.check("ACCEPT", nodes.otp("ida"), user="ida", state=offer["transaction_id"])
     Plugin(nodes, "FreeRADIUS").check("ACCEPT", urllib.parse.quote(nodes.password_of("ida")), user="ida%40office")
     form = {"user": "ida", "pass": nodes.password_of("ida")}
     assert [plugin.call("validate/radiuscheck", **form)["status"] for _ in range(2)] == [204, 400]
@@ -111,11 +111,14 @@ def service_account(nodes, plugin):
 
     assert plugin.call("token/", get=True, user="jan")["result"]["value"]["count"] == 0
     assert plugin.call("validate/triggerchallenge", user="jan")["result"]["value"] == 0
-    made = plugin.call("token/init", user="jan", type="totp", genkey=1)["detail"]
-    assert made["googleurl"]["img"].startswith("data:image/png") and made["otpkey"]["value_b32"] in made["googleurl"]["value"]
-    plugin.check("ACCEPT", totp(made["googleurl"]["value"]), user="jan")
+    created = plugin.call("token/init", user="jan", type="totp", genkey=1)["detail"]
+    assert (
+        created["googleurl"]["img"].startswith("data:image/png")
+        and created["otpkey"]["value_b32"] in created["googleurl"]["value"]
+    )
+    plugin.check("ACCEPT", totp(created["googleurl"]["value"]), user="jan")
     (listed,) = plugin.call("token/", get=True, user="jan", realm="office")["result"]["value"]["tokens"]
-    assert (listed["serial"], listed["tokentype"]) == (made["serial"], "totp")
+    assert (listed["serial"], listed["tokentype"]) == (created["serial"], "totp")
 
 
 def phones(nodes, plugin):
@@ -147,34 +150,38 @@ def phones(nodes, plugin):
 
 def first_logins(nodes, plugin):
     nodes.policy("first", "enrollment", "autoenrollment=totp", "kim")
-    asked = plugin.check("CHALLENGE", PIN, user="kim")["detail"]
-    assert asked["enroll_via_multichallenge"] and asked["image"].startswith("data:image/png")
-    plugin.check("ACCEPT", totp(asked["link"]), user="kim", transaction_id=asked["transaction_id"])
+    offer = plugin.check("CHALLENGE", PIN, user="kim")["detail"]
+    assert offer["enroll_via_multichallenge"] and offer["image"].startswith("data:image/png")
+    plugin.check("ACCEPT", totp(offer["link"]), user="kim", transaction_id=offer["transaction_id"])
 
     nodes.policy("first", "enrollment", "autoenrollment=fido2", "lea")
-    key, (asked,) = SecurityKey(), plugin.check("CHALLENGE", PIN, user="lea")["detail"]["multi_challenge"]
-    named = {name: asked[name] for name in ("transaction_id", "serial", "type")}
-    plugin.check("ACCEPT", user="lea", **named, **key.register(asked["passkey_registration"]["challenge"]))
+    key, (offer,) = SecurityKey(), plugin.check("CHALLENGE", PIN, user="lea")["detail"]["multi_challenge"]
+    named = {name: offer[name] for name in ("transaction_id", "serial", "type")}
+    plugin.check("ACCEPT", user="lea", **named, **key.register(offer["passkey_registration"]["challenge"]))
     return key
 
 
 def passkeys(nodes, plugin, key):
     windows = Plugin(nodes, WINDOWS)
-    (asked,) = plugin.call("validate/triggerchallenge", user="lea")["detail"]["multi_challenge"]
-    wish = asked["attributes"]["webAuthnSignRequest"]
-    assert (asked["type"], wish["rpId"], wish["allowCredentials"][0]["id"]) == ("webauthn", "example.com", text(key.id))
-    # Windows has no browser, and signs the name of the computer.
-    answer = key.sign(wish["challenge"], "LAPTOP-7")
-    reply = windows.check("ACCEPT", user="lea", transaction_id=asked["transaction_id"], **answer)
+    (offer,) = plugin.call("validate/triggerchallenge", user="lea")["detail"]["multi_challenge"]
+    sign_request = offer["attributes"]["webAuthnSignRequest"]
+    assert (offer["type"], sign_request["rpId"], sign_request["allowCredentials"][0]["id"]) == (
+        "webauthn",
+        "example.com",
+        base64url(key.id),
+    )
+    # The Windows client has no browser and uses the computer name as the origin.
+    answer = key.sign(sign_request["challenge"], "LAPTOP-7")
+    reply = windows.check("ACCEPT", user="lea", transaction_id=offer["transaction_id"], **answer)
     (item,) = reply["auth_items"]["offline"]
-    assert item["response"] == {"pubKey": key.cose.hex(), "credentialId": text(key.id), "rpId": "example.com"}
+    assert item["response"] == {"pubKey": key.cose.hex(), "credentialId": base64url(key.id), "rpId": "example.com"}
 
-    asked = plugin.call("validate/initialize", get=True, type="passkey")["detail"]["passkey"]
-    challenge = text(asked["challenge"].encode())
-    plugin.check("REJECT", transaction_id=asked["transaction_id"], **key.sign(challenge, "https://wiki.example.com"))
-    answer = {"transaction_id": asked["transaction_id"], **key.sign(challenge)}
-    for somebody_else in ({"user": "ida"}, {"serial": "ida"}, {"realm": "elsewhere"}):
-        plugin.check("REJECT", **somebody_else, **answer)
+    offer = plugin.call("validate/initialize", get=True, type="passkey")["detail"]["passkey"]
+    challenge = base64url(offer["challenge"].encode())
+    plugin.check("REJECT", transaction_id=offer["transaction_id"], **key.sign(challenge, "https://wiki.example.com"))
+    answer = {"transaction_id": offer["transaction_id"], **key.sign(challenge)}
+    for mismatch in ({"user": "ida"}, {"serial": "ida"}, {"realm": "elsewhere"}):
+        plugin.check("REJECT", **mismatch, **answer)
     assert plugin.check("ACCEPT", **answer)["detail"]["username"] == "lea"
     plugin.check("REJECT", **answer)
 
@@ -183,23 +190,23 @@ def passkeys(nodes, plugin, key):
     assert windows.refill(item) == 905
 
 
-def fits(stored, password):
+def matches_hash(stored, password):
     _, kind, rounds, *parts = stored.split("$")
-    salt, wanted = (base64.b64decode(part.replace(".", "+") + "==") for part in parts)
-    return kind == "pbkdf2-sha512" and hashlib.pbkdf2_hmac("sha512", password.encode(), salt, int(rounds)) == wanted
+    salt, expected = (base64.b64decode(part.replace(".", "+") + "==") for part in parts)
+    return kind == "pbkdf2-sha512" and hashlib.pbkdf2_hmac("sha512", password.encode(), salt, int(rounds)) == expected
 
 
-def laptop(nodes):
+def offline_logins(nodes):
     windows, typed = Plugin(nodes, WINDOWS), [nodes.password_of("max") for _ in range(110)]
     assert "auth_items" not in windows.check("ACCEPT", typed[0], user="max")
     nodes.policy("laptop", "authentication", "support_offline=hmac", "max")
     (item,) = windows.check("ACCEPT", typed[1], user="max")["auth_items"]["offline"]
     assert item["username"] == "max" and sorted(map(int, item["response"])) == list(range(2, 102))
-    assert fits(item["response"]["2"], typed[2]) and fits(item["response"]["101"], typed[101])
+    assert matches_hash(item["response"]["2"], typed[2]) and matches_hash(item["response"]["101"], typed[101])
     windows.check("REJECT", typed[2], user="max")
     assert windows.refill(item, typed[1]) == 401 and windows.refill({**item, "refilltoken": ""}, typed[4]) == 905
     more = windows.refill(item, typed[4])
-    assert list(more["response"]) == ["102", "103", "104"] and fits(more["response"]["104"], typed[104])
+    assert list(more["response"]) == ["102", "103", "104"] and matches_hash(more["response"]["104"], typed[104])
     assert windows.refill(item, typed[5]) == 905
     nodes.tessera("token", "set-pin", "max", "another")
     assert windows.refill(more, typed[5]) == 905
@@ -213,11 +220,11 @@ def privacyidea(nodes):
     service_account(nodes, plugin)
     phones(nodes, plugin)
     passkeys(nodes, plugin, first_logins(nodes, plugin))
-    laptop(nodes)
+    offline_logins(nodes)
 
 
 def linotpadm(nodes):
-    """It is made of the same handlers of urllib."""
+    """Authenticates with the same urllib handlers as linotpadm.py."""
     passwords, cookies = urllib.request.HTTPPasswordMgr(), urllib.request.HTTPCookieProcessor()
     handlers = [urllib.request.HTTPSHandler(context=nodes.tls), urllib.request.HTTPBasicAuthHandler(passwords), cookies]
 
@@ -229,8 +236,8 @@ def linotpadm(nodes):
         except urllib.error.HTTPError as refused:
             return refused.status
 
-    for password, wanted in [("wrong", 401), (nodes.password, True)]:
+    for password, expected in [("wrong", 401), (nodes.password, True)]:
         passwords.add_password("LinOTP2 admin area", URLS[0], "admin", password)
-        assert call("/admin/getsession") == wanted
+        assert call("/admin/getsession") == expected
     session = next(cookie.value for cookie in cookies.cookiejar if cookie.name == "admin_session")
     assert [call("/admin/reset", f"serial=dora&session={sent}") for sent in (session, "", "other")] == [1, 401, 401]

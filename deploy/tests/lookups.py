@@ -1,10 +1,10 @@
-"""What Helm's `lookup` finds: the objects of a Kubernetes API server, read-only."""
+"""A read-only mock of the Kubernetes API server for Helm's `lookup` function."""
 
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-# What the API server knows, by version: the kinds of the chart.
+# The resource kinds that the chart uses, by API version.
 KINDS = {
     "v1": ["ConfigMap", "PersistentVolumeClaim", "Pod", "Secret", "Service", "ServiceAccount"],
     "apps/v1": ["StatefulSet"],
@@ -17,31 +17,28 @@ KINDS = {
 
 
 def plural(kind):
-    """As in the path of an object."""
+    """Returns the resource name used in API paths."""
     word = kind.lower()
     return word[:-1] + "ies" if word.endswith("y") else word + ("es" if word.endswith("s") else "s")
 
 
 def root(version):
-    """Where the objects of a version are."""
+    """Returns the base path of an API version."""
     return f"/api/{version}" if "/" not in version else f"/apis/{version}"
 
 
 class Cluster:
-    """Answers in the forms of the Kubernetes API reference; use it with `with`."""
+    """A context manager that serves objects as described in the Kubernetes API reference."""
 
     def __init__(self, *objects):
         self.objects = {}
         for found in objects:
-            folder = f"{root(found['apiVersion'])}/namespaces/login/{plural(found['kind'])}"
-            self.objects[f"{folder}/{found['metadata']['name']}"] = found
+            prefix = f"{root(found['apiVersion'])}/namespaces/login/{plural(found['kind'])}"
+            self.objects[f"{prefix}/{found['metadata']['name']}"] = found
         cluster = self
 
         class Handler(BaseHTTPRequestHandler):
-            """One request."""
-
             def do_GET(self):  # pylint: disable=invalid-name
-                """The API's index, or an object."""
                 status, reply = cluster.answer(self.path.split("?")[0])
                 text = json.dumps(reply).encode()
                 self.send_response(status)
@@ -51,12 +48,12 @@ class Cluster:
                 self.wfile.write(text)
 
             def log_message(self, *_):
-                """Nothing is logged."""
+                """Suppresses request logging."""
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
 
     def answer(self, path):
-        """Status and body."""
+        """Returns the response status and body."""
         groups = [version for version in KINDS if "/" in version]
         if path == "/version":
             return 200, {"major": "1", "minor": "33", "gitVersion": "v1.33.0"}
@@ -77,7 +74,7 @@ class Cluster:
         return 404, {"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "NotFound", "code": 404}
 
     def __enter__(self):
-        # Stopping takes as long as the interval.
+        # A short poll interval keeps shutdown fast.
         threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
         return f"http://127.0.0.1:{self.server.server_address[1]}"
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Every call of the web interface, ten at once, at a node with little memory: memory.py PROGRAM [TOKENS [MEBIBYTES]]
+"""Checks that no API endpoint can exhaust a node's memory: memory.py PROGRAM [TOKENS [MEBIBYTES]]
 
-A node in a memory cgroup of its own, as in a pod, has many tokens, users and rows of the audit trail. Then each
-path of `/openapi.json` is called by ten clients at the same time, with parameters that ask for as much as possible. The kernel
-ends the node if it takes more than its limit: no call may do that, and a login has to be answered after each.
+Runs a node in its own memory cgroup, as in a pod, and fills it with tokens, users and audit rows. Ten concurrent clients
+then call each path in `/openapi.json`, requesting as much data as possible. The node must never be OOM-killed and must still
+answer a login after each call.
 
 Needs root and the memory controller, in either version of cgroups.
 """
@@ -25,66 +25,66 @@ from pathlib import Path
 
 TOKENS, MEBIBYTES = 500_000, 1024
 CLIENTS = 10
-# Tokens with an owner.
+# The number of assigned tokens.
 OWNERS = 20_000
 USER, PASSWORD = "admin", "memory-Test-1"
-PATIENCE = 900
+TIMEOUT = 900
 # RFC 4226 appendix D.
 SEED = "3132333435363738393031323334353637383930"
 FORM = "application/x-www-form-urlencoded"
 
 
-class Group:
+class Cgroup:
     """A memory cgroup, which limits the processes in it."""
 
     def __init__(self, mebibytes):
         root = Path("/sys/fs/cgroup")
-        self.is_old = (root / "memory").is_dir()
-        self.folder = (root / "memory" if self.is_old else root) / f"tessera-{os.getpid()}"
-        if not self.is_old:
+        self.is_v1 = (root / "memory").is_dir()
+        self.directory = (root / "memory" if self.is_v1 else root) / f"tessera-{os.getpid()}"
+        if not self.is_v1:
             (root / "cgroup.subtree_control").write_text("+memory")
-        self.folder.mkdir()
-        limit = "memory.limit_in_bytes" if self.is_old else "memory.max"
-        (self.folder / limit).write_text(str(mebibytes << 20))
+        self.directory.mkdir()
+        limit = "memory.limit_in_bytes" if self.is_v1 else "memory.max"
+        (self.directory / limit).write_text(str(mebibytes << 20))
 
     def start(self, *command, **options):
-        join = f'echo $$ > "{self.folder}/cgroup.procs" && exec "$@"'
+        join = f'echo $$ > "{self.directory}/cgroup.procs" && exec "$@"'
         return subprocess.Popen(["sh", "-c", join, "sh", *map(str, command)], **options)
 
     def killed(self):
-        """How many processes the kernel has killed because of the limit."""
-        text = (self.folder / ("memory.oom_control" if self.is_old else "memory.events")).read_text()
+        """Returns the number of OOM kills."""
+        text = (self.directory / ("memory.oom_control" if self.is_v1 else "memory.events")).read_text()
         return int(dict(line.split() for line in text.splitlines()).get("oom_kill", 0))
 
     def remove(self):
-        self.folder.rmdir()
+        self.directory.rmdir()
 
 
 class Node:
-    """A cluster of one node with its administrator."""
+    """A single-node cluster with an administrator session."""
 
-    def __init__(self, program, folder, group):
-        self.program, self.folder, self.group = program, folder, group
+    def __init__(self, program, directory, group):
+        self.program, self.directory, self.group = program, directory, group
         self.port, self.session = free_port(), {}
         ports = ["--http-port", self.port, "--cluster-port", free_port()]
-        options = ["--no-demo", "--data-dir", folder / "dev", "--admin-password", PASSWORD, *ports]
-        self.log = (folder / "dev.log").open("ab")
+        options = ["--no-demo", "--data-dir", directory / "dev", "--admin-password", PASSWORD, *ports]
+        self.log = (directory / "dev.log").open("ab")
         self.process = group.start(program, "dev", *options, stdout=self.log, stderr=self.log)
         deadline = time.monotonic() + 60
         while self.status("/readyz") != 200:
-            assert time.monotonic() < deadline and self.process.poll() is None, (folder / "dev.log").read_text()
+            assert time.monotonic() < deadline and self.process.poll() is None, (directory / "dev.log").read_text()
             time.sleep(0.2)
-        self.pid = json.loads((folder / "dev/cluster.json").read_text())["nodes"][0]["pid"]
+        self.pid = json.loads((directory / "dev/cluster.json").read_text())["nodes"][0]["pid"]
 
     def tessera(self, *arguments):
         login = {"TESSERA_URL": f"http://127.0.0.1:{self.port}", "TESSERA_USER": USER, "TESSERA_PASSWORD": PASSWORD}
-        environment = {**os.environ, **login, "XDG_STATE_HOME": str(self.folder)}
+        environment = {**os.environ, **login, "XDG_STATE_HOME": str(self.directory)}
         command = [str(part) for part in (self.program, *arguments)]
         return subprocess.run(command, check=True, env=environment, stdout=subprocess.PIPE).stdout
 
     def login(self):
-        """Starts a session; some calls accept no key."""
-        client = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE)
+        """Starts a session, because some endpoints do not accept API keys."""
+        client = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
         client.request("POST", "/admin/login", f"username={USER}&password={PASSWORD}", {"Content-Type": FORM})
         reply = client.getresponse()
         cookies = [value.partition(";")[0] for name, value in reply.getheaders() if name.lower() == "set-cookie"]
@@ -99,8 +99,8 @@ class Node:
             return None
 
     def call(self, method, path, parameters="", file=None):
-        """Status and length of a reply, which is discarded."""
-        client = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE)
+        """Sends a request and returns the response status and length, discarding the body."""
+        client = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
         headers = dict(self.session)
         try:
             if file:
@@ -117,9 +117,9 @@ class Node:
         finally:
             client.close()
 
-    def peak(self, since_now=False):
-        """The node's peak memory in MiB, optionally from now on (proc(5))."""
-        if since_now:
+    def peak(self, reset=False):
+        """Returns the node's peak memory in MiB. `reset` clears the peak first (see proc(5))."""
+        if reset:
             Path(f"/proc/{self.pid}/clear_refs").write_text("5")
         lines = Path(f"/proc/{self.pid}/status").read_text().splitlines()
         return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM:")) >> 10
@@ -135,23 +135,23 @@ def free_port():
 
 
 def multipart(file, headers):
-    """Body and headers of an upload."""
+    """Returns the body and headers of a file upload."""
     head = b'--part\r\nContent-Disposition: form-data; name="file"; filename="file"\r\n\r\n'
     body = head + file.read_bytes() + b"\r\n--part--\r\n"
     return body, {**headers, "Content-Type": "multipart/form-data; boundary=part"}
 
 
 def fill(node, count):
-    """Users and tokens."""
-    users, tokens, owners = (node.folder / name for name in ("users", "tokens.csv", "owners.csv"))
-    people = min(count // 2, 100_000)
+    """Creates the users and tokens."""
+    users, tokens, owners = (node.directory / name for name in ("users", "tokens.csv", "owners.csv"))
+    user_count = min(count // 2, 100_000)
     with users.open("w") as file:
-        file.writelines(f"user{n}:x:{n}:100:User Number{n},Room {n},,,user{n}@example.com:/:/\n" for n in range(people))
+        file.writelines(f"user{n}:x:{n}:100:User Number{n},Room {n},,,user{n}@example.com:/:/\n" for n in range(user_count))
     with tokens.open("w") as file:
         file.writelines(f"T{n:07},{n:040x}\n" for n in range(count))
     with owners.open("w") as file:
-        file.writelines(f"T{n:07},user{n}\n" for n in range(min(people, OWNERS)))
-    (node.folder / "some").write_text("".join(users.read_text().splitlines(keepends=True)[:10_000]))
+        file.writelines(f"T{n:07},user{n}\n" for n in range(min(user_count, OWNERS)))
+    (node.directory / "some").write_text("".join(users.read_text().splitlines(keepends=True)[:10_000]))
     node.tessera("resolver", "add", "people", "--type", "passwd", "--file", users)
     node.tessera("realm", "set", "people", "--resolver", "people")
     node.tessera("realm", "default", "people")
@@ -160,8 +160,8 @@ def fill(node, count):
     node.tessera("token", "init", "--type", "pw", "--serial", "PW", "--otpkey", "geheim")
 
 
-# Each path with parameters that ask for much. A path may have several lines, or be called without any. Those of the
-# self-service have no session, so only their refusal is tried.
+# Every path, with parameters that maximize its cost. A path may appear several times or without parameters. Self-service
+# calls have no session, so only their rejection is tested.
 CALLS = """
 GET  /admin/show
 GET  /admin/show                      filter=T0&sortby=username
@@ -346,12 +346,12 @@ GET  /admin/logout
 
 
 class Call:
-    """A line of the table."""
+    """A parsed line of `CALLS`."""
 
-    def __init__(self, line, folder):
+    def __init__(self, line, directory):
         line, _, file = line.partition("<")
         self.method, self.described, parameters = (line.split() + [""])[:3]
-        self.file = folder / file.strip() if file else None
+        self.file = directory / file.strip() if file else None
         named, rest = dict(urllib.parse.parse_qsl(parameters)), []
         self.path = self.described
         for name, value in named.items():
@@ -363,8 +363,8 @@ class Call:
         self.line = " ".join(line.split())
 
 
-def at_once(node, call):
-    """What ten clients get, by status, and the longest reply."""
+def call_concurrently(node, call):
+    """Makes the call from all clients at once. Returns the counts by status and the largest response size."""
     seen, longest = collections.Counter(), 0
     replies = []
 
@@ -385,35 +385,35 @@ def at_once(node, call):
     return seen, longest
 
 
-def check_all(node, folder):
+def check_all(node, directory):
     """Makes each call and returns its cost: peak in MiB, seconds, the replies and the longest of them."""
     described = json.loads(urllib.request.urlopen(f"http://127.0.0.1:{node.port}/openapi.json").read())["paths"]
-    calls = [Call(line, folder) for line in CALLS.strip().splitlines()]
+    calls = [Call(line, directory) for line in CALLS.strip().splitlines()]
     missing = set(described) - {call.described for call in calls}
-    assert not missing, f"no call of {sorted(missing)}"
-    taken = []
+    assert not missing, f"CALLS is missing {sorted(missing)}"
+    results = []
     for call in calls:
         node.login()
-        node.peak(since_now=True)
-        began = time.monotonic()
-        seen, longest = at_once(node, call)
-        seconds = time.monotonic() - began
-        assert not node.group.killed(), f"{call.line}: the node needed more memory than it has"
+        node.peak(reset=True)
+        start = time.monotonic()
+        seen, longest = call_concurrently(node, call)
+        seconds = time.monotonic() - start
+        assert not node.group.killed(), f"{call.line}: the node was OOM-killed"
         assert node.call("POST", "/validate/check_s", "serial=PW&pass=geheim")[0] == 200, call.line
-        taken.append((node.peak(), seconds, call.line, dict(seen), longest))
+        results.append((node.peak(), seconds, call.line, dict(seen), longest))
         print(f"{node.peak():5} MiB {seconds:6.1f} s  {call.line}  {dict(seen)} {longest:,} bytes", flush=True)
-    return taken
+    return results
 
 
 def main(program, count=TOKENS, mebibytes=MEBIBYTES):
-    with tempfile.TemporaryDirectory(prefix="tessera-memory-") as folder:
-        group = Group(mebibytes)
-        node = Node(program, Path(folder), group)
+    with tempfile.TemporaryDirectory(prefix="tessera-memory-") as directory:
+        group = Cgroup(mebibytes)
+        node = Node(program, Path(directory), group)
         try:
             fill(node, count)
-            print(f"{count} tokens: {node.peak()} MiB at most while they were imported", flush=True)
-            peak, _, line, *_ = max(check_all(node, Path(folder)))
-            print(f"{count} tokens, {mebibytes} MiB: at most {peak} MiB, by ten times {line}")
+            print(f"{count} tokens: {node.peak()} MiB peak during import", flush=True)
+            peak, _, line, *_ = max(check_all(node, Path(directory)))
+            print(f"{count} tokens, {mebibytes} MiB: peak of {peak} MiB, caused by {line}")
         finally:
             node.stop()
             group.remove()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes the Debian package and installs it on a copy of this system that is thrown away: package.py [PROGRAM]
+"""Builds the Debian package and installs it on a disposable overlay of this system: package.py [PROGRAM]
 
 Needs root, `cargo deb`, dpkg-dev, lintian, man and systemd-analyze.
 """
@@ -18,7 +18,7 @@ REPOSITORY = Path(__file__).resolve().parent.parent.parent
 ACCEPTED = [
     "bogus-mail-host",
     "initial-upload-closes-no-bugs",
-    # It contains the whole licence, as cargo-deb writes it.
+    # cargo-deb puts the full licence text in the copyright file.
     "copyright-file-contains-full-apache-2-license",
     "copyright-not-using-common-license-for-apache2",
     "copyright-without-copyright-notice",
@@ -31,18 +31,18 @@ def run(*command, **options):
     return done.stdout
 
 
-def throw_away(folder):
-    """A root that looks like this system's and keeps its changes in memory."""
+def mount_overlay(directory):
+    """Mounts an overlay of the root file system that keeps its changes in memory."""
     for name in ("changes", "root"):
-        (folder / name).mkdir()
-    run("mount", "-t", "tmpfs", "tmpfs", folder / "changes")
+        (directory / name).mkdir()
+    run("mount", "-t", "tmpfs", "tmpfs", directory / "changes")
     for name in ("upper", "work"):
-        (folder / "changes" / name).mkdir()
-    layers = f"lowerdir=/,upperdir={folder}/changes/upper,workdir={folder}/changes/work"
-    run("mount", "-t", "overlay", "overlay", "-o", layers, folder / "root")
+        (directory / "changes" / name).mkdir()
+    layers = f"lowerdir=/,upperdir={directory}/changes/upper,workdir={directory}/changes/work"
+    run("mount", "-t", "overlay", "overlay", "-o", layers, directory / "root")
     for name in ("proc", "dev"):
-        run("mount", "--rbind", f"/{name}", folder / "root" / name)
-    return folder / "root"
+        run("mount", "--rbind", f"/{name}", directory / "root" / name)
+    return directory / "root"
 
 
 def check_content(package):
@@ -73,17 +73,17 @@ def check_lint(package):
     assert not serious, "\n".join(serious)
 
 
-def check_patience(unit):
-    """systemd does not kill a node still serving its last clients, however long its configured drain time."""
+def check_stop_timeout(unit):
+    """systemd's stop timeout covers the longest configurable drain time."""
     keys = (REPOSITORY / "docs/configuration.md").read_text()
     longest = int(re.search(r"`http\.drain_seconds`.* to (\d+) \|", keys)[1])
     longest += int(re.search(r"`cluster\.commit_timeout_ms`.* to (\d+) \|", keys)[1]) // 1000
     allowed = int(re.search(r"^TimeoutStopSec=(\d+)$", unit.read_text(), re.MULTILINE)[1])
-    assert allowed >= longest + 30, f"killed after {allowed} s of {longest}"
+    assert allowed >= longest + 30, f"a stop timeout of {allowed} s is too short to drain for {longest} s"
 
 
 def check_installed(package, root):
-    """What an administrator does with the package."""
+    """Installs, uses and purges the package."""
 
     def inside(script):
         return run("chroot", root, "sh", "-ec", script)
@@ -102,7 +102,7 @@ def check_installed(package, root):
         "_tessera tessera clu tessera; echo ${COMPREPLY[@]}'"
     )
     assert completed.strip() == "cluster", completed
-    # The example of the package, with the files it names.
+    # Install the example configuration and create the files that it refers to.
     inside("install -m 640 -g tessera /usr/share/doc/tessera/node.example.toml /etc/tessera/node.toml")
     inside(
         "cd /etc/tessera; id=7c9e6679-7425-40de-944b-e07fc1f90ae7; tessera key new cluster.key; "
@@ -131,16 +131,16 @@ def main():
     unit = REPOSITORY / "deploy/systemd/tessera.service"
     exposure = run("systemd-analyze", "security", "--offline=true", "--threshold=19", unit).splitlines()[-1]
     print(exposure.strip())
-    check_patience(unit)
+    check_stop_timeout(unit)
     check_content(package)
     check_lint(package)
-    with tempfile.TemporaryDirectory(prefix="tessera-package-") as folder:
-        root = throw_away(Path(folder))
+    with tempfile.TemporaryDirectory(prefix="tessera-package-") as directory:
+        root = mount_overlay(Path(directory))
         try:
             check_installed(package, root)
         finally:
             run("umount", "--recursive", "--lazy", root)
-            run("umount", Path(folder) / "changes")
+            run("umount", Path(directory) / "changes")
     print(f"{package.name}: {package.stat().st_size // 1024 // 1024} MiB, installed, used and purged")
 
 

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Runs what the Helm chart describes, without Kubernetes: pods.py [PROGRAM]
+"""Runs the Helm chart's pods without Kubernetes: pods.py [PROGRAM]
 
-The rendered StatefulSet's own commands, environment, mounted files, user and access rights become local processes. Each pod
-has a network namespace with its own address and a root that holds what the container image holds. This program does what
-the kubelet, the StatefulSet controller and the service do: init containers, probes, restarts, terminating, endpoints,
-volumes. While clients log in without pause the cluster starts, grows from 3 to 5 nodes, loses a volume, is upgraded and
-shrinks to 3. No login may fail. Before the first upgrade all volumes are lost for a while, and nobody makes a second
-cluster. Later `kubectl scale` takes pods away and brings them back. At the end everything is lost but the backup, which
-becomes a new cluster, on IPv6 alone.
+Starts local processes with the commands, environment, mounts, user and privileges of the rendered StatefulSet. Each pod has
+its own network namespace and a root file system with the contents of the container image. This script emulates the kubelet,
+the StatefulSet controller and the Service: init containers, probes, restarts, termination, endpoints and volumes.
 
-Needs root, `ip`, `helm` and PyYAML. Everything lives in namespaces of its own and ends with this program.
+While clients log in continuously, the cluster grows from 3 to 5 nodes, loses a volume, shrinks to 3 and is upgraded. No
+login may fail. Before the first upgrade, all volumes are temporarily lost, which must not create a second cluster. Later,
+`kubectl scale` removes pods, which then return. Finally, a backup is restored into a new IPv6-only cluster.
+
+Requires root, `ip`, `helm` and PyYAML. Everything runs in private namespaces and is removed on exit.
 """
 
 import base64
@@ -33,7 +33,7 @@ import urllib.parse
 from pathlib import Path
 
 import chart
-from account import Api
+from kubernetes_api import Api
 from tools import require
 
 HERE = Path(__file__).resolve().parent
@@ -41,18 +41,17 @@ CHART = HERE.parent / "helm/tessera"
 RELEASE, NAMESPACE = "otp", "login"
 SERVICE = f"{RELEASE}.{NAMESPACE}.svc.cluster.local"
 SERVICE_ADDRESS = "10.99.0.1"
-# The same for pods that have no IPv4 address.
 SERVICE_ADDRESS_6 = "fd99::1"
-# Where the Kubernetes API is.
+# Addresses of the Kubernetes API.
 API_ADDRESS, API_ADDRESS_6 = "10.99.0.2", "fd99::2"
-# How long clients are still sent to a pod after it is told to stop.
+# Seconds for which a terminating pod still receives traffic.
 ENDPOINT_DELAY = 1.0
-# In seconds. Only a guard against hanging: no test depends on how long something takes.
-PATIENCE = 180
+# In seconds. Only guards against hangs; no test depends on timing.
+TIMEOUT = 180
 LIBC = ctypes.CDLL(None, use_errno=True)
-# Settings that save time, and nothing else.
+# These settings only speed up the test.
 SETTINGS = ["http.drainSeconds=7", "scaleDown.job=always", "config.log.format=text", "backup.enabled=true"]
-# The highest value, so that a slow machine does not make a login fail.
+# Use the maximum, so that logins do not fail on a slow machine.
 SETTINGS.append("config.cluster.commit_timeout_ms=60000")
 
 
@@ -61,21 +60,21 @@ def run(*command, **options):
 
 
 def wait_for(what, condition):
-    """Waits until a condition holds, and returns what it returned."""
-    deadline = time.monotonic() + PATIENCE
+    """Polls `condition` until it returns a truthy value, and returns that value."""
+    deadline = time.monotonic() + TIMEOUT
     while not (found := condition()):
         if time.monotonic() > deadline:
-            raise AssertionError(f"not within {PATIENCE} s: {what}")
+            raise AssertionError(f"timed out after {TIMEOUT} s waiting for {what}")
         time.sleep(0.1)
     return found
 
 
 class Chart:
-    """The objects of the chart as the API server would hold them. Secrets are made once, as `lookup` sees to."""
+    """The chart's objects as the API server would store them. Secrets are generated only once, as with `lookup`."""
 
     def __init__(self):
         self.secrets, self.settings, self.objects = {}, [], {}
-        # Other objects of the API server, and what a pod's account is given.
+        # Objects created outside the chart, and the service account's files.
         self.others, self.account = {}, {}
         self.update()
 
@@ -92,21 +91,21 @@ class Chart:
                 self.secrets.setdefault(name, {key: base64.b64decode(text) for key, text in document["data"].items()})
         self.nodes = self.objects["StatefulSet", RELEASE]["spec"]
 
-    def mark(self):
-        """The content of the mark that the release has a cluster."""
+    def marker(self):
+        """Returns the data of the ConfigMap that marks the cluster as formed."""
         return self.others.get(f"{RELEASE}-founded", {}).get("data")
 
-    def has_cluster(self):
-        """Creates the mark that an upgrade makes when it finds ready pods."""
-        mark = chart.find(chart.in_cluster(chart.running(3)), "ConfigMap", f"{RELEASE}-founded")
-        self.others[f"{RELEASE}-founded"] = mark
+    def create_marker(self):
+        """Creates the marker, as an upgrade does when it finds ready pods."""
+        marker = chart.find(chart.in_cluster(chart.running(3)), "ConfigMap", f"{RELEASE}-founded")
+        self.others[f"{RELEASE}-founded"] = marker
 
     def rules(self):
-        """What the pods' account may do."""
+        """Returns the RBAC rules of the pods' service account."""
         return self.objects.get(("Role", RELEASE), {"rules": []})["rules"]
 
     def files(self, volume):
-        """What a volume of a pod holds, with the mode of its files."""
+        """Returns a volume's files and their mode."""
         if "configMap" in volume:
             data = self.objects["ConfigMap", volume["configMap"]["name"]]["data"]
             if volume["configMap"].get("optional"):
@@ -130,7 +129,7 @@ class Network:
 
     def __init__(self):
         run("ip", "link", "set", "lo", "up")
-        # It has its own address, which does not change with the pods.
+        # Give the bridge a fixed MAC address, so that it does not change as pods come and go.
         run("ip", "link", "add", "pods", "address", "02:00:00:00:00:01", "type", "bridge")
         run("ip", "address", "add", "10.98.0.1/16", "dev", "pods")
         run("ip", "address", "add", f"{SERVICE_ADDRESS}/32", "dev", "pods")
@@ -154,13 +153,13 @@ class Network:
             run("ip", "-n", name, *command)
 
     def leave(self, name):
-        # The kernel clears a namespace slowly; the pod may be back earlier, under the same name.
+        # The kernel tears down namespaces asynchronously, and the pod may return under the same name before then.
         run("ip", "link", "delete", f"v{name}")
         run("ip", "netns", "delete", name)
 
 
 class Container:
-    """One process with the root, user and rights of a container."""
+    """A process with the root file system, user and privileges of a container."""
 
     USER = 65532
 
@@ -188,7 +187,7 @@ class Container:
 
     @staticmethod
     def environment(pod, spec):
-        """As the kubelet makes it, `$(NAME)` included."""
+        """Builds the environment as the kubelet does, including `$(NAME)` expansion."""
         host = API_ADDRESS_6 if pod.world.ipv6 else API_ADDRESS
         found = {"PATH": "/usr/bin", "KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": "443"}
         for source in spec.get("envFrom", []):
@@ -215,18 +214,18 @@ class Pod:
     def __init__(self, world, name, address, template, volumes):
         self.world, self.chart, self.name, self.address = world, world.chart, name, address
         self.spec = template["spec"]
-        self.folder = world.folder / "pods" / f"{name}-{time.monotonic_ns()}"
+        self.directory = world.directory / "pods" / f"{name}-{time.monotonic_ns()}"
         self.volumes, self.mounted = volumes, []
         self.ready, self.terminating, self.failure, self.restarts = False, False, None, 0
         self.container = None
-        self.log = (world.folder / f"{name}.log").open("ab")
+        self.log = (world.directory / f"{name}.log").open("ab")
         world.network.join(name, address)
-        self.thread = threading.Thread(target=self.live, daemon=True)
+        self.thread = threading.Thread(target=self.supervise, daemon=True)
         self.thread.start()
 
     def mount(self, container):
-        """A read-only root with the image's content, and the container's volumes in it."""
-        root = self.folder / container["name"]
+        """Mounts a read-only root with the image's contents and the container's volumes."""
+        root = self.directory / container["name"]
         if root.exists():
             return root
         shutil.copytree(self.world.image, root, copy_function=os.link, symlinks=True)
@@ -249,26 +248,26 @@ class Pod:
             run("mount", "-o", "remount,bind,ro", target)
 
     def volume(self, name):
-        """The folder of a volume, with the owner and the modes that the kubelet gives it for `fsGroup`."""
+        """Returns a volume's directory, with the owner and the modes that the kubelet gives it for `fsGroup`."""
         if name in self.volumes:
             return self.volumes[name]
-        folder = self.folder / "volumes" / name
-        if not folder.exists():
+        directory = self.directory / "volumes" / name
+        if not directory.exists():
             volume = next(volume for volume in self.spec["volumes"] if volume["name"] == name)
             files, mode = self.chart.files(volume)
-            # Links to a folder whose name changes each time, so that all files change at once.
-            data = folder / "..1"
+            # Like the kubelet, link the files through a versioned directory, which allows atomic updates.
+            data = directory / "..1"
             data.mkdir(parents=True)
             for path, content in files.items():
                 (data / path).write_bytes(content)
                 (data / path).chmod(mode | 0o440)
                 os.chown(data / path, 0, Container.USER)
-                (folder / path).symlink_to(f"..data/{path}")
-            (folder / "..data").symlink_to("..1")
-        return folder
+                (directory / path).symlink_to(f"..data/{path}")
+            (directory / "..data").symlink_to("..1")
+        return directory
 
-    def live(self):
-        """Runs the init containers, then the server for ever."""
+    def supervise(self):
+        """Runs the init containers, then keeps the server running."""
         try:
             for spec in self.spec.get("initContainers", []):
                 while not self.terminating:
@@ -281,14 +280,14 @@ class Pod:
                 self.container = Container(self, self.spec["containers"][0], self.log)
                 self.probe()
                 if not self.terminating:
-                    # Like the kubelet, wait longer each time.
+                    # Back off like the kubelet.
                     self.restarts += 1
                     time.sleep(0 if self.restarts == 1 else 10)
         except Exception as error:  # pylint: disable=broad-except
             self.failure = error
 
     def probe(self):
-        """Runs the probes while the process lives."""
+        """Runs the probes until the process exits."""
         spec, process = self.container.spec, self.container.process
         started, failures, due = False, dict.fromkeys(["startup", "liveness", "readiness"], 0), {}
         while process.poll() is None:
@@ -298,7 +297,7 @@ class Pod:
                 if due.get(kind, 0) > time.monotonic():
                     continue
                 due[kind] = time.monotonic() + probe.get("periodSeconds", 10)
-                good = self.ask(probe)
+                good = self.http_probe(probe)
                 failures[kind] = 0 if good else failures[kind] + 1
                 if kind == "startup":
                     started = good
@@ -314,12 +313,12 @@ class Pod:
             time.sleep(0.05)
         self.ready = False
 
-    def ask(self, probe):
-        """An HTTP probe; the kubelet does not check certificates. Unlike the kubelet, this waits for a slow node."""
+    def http_probe(self, probe):
+        """Runs an HTTP probe. Skips certificate checks like the kubelet, but tolerates a slow node."""
         target = probe["httpGet"]
         port = next(port["containerPort"] for port in self.container.spec["ports"] if port["name"] == target["port"])
         context = ssl._create_unverified_context()  # pylint: disable=protected-access
-        client = http.client.HTTPSConnection(self.address, port, timeout=PATIENCE, context=context)
+        client = http.client.HTTPSConnection(self.address, port, timeout=TIMEOUT, context=context)
         try:
             client.request("GET", target["path"])
             return 200 <= client.getresponse().status < 400
@@ -329,11 +328,11 @@ class Pod:
             client.close()
 
     def execute(self, command):
-        """A `preStop` hook, if the pod has one."""
+        """Runs a command in the container, for the `preStop` hook."""
         Container(self, {**self.container.spec, "command": command}, self.log).process.wait()
 
     def stop(self):
-        """Ends the pod cleanly. It must not need to be killed."""
+        """Stops the pod gracefully. Fails if the pod does not exit on its own."""
         self.terminating = True
         grace = self.spec["terminationGracePeriodSeconds"]
         begin = time.monotonic()
@@ -344,10 +343,10 @@ class Pod:
         if process.poll() is None:
             process.send_signal(signal.SIGTERM)
         try:
-            process.wait(PATIENCE)
+            process.wait(TIMEOUT)
         except subprocess.TimeoutExpired as error:
-            raise AssertionError(f"{self.name} did not end within {PATIENCE} s") from error
-        print(f"{self.name} ended after {time.monotonic() - begin:.1f} s; its grace period is {grace} s", flush=True)
+            raise AssertionError(f"{self.name} did not exit within {TIMEOUT} s") from error
+        print(f"{self.name} exited after {time.monotonic() - begin:.1f} s; its grace period is {grace} s", flush=True)
         self.clean()
 
     def kill(self):
@@ -368,11 +367,11 @@ class Pod:
 
 
 class World:
-    """The StatefulSet controller, the service, and the volumes."""
+    """Emulates the StatefulSet controller, the Service and the volumes."""
 
-    def __init__(self, program, folder):
-        self.folder, self.chart, self.network = folder, Chart(), Network()
-        self.image = folder / "image"
+    def __init__(self, program, directory):
+        self.directory, self.chart, self.network = directory, Chart(), Network()
+        self.image = directory / "image"
         run(HERE.parent / "image/assemble-root", program, self.image)
         self.pods, self.claims, self.left = {}, {}, {}
         self.api = self.serve_api()
@@ -382,9 +381,9 @@ class World:
         threading.Thread(target=self.serve, daemon=True).start()
 
     def serve_api(self):
-        """The Kubernetes API, with a certificate of its own authority."""
+        """Starts the mock Kubernetes API with a certificate from a separate CA."""
         identifier = "5d0c9f0a-6f6c-4f5d-8a39-0a2f7f1f1c77"
-        ca, ca_key, own, own_key = (self.folder / f"kubernetes-{name}.pem" for name in ("ca", "ca-key", "own", "own-key"))
+        ca, ca_key, own, own_key = (self.directory / f"kubernetes-{name}.pem" for name in ("ca", "ca-key", "own", "own-key"))
         program = self.image / "usr/bin/tessera"
         command = [program, "cert", "ca", "--cluster-id", identifier, "--out", ca, "--key-out", ca_key]
         run(*command, stdout=subprocess.DEVNULL)
@@ -417,7 +416,7 @@ class World:
         return SERVICE_ADDRESS_6 if self.ipv6 else SERVICE_ADDRESS
 
     def hosts(self, own):
-        """What the DNS of Kubernetes answers."""
+        """Returns a hosts file that stands in for cluster DNS."""
         lines = ["127.0.0.1 localhost", f"{self.service()} {SERVICE}"]
         for ordinal in range(9):
             name = f"{RELEASE}-{ordinal}"
@@ -425,8 +424,8 @@ class World:
         return "\n".join(lines) + f"\n# {own}\n"
 
     def claim(self, name):
-        """An empty volume, with the owner and mode that result from `fsGroup`."""
-        claim = self.folder / "claims" / f"{name}-{time.monotonic_ns()}"
+        """Creates an empty volume, with the owner and mode that result from `fsGroup`."""
+        claim = self.directory / "claims" / f"{name}-{time.monotonic_ns()}"
         claim.mkdir(parents=True)
         os.chown(claim, 0, Container.USER)
         claim.chmod(0o2775)
@@ -446,7 +445,7 @@ class World:
         del self.pods[ordinal]
 
     def endpoints(self):
-        """Where the service currently sends clients; a stopping pod is still among them for a moment."""
+        """Returns the Service's endpoints. A terminating pod remains listed briefly."""
         now = time.monotonic()
         found = [pod.address for pod in list(self.pods.values()) if pod.ready and not pod.terminating]
         return found + [address for address, until in list(self.left.items()) if until > now]
@@ -458,14 +457,14 @@ class World:
         return all(self.pods[ordinal].ready for ordinal in ordinals)
 
     def scale(self, replicas, event="pre-upgrade"):
-        """`helm upgrade --set replicas=…`, or `helm rollback` to such a revision: hooks, then controller."""
+        """Emulates `helm upgrade --set replicas=…` or the equivalent rollback: runs the hooks, then resizes."""
         self.chart.update(f"replicas={replicas}")
         self.hook(event)
         self.resize(replicas)
         wait_for(f"{replicas} pods to be ready", lambda: self.all_ready(range(replicas)))
 
     def resize(self, replicas):
-        """What the controller does, also after `kubectl scale`."""
+        """Creates and deletes pods as the controller does, for example after `kubectl scale`."""
         assert self.chart.nodes["podManagementPolicy"] == "Parallel"
         for ordinal in range(replicas):
             if ordinal not in self.pods:
@@ -476,26 +475,26 @@ class World:
                 shutil.rmtree(self.claims.pop(ordinal))
 
     def hook(self, event="pre-upgrade"):
-        """Creates what precedes an upgrade or rollback: the mark that there is a cluster, and a job."""
+        """Runs the pre-upgrade or pre-rollback hooks: the cluster marker and the scale-down job."""
         job = self.chart.objects["Job", f"{RELEASE}-scale-down"]
         if not self.claims:
             return
-        if self.endpoints() and "TESSERA_CLUSTER_JOIN" not in (self.chart.mark() or {}):
-            self.chart.has_cluster()
+        if self.endpoints() and "TESSERA_CLUSTER_JOIN" not in (self.chart.marker() or {}):
+            self.chart.create_marker()
         assert event in job["metadata"]["annotations"]["helm.sh/hook"].split(",")
         self.job(job["spec"]["template"]["spec"])
 
     def job(self, spec, more=(), volumes=None):
-        """Runs one command to its end in a pod; returns its output."""
+        """Runs a command to completion in a pod and returns its output."""
         self.sessions += 1
         name = f"job{self.sessions}"
         self.network.join(name, self.address(self.sessions, part=2))
         pod = Pod.__new__(Pod)
         pod.world, pod.chart, pod.name, pod.spec = self, self.chart, name, spec
-        pod.folder, pod.volumes, pod.mounted = self.folder / "pods" / name, volumes or {}, []
+        pod.directory, pod.volumes, pod.mounted = self.directory / "pods" / name, volumes or {}, []
         container = spec["containers"][0]
         if more:
-            options = ["--ca", "/run/secrets/ca/ca.pem", f"--timeout={PATIENCE}"]
+            options = ["--ca", "/run/secrets/ca/ca.pem", f"--timeout={TIMEOUT}"]
             container = {**container, "command": ["/usr/bin/tessera", *more, *options]}
         try:
             with tempfile.TemporaryFile() as output:
@@ -513,7 +512,7 @@ class World:
         return self.job(self.chart.objects["Pod", f"{RELEASE}-test"]["spec"], arguments)
 
     def roll(self, *settings):
-        """`helm upgrade` with another template: one pod after another, the last one first."""
+        """Emulates a rolling upgrade to a new pod template, highest ordinal first."""
         replicas = len(self.pods)
         before = self.chart.nodes["template"]
         self.chart.update(f"replicas={replicas}", *settings)
@@ -526,7 +525,7 @@ class World:
             time.sleep(self.chart.nodes["minReadySeconds"])
 
     def serve(self):
-        """The service's address for programs in pods: each connection goes to an endpoint or is refused."""
+        """Proxies each connection to the Service address to an endpoint, or refuses it if there is none."""
 
         def copy(source, target):
             try:
@@ -562,11 +561,11 @@ class World:
 class Client:
     """A user who logs in constantly through the service, with a new OTP each time."""
 
-    def __init__(self, world, serial, through=None):
-        self.world, self.serial, self.through, self.context = world, serial, through, None
+    def __init__(self, world, serial, proxy=None):
+        self.world, self.serial, self.proxy, self.context = world, serial, proxy, None
         self.seed = hashlib.sha1(serial.encode()).digest()
         self.counter, self.choices = 0, random.Random(serial)
-        self.accepted, self.failures, self.longest, self.ending, self.thread = 0, [], 0.0, False, None
+        self.accepted, self.failures, self.longest, self.stopping, self.thread = 0, [], 0.0, False, None
 
     def otp(self, counter):
         """RFC 4226 section 5.3."""
@@ -575,17 +574,17 @@ class Client:
         return f"{(int.from_bytes(digest[start : start + 4], 'big') & 0x7FFFFFFF) % 10**6:06}"
 
     def connect(self):
-        address = self.through or self.choices.choice(self.world.endpoints())
-        client = http.client.HTTPSConnection(SERVICE, 443, timeout=PATIENCE, context=self.context)
+        address = self.proxy or self.choices.choice(self.world.endpoints())
+        client = http.client.HTTPSConnection(SERVICE, 443, timeout=TIMEOUT, context=self.context)
         client._create_connection = lambda _, timeout, source: socket.create_connection(
-            (address, 443 if self.through else 7480), timeout
+            (address, 443 if self.proxy else 7480), timeout
         )
         client.at = address
         return client
 
     def run(self):
         client = None
-        while not self.ending:
+        while not self.stopping:
             begin = time.monotonic()
             try:
                 client = client or self.connect()
@@ -606,25 +605,25 @@ class Client:
 
 
 class Load:
-    """Some clients, and their results."""
+    """A group of clients and their results."""
 
-    def __init__(self, world, count, through=None):
+    def __init__(self, world, count, proxy=None):
         self.world = world
-        self.clients = [Client(world, f"HOTP{number}", through) for number in range(count)]
+        self.clients = [Client(world, f"HOTP{number}", proxy) for number in range(count)]
         self.trust()
         for client in self.clients:
             arguments = ["--type", "hmac", "--serial", client.serial, "--otpkey", client.seed.hex()]
             world.tessera("token", "init", *arguments)
 
     def trust(self):
-        """Takes over the CA of the cluster."""
-        authority = self.world.chart.secrets[f"{RELEASE}-keys"]["ca.pem"].decode()
+        """Makes the clients trust the cluster's CA."""
+        ca_pem = self.world.chart.secrets[f"{RELEASE}-keys"]["ca.pem"].decode()
         for client in self.clients:
-            client.context = ssl.create_default_context(cadata=authority)
+            client.context = ssl.create_default_context(cadata=ca_pem)
 
     def begin(self):
         for client in self.clients:
-            client.ending = False
+            client.stopping = False
             client.thread = threading.Thread(target=client.run, daemon=True)
             client.thread.start()
 
@@ -639,31 +638,31 @@ class Load:
         """Waits until every client has logged in this many more times."""
         goals = [client.accepted + count for client in self.clients]
         wait_for(
-            "logins to go on",
+            "more logins",
             lambda: all(client.accepted >= goal for client, goal in zip(self.clients, goals, strict=True)),
         )
 
     def end(self):
         for client in self.clients:
-            client.ending = True
+            client.stopping = True
         for client in self.clients:
             client.thread.join()
 
 
 def members(world):
-    """Ids of the cluster's members by pod."""
+    """Returns the member IDs by pod name."""
     status = json.loads(world.tessera("cluster", "status", "--json"))
     assert all(node["voter"] and node["reachable"] for node in status["nodes"]), status
     return {node["raft_addr"].split(".")[0]: int(node["id"]) for node in status["nodes"]}
 
 
 def backup(world):
-    """Runs the nightly job three times, which keeps two backups; returns the name of the newest."""
+    """Runs the nightly job three times with a retention of two, and returns the name of the newest backup."""
     world.chart.update("replicas=3", "backup.keep=2")
     spec = world.chart.objects["CronJob", f"{RELEASE}-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     for _ in range(3):
         world.job(spec, volumes={"backups": world.backups})
-        # Their names contain the second.
+        # Backup names have one-second resolution.
         second = int(time.time())
         wait_for("the next second", lambda second=second: int(time.time()) > second)
     names = sorted(path.name for path in world.backups.iterdir())
@@ -671,13 +670,13 @@ def backup(world):
     return names[-1]
 
 
-def absence(world, load):
-    """`kubectl scale`, of which the cluster knows nothing: what is left has no majority, but all of it comes back, also by an
-    upgrade or a rollback, whose job finds nobody."""
+def check_kubectl_scale(world, load):
+    """Scales down with `kubectl scale`, which bypasses the cluster and loses quorum. An upgrade or rollback must bring all
+    nodes back, even though its job cannot reach any of them."""
     before = members(world)
     for replicas, event in [(1, "pre-upgrade"), (0, "pre-rollback")]:
         world.resize(replicas)
-        wait_for("nobody to decide", lambda: not world.endpoints())
+        wait_for("loss of quorum", lambda: not world.endpoints())
         world.scale(3, event)
         assert members(world) == before
         load.begin()
@@ -687,49 +686,49 @@ def absence(world, load):
 
 
 def first_start(world):
-    """The machine that creates the cluster dies after making the mark, and continues where it was."""
+    """The founding node dies after creating the marker, and resumes after a restart."""
     world.api.created = lambda: world.pods[0].container.process.kill()
     world.scale(3)
     world.api.created = lambda: None
-    assert [pod.restarts for pod in world.pods.values()] == [1, 0, 0], "a first start without refused logins"
-    assert list(world.chart.mark()) == ["founder"] and world.api.answered.count(("create", 201)) == 1, world.api.answered
+    assert [pod.restarts for pod in world.pods.values()] == [1, 0, 0], "only the founding pod may restart"
+    assert list(world.chart.marker()) == ["founder"] and world.api.answered.count(("create", 201)) == 1, world.api.answered
     assert not {status for _, status in world.api.answered} & {401, 403}, world.api.answered
 
 
-def loss(world):
+def check_volume_loss(world):
     """All volumes are lost. No node creates an empty cluster that looks healthy."""
     for ordinal in list(world.pods):
         world.delete(ordinal, Pod.kill)
     world.claims.clear()
-    assert world.chart.mark()
-    log = world.folder / f"{RELEASE}-0.log"
+    assert world.chart.marker()
+    log = world.directory / f"{RELEASE}-0.log"
     start = log.stat().st_size
     world.resize(3)
 
     def is_waiting():
         found = [pod.container.spec["name"] for pod in world.pods.values() if pod.container]
-        assert set(found) <= {"provision"}, f"a second cluster was made: {found}"
-        said = log.read_bytes()[start:].decode(errors="replace").replace("\n", " ")
-        return len(found) == 3 and "a cluster already exists" in said and f"delete the ConfigMap {RELEASE}-founded" in said
+        assert set(found) <= {"provision"}, f"a second cluster was created: {found}"
+        output = log.read_bytes()[start:].decode(errors="replace").replace("\n", " ")
+        return len(found) == 3 and "a cluster already exists" in output and f"delete the ConfigMap {RELEASE}-founded" in output
 
-    wait_for("the first pod to report that it makes no second cluster", is_waiting)
-    # No later attempt makes one either. Without the mark, the cluster would be there after four seconds.
+    wait_for("the first pod to report that it will not create a second cluster", is_waiting)
+    # Retries must not create one either. Without the marker, a cluster would form within four seconds.
     time.sleep(8)
     assert is_waiting()
 
 
-def disaster(world, name):
-    """The backup becomes a new cluster with its own id and CA, on IPv6 only."""
+def restore_from_backup(world, name):
+    """Restores the backup into a new IPv6-only cluster with its own ID and CA."""
     for ordinal in list(world.pods):
         world.delete(ordinal, Pod.kill)
     world.claims.clear()
-    # Another release, installed by somebody who may not create roles.
+    # A new release, installed without permission to create roles.
     world.chart.others.clear()
     SETTINGS.append("rbac.create=false")
     world.ipv6 = True
     keys = world.chart.secrets[f"{RELEASE}-keys"]
     keys["cluster-id"] = b"0b0f7b52-5c5e-4a0f-9d43-0c7b3e1f6a11"
-    files = [world.folder / "new-ca.pem", world.folder / "new-ca-key.pem"]
+    files = [world.directory / "new-ca.pem", world.directory / "new-ca-key.pem"]
     command = ["cert", "ca", "--cluster-id", keys["cluster-id"].decode(), "--out", files[0], "--key-out", files[1]]
     run(world.image / "usr/bin/tessera", *command, stdout=subprocess.DEVNULL)
     keys["ca.pem"], keys["ca-key.pem"] = (path.read_bytes() for path in files)
@@ -740,12 +739,12 @@ def disaster(world, name):
     world.scale(3)
 
 
-def beginning(world):
-    """The first start, and all volumes lost before the first upgrade. Returns the members."""
+def check_bootstrap(world):
+    """Tests the first start and the loss of all volumes before the first upgrade. Returns the members."""
     first_start(world)
     first = members(world)
     volumes = dict(world.claims)
-    loss(world)
+    check_volume_loss(world)
     world.resize(0)
     world.claims = volumes
     world.resize(3)
@@ -755,9 +754,8 @@ def beginning(world):
     return first
 
 
-def life(world):
-    """The life of a cluster."""
-    first = beginning(world)
+def lifecycle(world):
+    first = check_bootstrap(world)
     load = Load(world, 4)
     load.begin()
     load.more(10)
@@ -768,8 +766,7 @@ def life(world):
     assert len(grown) == 5 and grown.items() >= first.items(), (first, grown)
     load.report("grown to five")
 
-    # The node that created the cluster loses its disk: it returns as a new node, without a second
-    # cluster.
+    # The founding node loses its disk. It must rejoin as a new node instead of forming a second cluster.
     world.delete(0)
     shutil.rmtree(world.claims.pop(0))
     world.create(0)
@@ -782,7 +779,7 @@ def life(world):
     world.scale(3, "pre-rollback")
     left = members(world)
     assert left == {name: healed[name] for name in ["otp-0", "otp-1", "otp-2"]}, (healed, left)
-    assert all((world.claims[ordinal] / "data/removed").exists() for ordinal in (3, 4)), "whoever gets the volume has to ask"
+    assert all((world.claims[ordinal] / "data/removed").exists() for ordinal in (3, 4)), "volumes must be marked as removed"
     load.report("shrunk to three")
 
     # The volume still exists and belongs to a removed node.
@@ -793,7 +790,7 @@ def life(world):
     world.resize(3)
     world.scale(3)
     assert members(world) == left
-    load.report("grown with a former volume, and shrunk")
+    load.report("grown with a reused volume, and shrunk")
 
     world.roll("config.cluster.threads=3")
     assert members(world) == left, "a restart must not change the members"
@@ -802,13 +799,13 @@ def life(world):
     load.report("at the end")
     print(world.tessera("cluster", "compare").strip())
 
-    absence(world, load)
+    check_kubectl_scale(world, load)
     name = backup(world)
-    loss(world)
-    disaster(world, name)
+    check_volume_loss(world)
+    restore_from_backup(world, name)
     load.trust()
     for client in load.clients:
-        # As many as the restore has skipped.
+        # The restore advanced the counters by this much.
         client.counter += 100
     load.begin()
     load.more(20)
@@ -816,23 +813,23 @@ def life(world):
     load.report("a new cluster from the backup")
 
 
-def play(script, story):
-    """Runs a story in its own networks, mounts and processes, which disappear afterwards."""
+def run_isolated(script, scenario):
+    """Runs a scenario in temporary network, mount and PID namespaces."""
     program = Path(sys.argv[1] if len(sys.argv) > 1 else HERE.parent.parent / "target/debug/tessera").resolve()
     if "TESSERA_PODS_INSIDE" not in os.environ:
         require("helm", "ip", "unshare")
         command = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable]
         environment = {**os.environ, "TESSERA_PODS_INSIDE": "1"}
         sys.exit(subprocess.run([*command, script, program], env=environment, check=False).returncode)
-    with tempfile.TemporaryDirectory(prefix="tessera-pods-", ignore_cleanup_errors=True) as folder:
-        folder = Path(folder)
-        folder.chmod(0o755)
+    with tempfile.TemporaryDirectory(prefix="tessera-pods-", ignore_cleanup_errors=True) as directory:
+        directory = Path(directory)
+        directory.chmod(0o755)
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
-        world = World(program, folder)
+        world = World(program, directory)
         try:
-            story(world)
+            scenario(world)
         except BaseException:
-            for log in sorted(folder.glob("*.log")):
+            for log in sorted(directory.glob("*.log")):
                 print(f"--- {log.name}\n{log.read_text(errors='replace')[-6000:]}", file=sys.stderr)
             raise
         finally:
@@ -841,4 +838,4 @@ def play(script, story):
 
 
 if __name__ == "__main__":
-    play(__file__, life)
+    run_isolated(__file__, lifecycle)

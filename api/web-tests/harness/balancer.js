@@ -1,22 +1,22 @@
-// A load balancer that sends each request to another node, so that a task is never done by one alone.
+// A round-robin load balancer, which spreads every task over several nodes.
 
 import { once } from "node:events";
 import { Agent, createServer, request as send } from "node:http";
 import { buffer } from "node:stream/consumers";
 
-/** New connections for each request: a dead node must be noticed before something is sent to it. */
+/** Opens a new connection per request, so that a dead node is detected before anything is sent to it. */
 const agent = new Agent({ keepAlive: false });
 
-/** Returns the reply, or `undefined` if nobody listens there and nothing was sent. */
-async function ask(address, { method, url, headers }, body) {
+/** Returns the reply, or `undefined` if the connection was refused. */
+async function tryForward(address, { method, url, headers }, body) {
   const forwarded = send(address + url, { method, headers, agent });
   forwarded.end(body);
   try {
     const [reply] = await once(forwarded, "response");
     return reply;
-  } catch (problem) {
-    if (problem.code === "ECONNREFUSED") return undefined;
-    throw problem;
+  } catch (error) {
+    if (error.code === "ECONNREFUSED") return undefined;
+    throw error;
   }
 }
 
@@ -28,8 +28,8 @@ export class Balancer {
   static async start(nodes) {
     const balancer = new Balancer();
     balancer.#server = createServer((request, response) => {
-      balancer.#forward(nodes, request, response).catch((problem) => {
-        response.writeHead(502).end(String(problem));
+      balancer.#forward(nodes, request, response).catch((error) => {
+        response.writeHead(502).end(String(error));
       });
     });
     balancer.#server.listen(0, "127.0.0.1");
@@ -43,16 +43,16 @@ export class Balancer {
 
   async #forward(nodes, request, response) {
     const body = await buffer(request);
-    // Styles and scripts come from the node after that of the page, and do not count.
+    // Assets come from a different node than their page and do not advance the rotation.
     const first = request.url.startsWith("/static/") ? this.#next : this.#next++;
     for (let attempt = 0; attempt < nodes.length; attempt++) {
-      const reply = await ask(nodes[(first + attempt) % nodes.length].http, request, body);
+      const reply = await tryForward(nodes[(first + attempt) % nodes.length].http, request, body);
       if (!reply) continue;
       response.writeHead(reply.statusCode, reply.headers);
       reply.pipe(response);
       return;
     }
-    response.writeHead(503).end("no node answers");
+    response.writeHead(503).end("no node is reachable");
   }
 
   async stop() {

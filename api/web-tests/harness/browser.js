@@ -1,45 +1,45 @@
-// A browser whose pages are watched: what they complain about is a fault.
+// Launches the browser and collects errors from its pages.
 
 import { fileURLToPath } from "node:url";
 
 import { chromium } from "playwright-core";
 
-import { PATIENCE } from "./cluster.js";
+import { TIMEOUT_MS } from "./cluster.js";
 import { tool } from "./tools.js";
 
 const FONTS = fileURLToPath(new URL("../fonts.conf", import.meta.url));
 
-/** Starts the browser. Its profile and caches are in the cluster's folder. */
-export function openBrowser({ folder }) {
-  process.env.TMPDIR = folder;
+/** Starts the browser. Its profile and caches are in the cluster's directory. */
+export function openBrowser({ dir }) {
+  process.env.TMPDIR = dir;
   return chromium.launch({
     executablePath: tool("/usr/bin/chromium-headless-shell"),
     args: ["--headless", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
-    env: { ...process.env, FONTCONFIG_FILE: FONTS, XDG_CACHE_HOME: folder },
+    env: { ...process.env, FONTCONFIG_FILE: FONTS, XDG_CACHE_HOME: dir },
   });
 }
 
-/** A visitor of their own, who is signed in if there are cookies. */
-export async function visitor(browser, { cookies = [], ...options } = {}) {
+/** Creates an isolated browser context. Pass session cookies to start signed in. */
+export async function createContext(browser, { cookies = [], ...options } = {}) {
   const context = await browser.newContext({ locale: "en", viewport: { width: 1440, height: 900 }, ...options });
-  context.setDefaultTimeout(PATIENCE);
+  context.setDefaultTimeout(TIMEOUT_MS);
   await context.addCookies(cookies);
   return context;
 }
 
 /**
- * Opens an empty page, and lists in `complaints` whatever goes wrong on it. What a browser only says when it is asked for
- * everything ("verbose") does not count: guesses about forms, such as that a password needs a name beside it.
+ * Opens a blank page and collects console messages, script errors and 5xx responses in `errors`. Ignores verbose
+ * messages, which are only hints, such as that a password field should have a username field.
  */
 export async function openPage(context) {
   const page = await context.newPage();
-  const complaints = [];
-  page.on("console", (message) => message.type() === "verbose" || complaints.push(`console: ${message.text()}`));
-  page.on("pageerror", (problem) => complaints.push(`error: ${problem}`));
+  const errors = [];
+  page.on("console", (message) => message.type() === "verbose" || errors.push(`console: ${message.text()}`));
+  page.on("pageerror", (error) => errors.push(`error: ${error}`));
   page.on("response", (reply) => {
-    if (reply.status() >= 500) complaints.push(`${reply.status()}: ${reply.request().method()} ${reply.url()}`);
+    if (reply.status() >= 500) errors.push(`${reply.status()}: ${reply.request().method()} ${reply.url()}`);
   });
-  return { page, complaints };
+  return { page, errors };
 }
 
 const KEY = {
@@ -47,7 +47,7 @@ const KEY = {
   automaticPresenceSimulation: true,
 };
 
-/** Gives a page a security key that exists only in the browser. Returns what sends commands to it. */
+/** Attaches a virtual security key to a page. Returns a function that sends commands to the key. */
 export async function plugInKey(page) {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("WebAuthn.enable");

@@ -1,4 +1,4 @@
-// A cluster of real server processes, and the calls that fill it.
+// Runs a cluster of real server processes and calls its API.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -7,45 +7,44 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { answers, reservePorts } from "./ports.js";
+import { isListening, reservePorts } from "./ports.js";
 
 const NODES = 3;
-/** In milliseconds. Only a guard against hanging: no test depends on how long something takes. */
-export const PATIENCE = 120_000;
+/** Only guards against hangs. No test depends on timing. */
+export const TIMEOUT_MS = 120_000;
 
-/** Where calls come from, as the audit trail has it. */
+/** The client address that appears in the audit log. */
 const CLIENT = "10.4.2.17";
 
 export const ADMINISTRATOR = { login: "admin", password: "geheim123" };
 
-/** Waits until something is true. */
-export async function until(what, isSo) {
-  const deadline = Date.now() + PATIENCE;
+/** Polls `condition` until it returns a truthy value, and returns that value. */
+export async function waitUntil(description, condition) {
+  const deadline = Date.now() + TIMEOUT_MS;
   for (;;) {
-    const found = await isSo();
+    const found = await condition();
     if (found) return found;
-    if (Date.now() > deadline) throw new Error(`waited in vain until ${what}`);
+    if (Date.now() > deadline) throw new Error(`timed out waiting until ${description}`);
     await pause(25);
   }
 }
 
 export class Cluster {
-  /** Everything that the tests write, the browser's profile too. */
-  folder = mkdtempSync(join(tmpdir(), "tessera-web-"));
+  /** Holds all files that the tests write, including the browser profile. */
+  dir = mkdtempSync(join(tmpdir(), "tessera-web-"));
   /** Id, address, process id and configuration of each node. */
   nodes = [];
   #dev;
   #environment;
-  /** Nodes that were started again. */
-  #again = [];
+  #restarted = [];
   #session = { cookies: [], csrf: "" };
 
   /** The long commit timeout keeps a slow machine from turning a request into a 503. */
   static async start({ commitTimeoutMs = 60_000 } = {}) {
     const cluster = new Cluster();
     cluster.#environment = { ...process.env, TESSERA_CLUSTER_COMMIT_TIMEOUT_MS: String(commitTimeoutMs) };
-    // Also after a failure: the nodes end with the process that started them.
-    process.on("exit", () => cluster.#abandon());
+    // Stop the nodes when this process exits, even after a failure.
+    process.on("exit", () => cluster.#cleanUp());
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => process.exit(1));
     await cluster.#start();
     await cluster.#signIn();
@@ -54,17 +53,17 @@ export class Cluster {
 
   async #start() {
     const program = process.env.TESSERA_BIN;
-    if (!program) throw new Error("TESSERA_BIN has to name the server's program");
-    const [port, folder] = [await reservePorts(2 * NODES), join(this.folder, "nodes")];
+    if (!program) throw new Error("set TESSERA_BIN to the path of the server binary");
+    const [port, dir] = [await reservePorts(2 * NODES), join(this.dir, "nodes")];
     this.#dev = spawn(program, [
-      "dev", "--no-demo", "--nodes", NODES, "--http-port", port, "--cluster-port", port + NODES, "--data-dir", folder,
+      "dev", "--no-demo", "--nodes", NODES, "--http-port", port, "--cluster-port", port + NODES, "--data-dir", dir,
       "--admin-password", ADMINISTRATOR.password,
     ], { env: this.#environment });
-    let said = "";
-    for (const output of [this.#dev.stdout, this.#dev.stderr]) output.on("data", (text) => (said += text));
-    await until("the cluster is ready", () => said.includes("is ready.") || this.#dev.exitCode !== null);
-    if (this.#dev.exitCode !== null) throw new Error(`tessera dev ended: ${said}`);
-    this.nodes = JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8")).nodes;
+    let log = "";
+    for (const output of [this.#dev.stdout, this.#dev.stderr]) output.on("data", (text) => (log += text));
+    await waitUntil("the cluster is ready", () => log.includes("is ready.") || this.#dev.exitCode !== null);
+    if (this.#dev.exitCode !== null) throw new Error(`tessera dev exited: ${log}`);
+    this.nodes = JSON.parse(readFileSync(join(dir, "cluster.json"), "utf8")).nodes;
   }
 
   async #signIn() {
@@ -78,69 +77,69 @@ export class Cluster {
     };
   }
 
-  /** The administrator's session, as a browser keeps it. */
+  /** The administrator's session cookies. */
   get cookies() {
     return this.#session.cookies;
   }
 
-  /** The same as a header. */
-  get cookieLine() {
+  /** The session cookies as a `Cookie` header value. */
+  get cookieHeader() {
     return this.#session.cookies.map(({ name, value }) => `${name}=${value}`).join("; ");
   }
 
-  /** Runs a call of the HTTP interface: a POST if there are fields. */
-  async ask(path, fields, node = this.nodes[0]) {
+  /** Sends an API request and returns the JSON reply. Uses POST if `fields` is given. */
+  async request(path, fields, node = this.nodes[0]) {
     const body = new FormData();
     for (const [name, value] of Object.entries(fields ?? {})) body.set(name, value);
-    const headers = { Cookie: this.cookieLine, "X-CSRF-TOKEN": this.#session.csrf, "X-Forwarded-For": CLIENT };
+    const headers = { Cookie: this.cookieHeader, "X-CSRF-TOKEN": this.#session.csrf, "X-Forwarded-For": CLIENT };
     const reply = await fetch(node.http + path, fields ? { method: "POST", body, headers } : { headers });
     return reply.json().catch(() => Promise.reject(new Error(`${path}: status ${reply.status} without JSON`)));
   }
 
-  /** The same for calls that answer in LinOTP's form; returns the value. */
+  /** Like `request`, but unwraps the value from LinOTP's reply envelope. */
   async call(path, fields, node) {
-    const { result } = await this.ask(path, fields, node);
+    const { result } = await this.request(path, fields, node);
     if (!result.status) throw new Error(`${path}: ${result.error.message}`);
     return result.value;
   }
 
-  /** The node that leads, as all nodes see it. */
+  /** Waits until all nodes agree on a leader and returns it. */
   async leader() {
-    return until("the nodes agree on a leader", async () => {
+    return waitUntil("the nodes agree on a leader", async () => {
       const seen = await Promise.all(this.nodes.map((node) => this.call("/cluster/status", null, node).catch(() => ({}))));
       const [{ leader }] = seen;
       return seen.every((status) => status.leader === leader) && this.nodes.find(({ id }) => id === leader);
     });
   }
 
-  /** Ends a node's process without a warning. Waits for its port to close, because a dying process still accepts connections. */
+  /** Kills a node. Waits for its port to close, because a dying process still accepts connections. */
   async kill(node) {
     process.kill(node.pid, "SIGKILL");
-    await until(`node ${node.id} is dead`, async () => !(await answers(Number(new URL(node.http).port))));
+    await waitUntil(`node ${node.id} is dead`, async () => !(await isListening(Number(new URL(node.http).port))));
   }
 
-  /** Starts a node that was killed, and waits until it serves. */
-  async revive(node) {
-    // It ends when its standard input closes, thus with this process.
+  /** Restarts a killed node and waits until it is ready. */
+  async restart(node) {
+    // The server exits when its standard input closes, so it cannot outlive this process.
     const server = spawn(process.env.TESSERA_BIN, ["server", "--stop-with-parent", "--config", node.config], {
       stdio: ["pipe", "ignore", "ignore"],
       env: this.#environment,
     });
-    this.#again.push(server);
+    this.#restarted.push(server);
     node.pid = server.pid;
-    await until(`node ${node.id} is ready`, () => fetch(`${node.http}/readyz`).then((reply) => reply.ok, () => false));
+    await waitUntil(`node ${node.id} is ready`, () => fetch(`${node.http}/readyz`).then((reply) => reply.ok, () => false));
   }
 
   async stop() {
-    const running = [this.#dev, ...this.#again].filter((child) => child.exitCode === null && child.signalCode === null);
-    const ends = running.map((child) => once(child, "exit"));
+    const running = [this.#dev, ...this.#restarted].filter((child) => child.exitCode === null && child.signalCode === null);
+    const exits = running.map((child) => once(child, "exit"));
     for (const child of running) child.kill("SIGTERM");
-    await Promise.all(ends);
-    this.#abandon();
+    await Promise.all(exits);
+    this.#cleanUp();
   }
 
-  #abandon() {
-    for (const child of [this.#dev, ...this.#again]) child?.kill("SIGKILL");
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
+  #cleanUp() {
+    for (const child of [this.#dev, ...this.#restarted]) child?.kill("SIGKILL");
+    rmSync(this.dir, { recursive: true, force: true, maxRetries: 5 });
   }
 }

@@ -1,16 +1,16 @@
-// The codes that a device shows: RFC 4226 and RFC 6238.
+// Computes HOTP (RFC 4226) and TOTP (RFC 6238) codes.
 
 import { createHash, createHmac } from "node:crypto";
 
 const STEP = 30_000;
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
-/** A fixed seed, which is different for each name. */
+/** Derives a deterministic seed from a name. */
 export function seedOf(name, bytes = 20) {
   return createHash("sha256").update(name).digest().subarray(0, bytes);
 }
 
-/** The code of an event-based token. */
+/** Returns the HOTP code for a counter. */
 export function codeAt(seed, counter, digits = 6) {
   const moving = Buffer.alloc(8);
   moving.writeBigUInt64BE(BigInt(counter));
@@ -19,18 +19,18 @@ export function codeAt(seed, counter, digits = 6) {
   return String(number % 10 ** digits).padStart(digits, "0");
 }
 
-/** The code that an authenticator app shows now, or so many steps later. */
+/** Returns the TOTP code for the current time plus `steps` time steps. */
 export function codeNow(seed, steps = 0) {
   return codeAt(seed, Math.floor(Date.now() / STEP) + steps);
 }
 
-/** A seed as pages write it for people who cannot scan a QR code. */
+/** Decodes a seed as it is displayed for manual entry. */
 export function fromBase32(text) {
   const bits = [...text.replace(/[^A-Z2-7]/g, "")].map((letter) => BASE32.indexOf(letter).toString(2).padStart(5, "0"));
   return Buffer.from(bits.join("").match(/.{8}/g).map((byte) => parseInt(byte, 2)));
 }
 
-/** RFC 4648, with padding. */
+/** Encodes bytes as padded base32 (RFC 4648). */
 export function toBase32(bytes) {
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, "0")).join("");
   const text = bits.match(/.{1,5}/g).map((five) => BASE32[parseInt(five.padEnd(5, "0"), 2)]).join("");

@@ -1,15 +1,15 @@
-// An OpenLDAP server with people who do not exist.
+// An OpenLDAP server with test users.
 
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { until } from "./cluster.js";
-import { answers, reservePorts } from "./ports.js";
+import { waitUntil } from "./cluster.js";
+import { isListening, reservePorts } from "./ports.js";
 import { tool } from "./tools.js";
 
 export const BASE = "ou=people,dc=corp,dc=example";
-/** The account that may read. */
+/** The read-only bind account. */
 export const ACCOUNT = { name: "cn=otp,dc=corp,dc=example", password: "nur-lesen" };
 
 const CONFIGURATION = `
@@ -37,22 +37,22 @@ const person = ({ login, first, last }) =>
     `mail: ${login}@corp.example`, `userPassword: ${login}-password`,
   ]);
 
-/** Starts it with these people, and returns its address. It ends with this process. */
-export async function openDirectory(folder, people) {
-  const place = join(folder, "directory");
-  mkdirSync(join(place, "data"), { recursive: true });
-  const configuration = join(place, "slapd.conf");
-  writeFileSync(configuration, `${CONFIGURATION}directory ${place}/data\n`);
+/** Starts the server with the given users and returns its address. The server is killed when this process exits. */
+export async function startLdapServer(dir, users) {
+  const root = join(dir, "directory");
+  mkdirSync(join(root, "data"), { recursive: true });
+  const configuration = join(root, "slapd.conf");
+  writeFileSync(configuration, `${CONFIGURATION}directory ${root}/data\n`);
   const entries = [
     entry("dc=corp,dc=example", ["objectClass: dcObject", "objectClass: organization", "o: Corp"]),
     entry(BASE, ["objectClass: organizationalUnit", "ou: people"]),
     entry(ACCOUNT.name, ["objectClass: organizationalRole", "objectClass: simpleSecurityObject", `userPassword: ${ACCOUNT.password}`]),
-    ...people.map(person),
+    ...users.map(person),
   ];
   execFileSync(tool("slapadd"), ["-q", "-f", configuration], { input: entries.join("\n\n"), stdio: ["pipe", "ignore", "pipe"] });
   const port = await reservePorts(1);
   const server = spawn(tool("slapd"), ["-d", "0", "-h", `ldap://127.0.0.1:${port}`, "-f", configuration], { stdio: "ignore" });
   process.on("exit", () => server.kill("SIGKILL"));
-  await until("the directory listens", () => answers(port));
+  await waitUntil("the LDAP server is listening", () => isListening(port));
   return { address: `ldap://127.0.0.1:${port}`, stop: () => server.kill("SIGKILL") };
 }

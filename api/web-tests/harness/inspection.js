@@ -1,4 +1,4 @@
-// What every page is checked for. With TESSERA_SHOTS the pictures are kept in that folder.
+// Accessibility and layout checks for every page. Set TESSERA_SHOTS to a directory to save screenshots.
 
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -10,51 +10,51 @@ export const DEVICES = ["en", "de"].flatMap((locale) => [
 ]);
 const RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22a", "wcag22aa", "best-practice"];
 /**
- * The rules that colours can break; for the others it is all the same whether a page is light or dark. In German only words are
- * different, and those can only be too long.
+ * The only rules that depend on the colour scheme. German pages differ only in their text, so they are checked for
+ * layout alone.
  */
-const COLOURS = ["color-contrast", "link-in-text-block"];
+const COLOUR_RULES = ["color-contrast", "link-in-text-block"];
 export const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const shots = process.env.TESSERA_SHOTS;
 
-/** What breaks these rules. */
+/** Returns the violations of the given axe rules. */
 async function violations(page, runOnly) {
-  const wish = { runOnly, resultTypes: ["violations"], preload: false };
-  const { violations: found } = await page.evaluate((options) => globalThis.axe.run(options), wish);
+  const axeOptions = { runOnly, resultTypes: ["violations"], preload: false };
+  const { violations: found } = await page.evaluate((options) => globalThis.axe.run(options), axeOptions);
   return found.flatMap(({ id, help, nodes }) => nodes.map(({ target }) => `${id}: ${help}: ${target.join(" ")}`));
 }
 
-/** What is wrong with a page as it is shown now. */
-async function faults(page, rules) {
+/** Returns the page's accessibility violations and horizontal overflow. */
+async function findIssues(page, rules) {
   const found = rules.length > 0 ? await violations(page, rules) : [];
   const excess = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
   return excess > 0 ? [...found, `scrolls sideways by ${excess} pixels`] : found;
 }
 
-/** What a finger cannot hit. Links within a text are as high as the text, and a whole row leads where its link does. */
-function missed() {
-  const high = 43.5;
+/** Finds touch targets that are too small. Links are exempt: they are either inline or cover a whole row. */
+function findSmallTargets() {
+  const minHeight = 43.5;
   const isSmall = (element) => {
     const box = (element.closest("label") ?? element).getBoundingClientRect();
-    return element.checkVisibility() && box.height > 1 && box.height < high;
+    return element.checkVisibility() && box.height > 1 && box.height < minHeight;
   };
   return [...document.querySelectorAll("button, input:not([type=hidden]), select, summary, .chip, .button")]
     .filter((element) => isSmall(element) && !element.matches(".hidden"))
-    .map((element) => `too small for a finger: ${element.textContent.trim() || element.name}`);
+    .map((element) => `touch target too small: ${element.textContent.trim() || element.name}`);
 }
 
-/** Buttons that lie on a neighbour, as happens in a grid with too few cells. */
-function covered() {
+/** Finds buttons that overlap a neighbour, as happens in a grid with too few cells. */
+function findOverlaps() {
   const overlap = (one, other) =>
     Math.min(one.right, other.right) - Math.max(one.left, other.left) > 1 &&
     Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top) > 1;
   return [...document.querySelectorAll(".button + .button")]
     .filter((button) => overlap(button.getBoundingClientRect(), button.previousElementSibling.getBoundingClientRect()))
-    .map((button) => `lies on another button: ${button.textContent.trim()}`);
+    .map((button) => `overlaps another button: ${button.textContent.trim()}`);
 }
 
-/** By how many pixels the page is too wide if its text is twice as large. */
-async function widthOfLargeText(page) {
+/** Returns the horizontal overflow in pixels at 200% text size. */
+async function largeTextOverflow(page) {
   return page.evaluate(() => {
     const style = new CSSStyleSheet();
     style.replaceSync("html { font-size: 200% }");
@@ -65,16 +65,16 @@ async function widthOfLargeText(page) {
   });
 }
 
-/** Looks at the page at all widths of a device, light and dark. */
+/** Checks the page at each of the device's widths, in light and dark mode. */
 export async function inspect(page, name, { widths, height, locale, hasTouch }) {
-  const found = hasTouch ? await page.evaluate(missed) : [];
-  if (!hasTouch && (await widthOfLargeText(page)) > 0) found.push("large text scrolls sideways");
+  const found = hasTouch ? await page.evaluate(findSmallTargets) : [];
+  if (!hasTouch && (await largeTextOverflow(page)) > 0) found.push("large text scrolls sideways");
   for (const width of widths) {
     await page.setViewportSize({ width, height });
-    found.push(...(await page.evaluate(covered)));
-    for (const [colorScheme, rules] of [["light", locale === "en" ? RULES : []], ["dark", locale === "en" ? COLOURS : []]]) {
+    found.push(...(await page.evaluate(findOverlaps)));
+    for (const [colorScheme, rules] of [["light", locale === "en" ? RULES : []], ["dark", locale === "en" ? COLOUR_RULES : []]]) {
       await page.emulateMedia({ colorScheme });
-      found.push(...(await faults(page, rules)).map((fault) => `${width} ${colorScheme}: ${fault}`));
+      found.push(...(await findIssues(page, rules)).map((issue) => `${width} ${colorScheme}: ${issue}`));
       if (shots) await page.screenshot({ path: join(shots, `${name}-${width}-${colorScheme}-${locale}.png`), fullPage: true });
     }
   }

@@ -1,11 +1,11 @@
-// A phone with the privacyIDEA Authenticator.
+// Simulates the privacyIDEA Authenticator app.
 
 import assert from "node:assert/strict";
 import { generateKeyPairSync, sign } from "node:crypto";
 
 import { toBase32 } from "./code.js";
 
-/** Scans a code and sends the phone's key. */
+/** Pairs using the URL from a QR code and registers the phone's public key. */
 export async function pairPhone(code) {
   const { url, serial, enrollment_credential } = Object.fromEntries(new URL(code).searchParams);
   const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
@@ -18,9 +18,9 @@ export async function pairPhone(code) {
     const timestamp = new Date().toISOString();
     const reply = await fetch(`${url}?${new URLSearchParams({ serial, timestamp, signature: signed(serial, timestamp) })}`);
     const [{ nonce }, ...others] = (await reply.json()).result.value;
-    assert.deepEqual(others, [], "the phone is asked once");
+    assert.deepEqual(others, [], "expected exactly one challenge");
     await send({ nonce, signature: signed(nonce, serial, word), ...fields });
   };
   await send({ enrollment_credential, fbtoken: "no_firebase_token", pubkey: publicKey.export({ type: "spki", format: "der" }).toString("base64") });
-  return { presses: (letter) => answer(letter, { presence_answer: letter }), declines: () => answer("decline", { decline: "1" }) };
+  return { press: (letter) => answer(letter, { presence_answer: letter }), decline: () => answer("decline", { decline: "1" }) };
 }

@@ -1,4 +1,4 @@
-// Ports for the servers of a test.
+// Reserves ports for test servers.
 
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
@@ -34,7 +34,7 @@ export async function reservePorts(count) {
 }
 
 /** Whether a server accepts connections on this port. */
-export async function answers(port) {
+export async function isListening(port) {
   const socket = connect(port, "127.0.0.1");
   const open = await once(socket, "connect").then(() => true, () => false);
   socket.destroy();

@@ -1,4 +1,4 @@
-// The programs that the tests need.
+// Locates the external programs that the tests need.
 
 import { existsSync } from "node:fs";
 import { delimiter, resolve } from "node:path";

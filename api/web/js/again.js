@@ -1,18 +1,18 @@
 // Keeps parts of a page up to date:
 //
-//   <div id="ID" data-again="ADDRESS">   is fetched again every three seconds and put in the place of ours, unless somebody is at it
+//   <div id="ID" data-again="URL">   is refreshed every three seconds, unless it is in use
 //
-// It stops after half an hour, so that a page that was left open does not keep its session alive for ever.
+// Stops after 30 minutes, so that an unattended page does not keep its session alive.
 
 void (async () => {
-  const ends = Date.now() + 30 * 60 * 1000;
-  /** @param {Element} part Whether somebody is about to press or copy something in it. */
+  const deadline = Date.now() + 30 * 60 * 1000;
+  /** @param {Element} part */
   const isInUse = (part) => {
     const selected = getSelection();
     return part.contains(document.activeElement) || part.querySelector("details[open]") ||
       (selected && !selected.isCollapsed && selected.containsNode(part, true));
   };
-  while (Date.now() < ends) {
+  while (Date.now() < deadline) {
     await new Promise((resolve) => setTimeout(resolve, 3000));
     const parts = [...document.querySelectorAll("[data-again]")];
     const address = parts[0]?.getAttribute("data-again");
@@ -26,7 +26,7 @@ void (async () => {
         if (fresh && !isInUse(part)) part.replaceWith(document.adoptNode(fresh));
       }
     } catch {
-      // The node does not answer: perhaps it does the next time.
+      // The node is unreachable. Retry on the next poll.
     }
   }
 })();

@@ -1,6 +1,6 @@
-// Codes and seeds.
+// Handles OTP fields and displayed seeds.
 
-// A code sends itself when its last digit is typed.
+// Submit the form when the last digit is typed.
 document.addEventListener("input", (event) => {
   const field = event.target;
   if (!(field instanceof HTMLInputElement) || field.autocomplete !== "one-time-code") return;
@@ -8,16 +8,16 @@ document.addEventListener("input", (event) => {
   if (digits && field.value.replace(/\s/g, "").length === digits) field.form?.requestSubmit();
 });
 
-// A seed does not stay on the screen of somebody who went away, nor in the memory of the browser.
+// Removes seeds from an unattended screen and from the browser's page cache.
 function forgetSecrets() {
   for (const secret of document.querySelectorAll("[data-secret]")) secret.remove();
 }
 addEventListener("pagehide", forgetSecrets);
 if (document.querySelector("[data-secret]")) setTimeout(forgetSecrets, 5 * 60 * 1000);
 
-// A reload must not send the form again that has made it: what was scanned or printed would be void.
-const harmless = document.querySelector("[data-address]")?.getAttribute("data-address");
-if (harmless) history.replaceState(null, "", harmless);
+// A reload must not resubmit the form, which would invalidate the scanned or printed secret.
+const reloadUrl = document.querySelector("[data-address]")?.getAttribute("data-address");
+if (reloadUrl) history.replaceState(null, "", reloadUrl);
 
-// After a wrong code the next one can be typed at once.
+// Refocus the field after a wrong code.
 document.addEventListener("part", () => /** @type {HTMLElement | null} */ (document.querySelector("#confirm .input"))?.focus());

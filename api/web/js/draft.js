@@ -1,31 +1,31 @@
-// Forms that are answered while one fills them in. What is in the form is sent, nothing is stored, and what one types stays.
+// Previews a form while the user types. Stores nothing and preserves the input.
 //
-//   <form data-draft="ID ID">     after each change these elements are fetched anew
-//   <input data-draft="ID">       a field with elements of its own
-//   <button data-draft="ID">      the same at once, instead of sending the form
+//   <form data-draft="ID ID">     refreshes these elements after each change
+//   <input data-draft="ID">       overrides the elements for this field
+//   <button data-draft="ID">      refreshes immediately instead of submitting the form
 
 /** @type {AbortController | undefined} */
-let asking;
+let draftRequest;
 /** @type {number | undefined} */
-let pause;
+let draftTimer;
 
 /**
- * Sends the form and puts elements of the answer in the place of ours. If there is no answer, everything stays as it is.
+ * Posts the form and replaces the given elements from the response. Does nothing if the request fails.
  * @param {HTMLFormElement} form
  * @param {string} ids
  * @param {HTMLButtonElement} [pressed]
  */
-async function askAgain(form, ids, pressed) {
-  asking?.abort();
-  const mine = (asking = new AbortController());
+async function refreshDraft(form, ids, pressed) {
+  draftRequest?.abort();
+  const controller = (draftRequest = new AbortController());
   const body = new URLSearchParams();
   for (const [name, value] of new FormData(form)) body.append(name, String(value));
   if (pressed) body.append(pressed.name, pressed.value);
   const address = form.getAttribute("action") ?? "";
-  const wish = { method: "POST", body, signal: mine.signal, headers: { "Tessera-Part": ids } };
-  const reply = await fetch(address, wish).catch(() => undefined);
+  const options = { method: "POST", body, signal: controller.signal, headers: { "Tessera-Part": ids } };
+  const reply = await fetch(address, options).catch(() => undefined);
   const text = reply?.ok && !reply.redirected ? await reply.text().catch(() => undefined) : undefined;
-  if (text === undefined || mine.signal.aborted) return;
+  if (text === undefined || controller.signal.aborted) return;
   const page = new DOMParser().parseFromString(markup.createHTML(text), "text/html");
   const focused = document.activeElement?.id ?? "";
   const open = [...form.querySelectorAll("details[open]")].map((one) => one.id);
@@ -43,22 +43,22 @@ document.addEventListener("click", (event) => {
   const button = event.target instanceof Element ? event.target.closest("button[data-draft]") : null;
   if (!(button instanceof HTMLButtonElement) || !button.form) return;
   event.preventDefault();
-  clearTimeout(pause);
-  void askAgain(button.form, button.dataset.draft ?? "", button);
+  clearTimeout(draftTimer);
+  void refreshDraft(button.form, button.dataset.draft ?? "", button);
 });
 
 document.addEventListener("input", (event) => {
   const field = event.target instanceof HTMLElement ? event.target : null;
   const form = field?.closest("form[data-draft]");
   if (!(form instanceof HTMLFormElement)) return;
-  clearTimeout(pause);
-  // The texts are fetched anew themselves, so they wait until one has left the field.
-  if (field?.closest("#texts")) return asking?.abort();
+  clearTimeout(draftTimer);
+  // A refresh replaces the fields in #texts, so wait until the user leaves the field.
+  if (field?.closest("#texts")) return draftRequest?.abort();
   const ids = field?.dataset.draft ?? form.dataset.draft ?? "";
-  pause = setTimeout(() => void askAgain(form, ids), 400);
+  draftTimer = setTimeout(() => void refreshDraft(form, ids), 400);
 });
 
 document.addEventListener("change", (event) => {
   const form = event.target instanceof Element && event.target.closest("#texts") ? event.target.closest("form") : null;
-  if (form) void askAgain(form, "rule");
+  if (form) void refreshDraft(form, "rule");
 });

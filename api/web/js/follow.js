@@ -1,31 +1,31 @@
-// Keeps the audit trail running: what is new comes by itself, until somebody scrolls, types or opens a row.
+// Polls the audit log for new rows until the user scrolls, types or opens a row.
 
-/** Every look is a row of the trail as well, so there are not too many. */
-const LOOK_EVERY = 5000;
-/** Nobody is watching any more. */
-const LOOKS_MAX = 120;
+/** Each poll adds a row to the audit log, so keep the rate low. */
+const POLL_INTERVAL_MS = 5000;
+/** Stops polling on an unattended page. */
+const MAX_POLLS = 120;
 
 /** @type {number | undefined} */
 let following;
 
-/** @param {boolean} wanted */
-function follow(wanted) {
+/** @param {boolean} enabled */
+function follow(enabled) {
   clearInterval(following);
   following = undefined;
-  if (wanted) {
-    let looks = 0;
+  if (enabled) {
+    let polls = 0;
     following = setInterval(() => {
       if (document.hidden) return;
-      if (++looks > LOOKS_MAX) follow(false);
-      else void lookAgain();
-    }, LOOK_EVERY);
+      if (++polls > MAX_POLLS) follow(false);
+      else void refreshAudit();
+    }, POLL_INTERVAL_MS);
     scrollTo(0, 0);
-    void lookAgain();
+    void refreshAudit();
   }
   showFollowing();
 }
 
-async function lookAgain() {
+async function refreshAudit() {
   const address = new URL(location.href);
   for (const name of ["page", "until"]) address.searchParams.delete(name);
   try {
@@ -45,6 +45,6 @@ document.addEventListener("click", (event) => {
 });
 document.addEventListener("part", showFollowing);
 document.addEventListener("scroll", () => { if (following !== undefined && scrollY > 0) follow(false); }, { passive: true });
-for (const sign of ["input", "toggle"]) {
-  document.addEventListener(sign, () => { if (following !== undefined) follow(false); }, { capture: true });
+for (const type of ["input", "toggle"]) {
+  document.addEventListener(type, () => { if (following !== undefined) follow(false); }, { capture: true });
 }

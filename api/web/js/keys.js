@@ -1,27 +1,26 @@
-// Keys. In a list only while the focus is there; everywhere "/" searches, "?" lists all keys, and "g" with a letter goes to a
-// page. They can be switched off, for those who hit them by accident or speak to their computer.
+// Keyboard shortcuts: "/" searches, "?" shows help, and "g" plus a letter opens a page. List shortcuts need the focus
+// in the list. Users can disable shortcuts, for example for speech input.
 
-/** What the browser remembers. */
+/** The localStorage key. */
 const KEYS_OFF = "tessera-keys-off";
-/** How long after "g" a letter means a page, in milliseconds. */
-const GO_TIME = 1500;
-/** When "g" was pressed. */
-let goes = -GO_TIME;
+/** Time allowed for the letter after "g". */
+const GO_TIMEOUT_MS = 1500;
+let goPressedAt = -GO_TIMEOUT_MS;
 
 const keySwitch = document.querySelector("#shortcuts input");
 if (keySwitch instanceof HTMLInputElement) keySwitch.checked = !localStorage.getItem(KEYS_OFF);
 
 /**
- * Does what a key does everywhere; false if it does nothing.
+ * Returns false if the key is not a global shortcut.
  * @param {KeyboardEvent} event
  */
-function doesEverywhere({ key, timeStamp }) {
-  const place = timeStamp - goes < GO_TIME && document.querySelector(`nav a[data-key="${CSS.escape(key)}"]`);
-  goes = key === "g" ? timeStamp : -GO_TIME;
+function handleGlobalKey({ key, timeStamp }) {
+  const link = timeStamp - goPressedAt < GO_TIMEOUT_MS && document.querySelector(`nav a[data-key="${CSS.escape(key)}"]`);
+  goPressedAt = key === "g" ? timeStamp : -GO_TIMEOUT_MS;
   const shortcuts = document.getElementById("shortcuts");
   const search = document.querySelector("input[type=search]");
-  if (place instanceof HTMLElement) {
-    place.click();
+  if (link instanceof HTMLElement) {
+    link.click();
   } else if (key === "?" && shortcuts) {
     shortcuts.togglePopover();
   } else if (key === "/" && search instanceof HTMLInputElement) {
@@ -34,19 +33,19 @@ function doesEverywhere({ key, timeStamp }) {
 }
 
 /**
- * Ticks a row, and with Shift all rows up to the one that was ticked last.
+ * Toggles a row or, with Shift, selects all rows up to the last selected one.
  * @param {Element} row
  * @param {boolean} isRange
  */
-function tick(row, isRange) {
+function toggleRow(row, isRange) {
   const boxes = [...(row.parentElement?.querySelectorAll("input[type=checkbox]") ?? [])];
-  const place = boxes.findIndex((box) => row.contains(box));
+  const index = boxes.findIndex((box) => row.contains(box));
   const last = boxes.findIndex((box) => "last" in /** @type {HTMLElement} */ (box).dataset);
-  const [from, to] = isRange && last >= 0 ? [Math.min(place, last), Math.max(place, last)] : [place, place];
+  const [from, to] = isRange && last >= 0 ? [Math.min(index, last), Math.max(index, last)] : [index, index];
   for (const box of boxes.slice(from, to + 1)) {
     if (box instanceof HTMLInputElement && (box.checked === false || !isRange)) box.click();
   }
-  for (const [at, box] of boxes.entries()) /** @type {HTMLElement} */ (box).toggleAttribute("data-last", at === place);
+  for (const [at, box] of boxes.entries()) /** @type {HTMLElement} */ (box).toggleAttribute("data-last", at === index);
 }
 
 /** @param {Event} event */
@@ -57,13 +56,13 @@ function isTyping(event) {
 }
 
 /**
- * The link of the next or previous row.
+ * Returns the link of the next or previous row.
  * @param {Element} row
  * @param {number} step
  */
-function rowBeside(row, step) {
-  const beside = step > 0 ? row.nextElementSibling : row.previousElementSibling;
-  return beside?.querySelector("a.whole");
+function adjacentRowLink(row, step) {
+  const sibling = step > 0 ? row.nextElementSibling : row.previousElementSibling;
+  return sibling?.querySelector("a.whole");
 }
 
 document.addEventListener("keydown", (event) => {
@@ -75,7 +74,7 @@ document.addEventListener("keydown", (event) => {
     return;
   }
   if (isTyping(event) || localStorage.getItem(KEYS_OFF)) return;
-  if (doesEverywhere(event)) {
+  if (handleGlobalKey(event)) {
     event.preventDefault();
     return;
   }
@@ -85,17 +84,17 @@ document.addEventListener("keydown", (event) => {
   if (!row) return;
   const steps = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1 };
   if (event.key in steps) {
-    const next = rowBeside(row, steps[/** @type {keyof typeof steps} */ (event.key)]);
+    const next = adjacentRowLink(row, steps[/** @type {keyof typeof steps} */ (event.key)]);
     if (next instanceof HTMLElement) {
       event.preventDefault();
       next.focus();
     }
   } else if (event.key.toLowerCase() === "x") {
-    tick(row, event.shiftKey);
+    toggleRow(row, event.shiftKey);
   }
 });
 
-// The box in the head of a table ticks all rows. The pane tells how many are ticked.
+// The header checkbox selects all rows. The pane shows the count.
 document.addEventListener("change", (event) => {
   const changed = event.target;
   if (!(changed instanceof HTMLInputElement) || changed.type !== "checkbox") return;

@@ -1,7 +1,7 @@
 // Replaces a part of the page instead of loading a new one. Without this script the same links and forms load the page.
 //
-//   <a data-part="ID">, <form data-part="ID">   fetch their address and put its element ID in the place of ours
-//   <form data-live="ID">                       the same while one types; Enter loads the page
+//   <a data-part="ID">, <form data-part="ID">   fetch their URL and replace element ID from the response
+//   <form data-live="ID">                       does so while the user types; Enter loads the page
 
 /** @type {{ createHTML(text: string): string }} Only this file may turn text into elements. */
 const markup =
@@ -9,21 +9,21 @@ const markup =
   { createHTML: (text) => text };
 
 /** @type {AbortController | undefined} */
-let running;
+let partRequest;
 
 /**
- * Fetches an address and puts one of its elements in the place of ours.
+ * Fetches a URL and replaces one element from the response.
  * @param {string | URL} address
  * @param {string} id
- * @param {RequestInit} [wish]
+ * @param {RequestInit} [options]
  */
-async function replacePart(address, id, wish = {}) {
-  running?.abort();
-  const mine = (running = new AbortController());
+async function replacePart(address, id, options = {}) {
+  partRequest?.abort();
+  const controller = (partRequest = new AbortController());
   const old = document.getElementById(id);
   old?.setAttribute("aria-busy", "true");
   try {
-    const reply = await fetch(address, { ...wish, signal: mine.signal, headers: { "Tessera-Part": id } });
+    const reply = await fetch(address, { ...options, signal: controller.signal, headers: { "Tessera-Part": id } });
     const page = new DOMParser().parseFromString(markup.createHTML(await reply.text()), "text/html");
     const fresh = page.getElementById(id);
     if (!old || !fresh || !reply.ok) {
@@ -36,11 +36,11 @@ async function replacePart(address, id, wish = {}) {
     document.title = page.title;
     history.replaceState(null, "", reply.url.replace("&wait=true", ""));
     document.dispatchEvent(new CustomEvent("part", { detail: id }));
-    // What the server did not wait for.
+    // Fetch content that the server deferred.
     const late = document.querySelector("a[data-late]");
     if (late instanceof HTMLAnchorElement) void replacePart(late.href, late.dataset.part ?? id);
-  } catch (problem) {
-    if (!mine.signal.aborted) throw problem;
+  } catch (error) {
+    if (!controller.signal.aborted) throw error;
   }
 }
 
@@ -52,10 +52,10 @@ document.addEventListener("click", (event) => {
 });
 
 /**
- * Where a form is sent. Its property `action` may be a field of that name.
+ * Returns the form's URL. A field named `action` would shadow `form.action`.
  * @param {HTMLFormElement} form
  */
-function addressOf(form) {
+function formUrl(form) {
   return new URL(form.getAttribute("action") || location.href, location.href);
 }
 
@@ -65,18 +65,18 @@ document.addEventListener("submit", (event) => {
   event.preventDefault();
   const body = new URLSearchParams();
   for (const [name, value] of new FormData(form, event.submitter)) body.append(name, String(value));
-  void replacePart(addressOf(form), form.dataset.part, { method: "POST", body });
+  void replacePart(formUrl(form), form.dataset.part, { method: "POST", body });
 });
 
 /** @type {number | undefined} */
-let typing;
+let typingTimer;
 
 document.addEventListener("input", (event) => {
   const form = event.target instanceof Element ? event.target.closest("form[data-live]") : null;
   if (!(form instanceof HTMLFormElement)) return;
-  clearTimeout(typing);
-  typing = setTimeout(() => {
-    const address = addressOf(form);
+  clearTimeout(typingTimer);
+  typingTimer = setTimeout(() => {
+    const address = formUrl(form);
     for (const [name, value] of new FormData(form)) address.searchParams.set(name, String(value));
     void replacePart(address, form.dataset.live ?? "found");
   }, 150);

@@ -1,7 +1,7 @@
-// Passkeys: the browser asks the device, and the form takes its answer along.
+// Runs a WebAuthn request and submits the response with the form.
 //
-//   <form data-passkey="OPTIONS">   makes one           data-at-once   without a press of the button
-//   <form data-sign="OPTIONS">      signs with one      data-anybody   whoever has one; it is offered in the login field too
+//   <form data-passkey="OPTIONS">   creates a passkey   data-at-once   starts without a click
+//   <form data-sign="OPTIONS">      signs a challenge   data-anybody   accepts any user and offers autofill
 
 /** @type {AbortController | undefined} A browser runs one request at a time. */
 let deviceRequest;
@@ -10,24 +10,24 @@ document.addEventListener("submit", (event) => {
   const form = event.target;
   if (!(form instanceof HTMLFormElement) || !form.matches("[data-passkey], [data-sign]")) return;
   event.preventDefault();
-  void askDevice(form);
+  void requestCredential(form);
 });
 
 /**
  * @param {HTMLFormElement} form
  * @param {CredentialMediationRequirement} [mediation]
  */
-async function askDevice(form, mediation) {
+async function requestCredential(form, mediation) {
   deviceRequest?.abort();
   const { signal } = (deviceRequest = new AbortController());
   const problems = [.../** @type {NodeListOf<HTMLElement>} */ (form.querySelectorAll("[data-problem]"))];
   for (const problem of problems) problem.hidden = true;
   try {
     const { passkey, sign = "" } = form.dataset;
-    const made = await (passkey
+    const credential = await (passkey
       ? navigator.credentials.create({ signal, publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(JSON.parse(passkey)) })
       : navigator.credentials.get({ signal, mediation, publicKey: PublicKeyCredential.parseRequestOptionsFromJSON(JSON.parse(sign)) }));
-    form[passkey ? "attestationResponse" : "otp"].value = JSON.stringify(made);
+    form[passkey ? "attestationResponse" : "otp"].value = JSON.stringify(credential);
     form.submit();
   } catch (error) {
     if (mediation || signal.aborted) return;
@@ -40,13 +40,13 @@ async function askDevice(form, mediation) {
 void (async () => {
   const form = document.querySelector("form[data-at-once], form[data-anybody]");
   if (!(form instanceof HTMLFormElement)) return;
-  if (form.matches("[data-at-once]")) return askDevice(form);
+  if (form.matches("[data-at-once]")) return requestCredential(form);
   /** @type {boolean} */
   let isPressed;
   form.addEventListener("submit", () => (isPressed = true));
   for (;;) {
-    if (await window.PublicKeyCredential?.isConditionalMediationAvailable?.()) void askDevice(form, "conditional");
-    // A challenge is good for two minutes.
+    if (await window.PublicKeyCredential?.isConditionalMediationAvailable?.()) void requestCredential(form, "conditional");
+    // A challenge is valid for two minutes.
     do {
       isPressed = false;
       await new Promise((resolve) => setTimeout(resolve, 60 * 1000));

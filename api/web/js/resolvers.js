@@ -1,4 +1,4 @@
-// Tries out a form and keeps what was typed: <button data-end="ID"> replaces only the element ID with that of the answer.
+// Tests a form and preserves the input: <button data-end="ID"> replaces only element ID from the response.
 
 document.addEventListener("submit", (event) => {
   const button = event.submitter;
@@ -8,5 +8,5 @@ document.addEventListener("submit", (event) => {
   const id = button.dataset.end;
   const body = new FormData(form);
   body.append(button.name, button.value);
-  void replacePart(addressOf(form), id, { method: "POST", body }).then(() => document.getElementById(id)?.focus());
+  void replacePart(formUrl(form), id, { method: "POST", body }).then(() => document.getElementById(id)?.focus());
 });

@@ -1,4 +1,4 @@
-// Sends a form by a button with data-part="ID" and shows only the element ID of the answer: what was typed stays, passwords too.
+// <button data-part="ID"> submits the form and replaces only element ID. Preserves the input, including passwords.
 
 document.addEventListener("submit", (event) => {
   const [form, button] = [event.target, event.submitter];
@@ -6,5 +6,5 @@ document.addEventListener("submit", (event) => {
   event.preventDefault();
   const body = new URLSearchParams();
   for (const [name, value] of new FormData(form, button)) body.append(name, String(value));
-  void replacePart(addressOf(form), button.dataset.part, { method: "POST", body });
+  void replacePart(formUrl(form), button.dataset.part, { method: "POST", body });
 });

@@ -1,21 +1,20 @@
-// A session that has ended costs nobody what they have typed: the sign-in appears over the page, and then the form is sent.
+// Preserves form input if the session has expired: shows a sign-in dialog, then submits the form.
 
-/** After this time without a word from the server the session may be over, in milliseconds. */
-const SILENCE = 60 * 1000;
-let heardAt = Date.now();
-document.addEventListener("part", () => (heardAt = Date.now()));
+/** The session may have expired after this long without a response. */
+const IDLE_MS = 60 * 1000;
+let lastResponseAt = Date.now();
+document.addEventListener("part", () => (lastResponseAt = Date.now()));
 
 /**
- * Fetches a page.
  * @param {string} address
- * @param {RequestInit} [wish]
+ * @param {RequestInit} [options]
  */
-async function fetchPage(address, wish) {
-  const reply = await fetch(address, wish);
+async function fetchPage(address, options) {
+  const reply = await fetch(address, options);
   return new DOMParser().parseFromString(markup.createHTML(await reply.text()), "text/html");
 }
 
-/** Asks for login and password, and for the code if one is needed; ends when somebody is signed in. */
+/** Shows the sign-in dialog and resolves when the user is signed in. */
 async function signIn() {
   const dialog = document.createElement("dialog");
   dialog.className = "card sign-in";
@@ -43,11 +42,11 @@ async function signIn() {
 document.addEventListener("submit", async (event) => {
   const [form, button] = [event.target, event.submitter];
   const isOurs = form instanceof HTMLFormElement && form.method === "post" && form.matches(".desk :has([name=csrf_token])");
-  if (!isOurs || Date.now() - heardAt < SILENCE) return;
+  if (!isOurs || Date.now() - lastResponseAt < IDLE_MS) return;
   event.preventDefault();
   event.stopImmediatePropagation();
   const session = await fetch("/manage/context");
   if (!session.ok) await signIn();
-  heardAt = Date.now();
+  lastResponseAt = Date.now();
   form.requestSubmit(button);
 }, { capture: true });

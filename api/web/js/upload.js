@@ -1,4 +1,4 @@
-// Token files: what is in one is shown as soon as it is chosen or dropped on the page, and an import tells how far it is.
+// Previews a token file when it is selected or dropped on the page, and shows import progress.
 
 /** @returns {HTMLFormElement | null} */
 function uploadForm() {
@@ -6,31 +6,30 @@ function uploadForm() {
 }
 
 /**
- * The fields of the form, with what is to be done.
+ * Returns the form data with `params` added.
  * @param {HTMLFormElement} form
- * @param {Record<string, string>} wish
+ * @param {Record<string, string>} params
  */
-function uploadBody(form, wish) {
+function uploadBody(form, params) {
   const body = new FormData(form);
-  for (const [name, value] of Object.entries(wish)) body.set(name, value);
+  for (const [name, value] of Object.entries(params)) body.set(name, value);
   return body;
 }
 
 /**
- * Shows what is in the file.
  * @param {HTMLFormElement} form
- * @param {boolean} [isNew] whether the format has to be found out again
+ * @param {boolean} [isNew] whether to detect the format again
  */
-async function lookInto(form, isNew = false) {
+async function previewFile(form, isNew = false) {
   const focused = document.activeElement?.id;
   const body = uploadBody(form, { action: "preview" });
   if (isNew) body.delete("type");
-  await replacePart(addressOf(form), "preview", { method: "POST", body });
+  await replacePart(formUrl(form), "preview", { method: "POST", body });
   if (focused) document.getElementById(focused)?.focus();
 }
 
 /**
- * The lines of a reply as they arrive.
+ * Yields the lines of a response as they arrive.
  * @param {ReadableStream<Uint8Array>} stream
  */
 async function* linesOf(stream) {
@@ -48,7 +47,7 @@ async function* linesOf(stream) {
 }
 
 /**
- * Reads the report of an import. Returns the address of the page about its result, or nothing if it broke off.
+ * Reads an import report. Returns the query for the result page, or null if the import was interrupted.
  * @param {ReadableStream<Uint8Array>} stream
  * @param {(done: number, total: number) => void} show
  */
@@ -79,43 +78,43 @@ async function readReport(stream, show) {
 }
 
 /**
- * Imports what was shown.
+ * Imports the previewed file.
  * @param {HTMLFormElement} form
  */
-async function importShown(form) {
-  const place = document.getElementById("progress");
-  const [bar, text] = [place?.querySelector("progress"), place?.querySelector("p")];
-  if (!place || !bar || !text) return;
+async function importFile(form) {
+  const panel = document.getElementById("progress");
+  const [bar, text] = [panel?.querySelector("progress"), panel?.querySelector("p")];
+  if (!panel || !bar || !text) return;
   const body = uploadBody(form, { action: "import", report: "lines" });
-  const began = Date.now();
+  const startedAt = Date.now();
   bar.removeAttribute("value");
   text.textContent = "";
-  place.hidden = false;
-  place.scrollIntoView({ block: "center" });
+  panel.hidden = false;
+  panel.scrollIntoView({ block: "center" });
   form.inert = true;
   let result;
   try {
-    const reply = await fetch(addressOf(form), { method: "POST", body });
+    const reply = await fetch(formUrl(form), { method: "POST", body });
     const isReport = reply.headers.get("Content-Type")?.includes("ndjson");
-    // The page has something to say first.
+    // The server returned a page instead of a report. Show its message in the preview.
     if (reply.ok && !isReport) {
-      place.hidden = true;
+      panel.hidden = true;
       form.inert = false;
-      return await lookInto(form);
+      return await previewFile(form);
     }
     result = isReport && reply.body && await readReport(reply.body, (done, total) => {
       bar.max = Math.max(total, 1);
       bar.value = done;
-      const left = Math.ceil(((Date.now() - began) / 1000 / Math.max(done, 1)) * (total - done));
-      text.textContent = (place.dataset.words ?? "").replace("{done}", String(done)).replace("{total}", String(total))
+      const left = Math.ceil(((Date.now() - startedAt) / 1000 / Math.max(done, 1)) * (total - done));
+      text.textContent = (panel.dataset.words ?? "").replace("{done}", String(done)).replace("{total}", String(total))
         .replace("{left}", String(left));
     });
   } catch {
     // The connection was lost.
   }
   form.inert = false;
-  if (result) location.assign(`${addressOf(form)}?${result}`);
-  else text.textContent = place.dataset.broken ?? "";
+  if (result) location.assign(`${formUrl(form)}?${result}`);
+  else text.textContent = panel.dataset.broken ?? "";
 }
 
 document.addEventListener("change", (event) => {
@@ -123,15 +122,15 @@ document.addEventListener("change", (event) => {
   const form = uploadForm();
   const file = form?.elements.namedItem("file");
   if (!form || !(field instanceof HTMLElement) || !form.contains(field)) return;
-  if (file instanceof HTMLInputElement && file.files?.length) void lookInto(form, field === file);
+  if (file instanceof HTMLInputElement && file.files?.length) void previewFile(form, field === file);
 });
 
 document.addEventListener("submit", (event) => {
   const form = event.target;
   if (!(form instanceof HTMLFormElement) || form !== uploadForm()) return;
   event.preventDefault();
-  const wish = event.submitter instanceof HTMLButtonElement ? event.submitter.value : "";
-  void (wish === "import" ? importShown(form) : lookInto(form));
+  const action = event.submitter instanceof HTMLButtonElement ? event.submitter.value : "";
+  void (action === "import" ? importFile(form) : previewFile(form));
 });
 
 document.addEventListener("dragover", (event) => { if (uploadForm()) event.preventDefault(); });
@@ -141,5 +140,5 @@ document.addEventListener("drop", (event) => {
   if (!form || !(file instanceof HTMLInputElement) || !event.dataTransfer?.files.length) return;
   event.preventDefault();
   file.files = event.dataTransfer.files;
-  void lookInto(form, true);
+  void previewFile(form, true);
 });

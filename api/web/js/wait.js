@@ -1,9 +1,9 @@
-// Waits for a phone: <form data-wait="ADDRESS"> is sent once that address answers with 200 instead of 204.
+// Waits for a phone: submits <form data-wait="URL"> once the URL returns 200 instead of 204.
 
 void (async () => {
   const form = document.querySelector("form[data-wait]");
   if (!(form instanceof HTMLFormElement)) return;
-  for (const ends = Date.now() + 10 * 60 * 1000; Date.now() < ends; ) {
+  for (const deadline = Date.now() + 10 * 60 * 1000; Date.now() < deadline; ) {
     await new Promise((resolve) => setTimeout(resolve, 1000));
     const reply = await fetch(form.dataset.wait ?? "").catch(() => undefined);
     if (reply?.status === 200) return form.requestSubmit();

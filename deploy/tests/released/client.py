@@ -1,4 +1,4 @@
-"""A client of the web interface."""
+"""A minimal HTTP API client."""
 
 import http.client
 import json
@@ -6,8 +6,8 @@ import urllib.parse
 from typing import Any
 
 
-class Refused(Exception):
-    """The server refused: its status, and the body."""
+class ApiError(Exception):
+    """An error response from the server."""
 
     def __init__(self, path: str, status: int, reply: Any) -> None:
         super().__init__(f"{path}: {status} {reply}")
@@ -15,10 +15,10 @@ class Refused(Exception):
 
 
 class Client:
-    """Anybody, an administrator, or a program with an API key."""
+    """A client that is anonymous, logged in as an administrator, or authenticated by API key."""
 
     def __init__(self, url: str, login: str = "", password: str = "", key: str = "") -> None:
-        self.place = url.removeprefix("http://")
+        self.address = url.removeprefix("http://")
         self.headers: dict[str, str] = {"Authorization": f"Bearer {key}"} if key else {}
         self.cookies: dict[str, str] = {}
         self.detail: dict[str, Any] = {}
@@ -26,33 +26,31 @@ class Client:
             self.post("/admin/login", username=login, password=password)
 
     def post(self, path: str, **parameters: Any) -> Any:
-        """The value of the reply; any failure raises an exception."""
         return self.request("POST", path, parameters)
 
     def get(self, path: str, **parameters: Any) -> Any:
-        """The same for calls that only read."""
         return self.request("GET", path, parameters)
 
     def accepted(self, key: str = "", **parameters: str) -> bool:
-        """Whether a login is accepted; the answer to one with a key is kept for a minute."""
+        """Returns True if the login is accepted. With an idempotency key, the reply is cached for a minute."""
         return self.request("POST", "/validate/check", parameters, {"Idempotency-Key": key} if key else {}) is True
 
     def request(self, method: str, path: str, parameters: dict[str, Any], headers: dict[str, str] | None = None) -> Any:
-        """The value of a reply in LinOTP's form."""
+        """Returns the value from LinOTP's reply envelope. Raises `ApiError` on failure."""
         status, text = self.send(method, path, parameters, headers or {})
         reply = json.loads(text) if text.startswith("{") else text
         if status != 200 or not isinstance(reply, dict) or not reply["result"]["status"]:
-            raise Refused(path, status, reply)
+            raise ApiError(path, status, reply)
         self.detail = reply.get("detail") or {}
         return reply["result"]["value"]
 
     def send(self, method: str, path: str, parameters: dict[str, Any], headers: dict[str, str]) -> tuple[int, str]:
-        """One request on its own connection: status and body."""
+        """Sends a request on a new connection and returns the status and body."""
         sent, body = self.headers | headers, urllib.parse.urlencode(parameters)
         if self.cookies:
             sent["Cookie"] = "; ".join(f"{name}={value}" for name, value in self.cookies.items())
             sent["X-CSRF-Token"] = self.cookies["csrf_access_token"]
-        connection = http.client.HTTPConnection(self.place, timeout=60)
+        connection = http.client.HTTPConnection(self.address, timeout=60)
         if method == "GET":
             connection.request(method, f"{path}?{body}", headers=sent)
         else:

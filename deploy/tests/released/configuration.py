@@ -1,4 +1,4 @@
-"""The data set's configuration: user stores, realms, settings, providers, policies, administrators."""
+"""The data set's configuration: resolvers, realms, settings, providers, policies, administrators."""
 
 import json
 import sqlite3
@@ -8,7 +8,7 @@ from typing import Any
 
 from client import Client
 from program import Program
-from servers import MAIL, SILENT, WEB, YUBICO_KEY
+from servers import CLOSED_PORT, MAIL, WEB, YUBICO_KEY
 
 # Keeps a challenge open for as long as the data set is used.
 CENTURY = "3000000000"
@@ -33,11 +33,11 @@ GATEWAY = {
     "SMS_TEXT_KEY": "text",
     "RETURN_SUCCESS": "ID",
 }
-SPARE = {"URL": f"http://127.0.0.1:{SILENT}/", "SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text", "RETURN_SUCCESS": "ID"}
+SPARE = {"URL": f"http://127.0.0.1:{CLOSED_PORT}/", "SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text", "RETURN_SUCCESS": "ID"}
 POST = {"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": MAIL, "EMAIL_FROM": "otp@example.com", "EMAIL_SUBJECT": "Grüße"}
 TWILIO = {"accountSid": "A", "authToken": "T", "callerNumber": "+4930"}
 CALLS = {"server_url": f"http://127.0.0.1:{WEB}/voice", "twilioConfig": TWILIO}
-# Name, scope, action, realm; then what differs from the defaults.
+# Name, scope, action, realm, and overrides of the defaults.
 POLICIES: list[tuple[str, str, str, str, dict[str, str]]] = [
     ("own_pin", "authentication", "otppin=token_pin", "office", {}),
     ("texts", "authentication", 'smstext="Grüße, <otp>", emailtext=\'Ihr "Code": <otp>\'', "*", {}),
@@ -45,62 +45,62 @@ POLICIES: list[tuple[str, str, str, str, dict[str, str]]] = [
     ("through", "authentication", "passthru", "portal", {}),
     ("hours", "authentication", "passthru", "office", {"active": "False", "time": "* 8-17 * * 1-5 *;"}),
     ("places", "authentication", "passOnNoToken", "office", {"user": "*, -bob", "client": "10.0.0.0/8, -10.1.1.1"}),
-    ("forwarded", "authentication", f"forward_server=radius://127.0.0.1:{SILENT}/?secret=geheim", "directory", {}),
+    ("forwarded", "authentication", f"forward_server=radius://127.0.0.1:{CLOSED_PORT}/?secret=geheim", "directory", {}),
     ("labels", "enrollment", "maxtoken=9, tokenissuer=Büro", "office", {}),
     ("counts", "reporting", "token_total, token_status=active", "*", {}),
     ("root", "system", "*", "*", {}),
 ]
 
 
-def user_stores(program: Program, admin: Client, folder: Path) -> None:
-    """User stores of every kind, and their realms."""
+def resolvers(program: Program, admin: Client, directory: Path) -> None:
+    """Creates resolvers of every type, and their realms."""
     password = subprocess.run(["openssl", "passwd", "-6", "geheim"], capture_output=True, text=True, check=True).stdout.strip()
     people = [("alice", "Alice Adams"), ("bob", "Bob Brown"), ("jörg", "Jörg Müller")]
     lines = [
         f"{login}:{password}:{number}:100:{name},,,,{login}@example.com:/:/bin/sh"
         for number, (login, name) in enumerate(people)
     ]
-    (folder / "users").write_text("\n".join([*lines, ""]))
-    (folder / "kept").write_text("frieda:x:7:100:Frieda Fuchs,Büro 7,+49 30 7,+49 170 7,frieda@example.com:/:/bin/sh\n")
-    (folder / "staff.csv").write_text(
+    (directory / "users").write_text("\n".join([*lines, ""]))
+    (directory / "kept").write_text("frieda:x:7:100:Frieda Fuchs,Büro 7,+49 30 7,+49 170 7,frieda@example.com:/:/bin/sh\n")
+    (directory / "staff.csv").write_text(
         "carol,1,Clark,Carol,carol@example.com,,,geheim\ndörte,2,Dahl,Dörte,doerte@example.com,,,Paßwort\n"
     )
-    make_portal(folder / "portal.db", password)
+    make_portal(directory / "portal.db", password)
 
-    # Relative to a node's data folder, so that the set can be anywhere.
+    # The path is relative to a node's data directory, so that the data set is relocatable.
     admin.post("/system/setResolver", name="files", type="passwdresolver", fileName="%(here)s/../../users")
-    program.administer("resolver", "add", "kept", "--type", "passwd", "--file", folder / "kept", "--in-cluster")
-    program.administer("user", "import", folder / "staff.csv", "--resolver", "imported", "--plaintext-passwords")
-    admin.post("/system/setResolver", name="portal", type="sqlresolver", **portal())
-    admin.post("/system/setResolver", name="directory", type="ldapresolver", **directory())
-    place = {name: resolver["spec"] for name, resolver in admin.get("/system/getResolvers").items()}
-    admin.post("/system/setRealm", realm="office", resolvers=place["files"])
-    admin.post("/system/setRealm", realm="staff", resolvers=f"{place['imported']},{place['kept']}")
-    admin.post("/system/setRealm", realm="branch", resolvers=place["kept"])
-    admin.post("/system/setRealm", realm="portal", resolvers=place["portal"])
-    admin.post("/system/setRealm", realm="directory", resolvers=place["directory"])
+    program.administer("resolver", "add", "kept", "--type", "passwd", "--file", directory / "kept", "--in-cluster")
+    program.administer("user", "import", directory / "staff.csv", "--resolver", "imported", "--plaintext-passwords")
+    admin.post("/system/setResolver", name="portal", type="sqlresolver", **sql_parameters())
+    admin.post("/system/setResolver", name="directory", type="ldapresolver", **ldap_parameters())
+    specs = {name: resolver["spec"] for name, resolver in admin.get("/system/getResolvers").items()}
+    admin.post("/system/setRealm", realm="office", resolvers=specs["files"])
+    admin.post("/system/setRealm", realm="staff", resolvers=f"{specs['imported']},{specs['kept']}")
+    admin.post("/system/setRealm", realm="branch", resolvers=specs["kept"])
+    admin.post("/system/setRealm", realm="portal", resolvers=specs["portal"])
+    admin.post("/system/setRealm", realm="directory", resolvers=specs["directory"])
     admin.post("/system/setDefaultRealm", realm="office")
 
 
 def make_portal(file: Path, password: str) -> None:
-    """A database with one user."""
+    """Creates a database with one user."""
     with sqlite3.connect(file) as database:
         database.execute("create table users (id, username, password, surname, givenname, email)")
         database.execute("insert into users values (1, 'paula', ?, 'Portal', 'Paula', 'paula@example.com')", [password])
     database.close()
 
 
-def portal() -> dict[str, str]:
-    """The parameters of a resolver for this database."""
+def sql_parameters() -> dict[str, str]:
+    """Returns the parameters of the SQL resolver."""
     columns = {"userid": "id"} | {name: name for name in ("username", "password", "surname", "givenname", "email")}
     fixed = {"Driver": "sqlite", "Database": "%(here)s/../../portal.db", "Table": "users", "Map": json.dumps(columns)}
     return fixed | {"Server": "", "Port": "", "User": "", "Password": "geheim", "Where": "", "Limit": "0", "conParams": ""}
 
 
-def directory() -> dict[str, str]:
-    """The parameters of a resolver for a directory that does not answer."""
+def ldap_parameters() -> dict[str, str]:
+    """Returns the parameters of an LDAP resolver whose server is unreachable."""
     return {
-        "LDAPURI": f"ldap://127.0.0.1:{SILENT}",
+        "LDAPURI": f"ldap://127.0.0.1:{CLOSED_PORT}",
         "LDAPBASE": "dc=example",
         "BINDDN": "cn=otp,dc=example",
         "BINDPW": "geheim",
@@ -117,7 +117,7 @@ def directory() -> dict[str, str]:
 
 
 def settings(admin: Client) -> None:
-    """Settings in plain text and sealed."""
+    """Stores plaintext and encrypted settings."""
     for name, value in SETTINGS.items():
         admin.post("/system/setConfig", key=name, value=value)
     admin.post("/system/setConfig", key="yubico.secret", value=YUBICO_KEY, type="password")
@@ -125,7 +125,7 @@ def settings(admin: Client) -> None:
 
 
 def providers(admin: Client) -> None:
-    """Providers for every channel; one needs a password."""
+    """Creates providers for every channel, including a password-protected one."""
 
     def define(channel: str, name: str, kind: str, config: dict[str, Any], **more: str) -> None:
         admin.post(
@@ -139,14 +139,14 @@ def providers(admin: Client) -> None:
 
 
 def policies(admin: Client) -> None:
-    """Policies of several scopes; the one that limits administrators comes last."""
+    """Creates policies in several scopes. The one that restricts administrators comes last."""
     for name, scope, action, realm, more in POLICIES:
         fixed = {"name": name, "scope": scope, "action": action, "realm": realm}
         admin.post("/system/setPolicy", **fixed | {"user": "*", "client": "", "time": ""} | more)
 
 
 def administrators(admin: Client) -> str:
-    """People and programs with access, and some that have lost it; returns a program's key."""
+    """Creates administrators and API keys, revokes one of each, and returns the valid API key."""
     admin.post("/admins/add", username="eve", password="Eve-2026-geheim")
     admin.post("/admins/add", username="gone", password="Gone-2026-geheim")
     admin.post("/admins/remove", username="gone")

@@ -1,4 +1,4 @@
-"""One login: who, with what, and whether it is accepted. Later ones are stored next to the data."""
+"""A login attempt and its expected result. The field names are stored in the archives and must not change."""
 
 import dataclasses
 from typing import Any
@@ -10,27 +10,27 @@ from servers import Servers
 
 @dataclasses.dataclass
 class Login:
-    """A login whose OTP is computed when it is made."""
+    """A login whose OTP is computed at the time of the attempt."""
 
-    # What it shows.
+    # Describes the test case.
     about: str
     accepted: bool
     # Parameters that identify the user.
     who: dict[str, str]
     pin: str = ""
-    # One of `otp.WAYS` with its arguments; `said` is a text that a server outside calls right, and `sent` one of a message.
+    # A key of `otp.GENERATORS`, `said` for an OTP that an external server accepts, or `sent` for an OTP from a message.
     way: str = ""
     arguments: dict[str, Any] = dataclasses.field(default_factory=dict)
-    # Whether a cluster restored from a backup, which knows no open challenges, accepts it.
+    # The expected result after a restore, if different. Backups contain no open challenges.
     restored: bool | None = None
 
     @property
     def is_repeatable(self) -> bool:
-        """Whether it can be repeated with the same result: it is refused, or an outside server decides."""
+        """True if a repeat gives the same result, because the login is rejected or relies on an external server."""
         return not self.accepted or self.way in ("said", "sent")
 
     def is_accepted(self, url: str, servers: Servers) -> bool:
-        """Tries it at a node."""
+        """Attempts the login on the node at `url`."""
         client, who, password = Client(url), self.who, self.pin
         if self.way == "sent":
             client.accepted(**who, **{"pass": self.pin})
@@ -40,5 +40,5 @@ class Login:
             servers.right[self.arguments["server"]].add(self.arguments["text"])
             password += self.arguments["text"]
         elif self.way:
-            password += otp.WAYS[self.way](**self.arguments)
+            password += otp.GENERATORS[self.way](**self.arguments)
         return client.accepted(**who, **{"pass": password})

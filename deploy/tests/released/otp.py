@@ -1,6 +1,6 @@
-"""One-time passwords by the standard library alone, so that no expected value comes from the program that is tested.
+"""Computes OTPs with the standard library only, so that no expected value comes from the program under test.
 
-`python3 otp.py` compares with published values.
+Run `python3 otp.py` to check against published test vectors.
 """
 
 import hashlib
@@ -22,7 +22,7 @@ def hotp(seed: str, counter: int, digits: int = 6, algorithm: str = "sha1") -> s
 
 
 def totp(seed: str, at: float | None = None, ahead: int = 0, step: int = 30, digits: int = 6, algorithm: str = "sha1") -> str:
-    """RFC 6238, on a device whose clock is some seconds ahead."""
+    """RFC 6238, on a device whose clock is `ahead` seconds fast."""
     now = time.time() if at is None else at
     return hotp(seed, int(now + ahead) // step, digits, algorithm)
 
@@ -44,7 +44,7 @@ def dpw(seed: str, at: float | None = None, digits: int = 6) -> str:
 
 
 def ocra(seed: str, suite: str, question: str, counter: int | None = None) -> str:
-    """RFC 6287, for suites with a question of digits and perhaps a counter."""
+    """RFC 6287, for suites with a numeric challenge and an optional counter."""
     _, algorithm, digits = suite.split(":")[1].split("-")
     number = format(int(question), "x")
     message = suite.encode() + b"\0"
@@ -54,10 +54,10 @@ def ocra(seed: str, suite: str, question: str, counter: int | None = None) -> st
     return truncated(hmac.digest(bytes.fromhex(seed), message, algorithm.lower()), int(digits))
 
 
-WAYS = {function.__name__: function for function in (hotp, totp, motp, dpw, ocra)}
+GENERATORS = {function.__name__: function for function in (hotp, totp, motp, dpw, ocra)}
 
 
-def published() -> None:
+def check_test_vectors() -> None:
     """RFC 4226 appendix D, RFC 6238 appendix B, RFC 6287 appendix C, and LinOTP's own tests for the others."""
     seed = "3132333435363738393031323334353637383930"
     assert [hotp(seed, counter) for counter in range(3)] == ["755224", "287082", "359152"]
@@ -69,5 +69,5 @@ def published() -> None:
 
 
 if __name__ == "__main__":
-    published()
-    print("as published")
+    check_test_vectors()
+    print("all test vectors match")

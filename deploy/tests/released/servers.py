@@ -1,6 +1,6 @@
-"""The servers outside that tokens of the data set need: they take messages, and check OTPs that they were told.
+"""Mock external servers for the data set's tokens. They capture messages and accept preconfigured OTPs.
 
-Their ports are in the data. Nothing else listens there, because the test has a network of its own (`alone.py`).
+Their ports are stored in the data. The ports are free because the test has its own network namespace (`namespaces.py`).
 """
 
 import base64
@@ -19,18 +19,17 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any
 
 WEB, MAIL, RADIUS = 8001, 8025, 1812
-# Nobody ever listens here.
-SILENT = 9
+CLOSED_PORT = 9
 YUBICO_KEY = base64.b64encode(b"a shared secret of yubico").decode()
 RADIUS_SECRET = b"geheim"
-# What the gateway and the other server expect: the password is sealed in the data.
+# Credentials for the SMS gateway and the remote server. The data set stores the password encrypted.
 AUTHORIZATION = "Basic " + base64.b64encode(b"otp:geheim").decode()
-# The longest time a message is held back, in seconds; the cluster gives up a little later.
-HELD = 8
+# The maximum time for which a message is delayed. The cluster's timeout is slightly longer.
+MAX_DELAY_SECONDS = 8
 
 
 class Servers:
-    """All of them; to be used with `with`."""
+    """A context manager that runs all mock servers."""
 
     def __init__(self) -> None:
         self.messages: dict[str, list[str]] = {"sms": [], "email": [], "voice": []}
@@ -47,11 +46,11 @@ class Servers:
                 return servers.answer(path, form, text, self.headers.get("Authorization", ""))
 
         class Mail(MailServer):
-            def take(self, message: str) -> None:
+            def on_message(self, message: str) -> None:
                 servers.messages["email"].append(message)
 
         class Radius(RadiusServer):
-            def is_right(self, password: str) -> bool:
+            def is_valid(self, password: str) -> bool:
                 return password in servers.right["radius"]
 
         self.running = [TcpServer(("127.0.0.1", WEB), Web), TcpServer(("127.0.0.1", MAIL), Mail)]
@@ -66,7 +65,7 @@ class Servers:
             server.server_close()
 
     def answer(self, path: str, form: dict[str, str], text: str, authorization: str) -> str:
-        """The web servers: a voice service, Yubico's, an SMS gateway and another server with LinOTP's interface."""
+        """Handles HTTP requests to the voice service, YubiCloud, the SMS gateway and a remote LinOTP server."""
         if path == "/voice":
             self.messages["voice"].append(json.loads(text)["call"]["otp"])
             return "{}"
@@ -76,35 +75,34 @@ class Servers:
             return "wrong password"
         if path == "/sms":
             self.messages["sms"].append(form["text"])
-            self.delivering.wait(HELD)
+            self.delivering.wait(MAX_DELAY_SECONDS)
             return "ID 1"
         accepted = form.get("pass") in self.right["remote"]
         return json.dumps({"version": "LinOTP 3", "jsonrpc": "2.0", "result": {"status": True, "value": accepted}, "id": 0})
 
     def code(self, channel: str) -> str:
-        """The OTP in the last message."""
+        """Returns the OTP in the last message."""
         found = re.search(r"\b\d{6}\b", self.messages[channel][-1])
         assert found, f"no OTP in {self.messages[channel][-1]!r}"
         return found.group()
 
 
 class TcpServer(socketserver.ThreadingTCPServer):
-    """Can be restarted at once."""
+    """A server that can rebind its port immediately."""
 
     allow_reuse_address = daemon_threads = True
 
 
 class WebServer(BaseHTTPRequestHandler):
-    """HTTP with parameters in the URL or in the body."""
+    """An HTTP handler that reads parameters from the URL or the body."""
 
     protocol_version = "HTTP/1.1"
 
     def answer(self, path: str, form: dict[str, str], text: str) -> str:
-        """The body of the reply."""
+        """Returns the response body."""
         raise NotImplementedError
 
     def do_GET(self) -> None:
-        """Also for requests with a body."""
         path, _, query = self.path.partition("?")
         text = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
         body = self.answer(path, dict(urllib.parse.parse_qsl(query or text)), text).encode()
@@ -117,11 +115,11 @@ class WebServer(BaseHTTPRequestHandler):
     do_POST = do_GET
 
     def log_message(self, *_: Any) -> None:
-        """Nothing is logged."""
+        """Suppresses request logging."""
 
 
 def yubico_answer(form: dict[str, str], accepted: bool) -> str:
-    """A signed reply of the validation protocol 2.0."""
+    """Builds a signed reply for version 2.0 of Yubico's validation protocol."""
     now = time.strftime("%Y-%m-%dT%H:%M:%SZ0000", time.gmtime())
     reply = {"nonce": form["nonce"], "otp": form["otp"], "status": "OK" if accepted else "BAD_OTP", "t": now}
     signed = "&".join(f"{name}={value}" for name, value in reply.items())
@@ -132,37 +130,33 @@ def yubico_answer(form: dict[str, str], accepted: bool) -> str:
 class MailServer(socketserver.StreamRequestHandler):
     """Just enough SMTP for one message."""
 
-    def take(self, message: str) -> None:
-        """Gets the text of a message."""
+    def on_message(self, message: str) -> None:
+        """Called with the text of each message."""
         raise NotImplementedError
 
-    def say(self, text: str) -> None:
-        """One line."""
+    def send_line(self, text: str) -> None:
         self.wfile.write(text.encode() + b"\r\n")
 
     def handle(self) -> None:
-        """One connection."""
-        self.say("220 ready")
+        self.send_line("220 ready")
         while line := self.rfile.readline():
             if line.upper().startswith(b"DATA"):
-                self.say("354 go on")
+                self.send_line("354 go on")
                 content = b"".join(iter(self.rfile.readline, b".\r\n"))
                 message = email.message_from_bytes(content, policy=email.policy.default)
-                self.take(message.get_content())
-            self.say("250 good")
+                self.on_message(message.get_content())
+            self.send_line("250 good")
 
 
 class RadiusServer(socketserver.BaseRequestHandler):
     """RFC 2865, with the Message-Authenticator of RFC 2869."""
 
-    def is_right(self, password: str) -> bool:
-        """Whether the user is accepted."""
+    def is_valid(self, password: str) -> bool:
         raise NotImplementedError
 
     def handle(self) -> None:
-        """One packet."""
         packet, connection = self.request
-        accepted = self.is_right(radius_password(packet))
+        accepted = self.is_valid(radius_password(packet))
         head = struct.pack(">BBH", 2 if accepted else 3, packet[1], 38)
         mark = b"\x50\x12"
         mark += hmac.digest(RADIUS_SECRET, head + packet[4:20] + mark + bytes(16), "md5")
@@ -171,7 +165,7 @@ class RadiusServer(socketserver.BaseRequestHandler):
 
 
 def radius_password(packet: bytes) -> str:
-    """The User-Password of a request, as RFC 2865 5.2 hides it."""
+    """Decodes a request's User-Password attribute (RFC 2865 section 5.2)."""
     hidden, at = b"", 20
     while at < len(packet):
         if packet[at] == 2:

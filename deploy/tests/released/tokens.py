@@ -1,4 +1,4 @@
-"""The tokens of the data set: one of each type, and in every possible state."""
+"""The data set's tokens, covering every type and state."""
 
 from typing import Any
 
@@ -19,7 +19,7 @@ YUBIKEY = ["fcniufvgvjturjgvinhebbbertjnihit", "tbkfkdhnfjbjnkcbtbcckklhvgkljifu
 YUBICO_ID = "vvincredible"
 REMOTE = f"http://otp:geheim@127.0.0.1:{WEB}"
 
-# Their PINs stay under the first cluster key, which is changed afterwards.
+# The PINs of these tokens remain under the first cluster key after it is rotated.
 UNDER_FIRST_KEY = [
     {"type": "hmac", "serial": "HOTP", "otpkey": SEED, "pin": "1234", "user": "alice", "description": "Äpfel & „Birnen“"},
     {"type": "hmac", "serial": "HOTP-512", "otpkey": SEED_64, "otplen": 8, "hashlib": "sha512", "pin": "päß", "user": "jörg"},
@@ -60,13 +60,12 @@ UNDER_SECOND_KEY = [
     {"type": "hmac", "serial": "RESYNCED", "otpkey": SEED},
     {"type": "hmac", "serial": "HALF-RESYNCED", "otpkey": SEED},
     {"type": "hmac", "serial": "LOST", "otpkey": SEED, "user": "alice"},
-    # The realm `branch` also has the user store of `staff`.
+    # The realms `branch` and `staff` share a resolver.
     {"type": "hmac", "serial": "SHARED", "otpkey": SEED, "user": "frieda", "realm": "staff"},
 ]
 
 
-def enrol(admin: Client, tokens: list[dict[str, Any]]) -> None:
-    """Makes tokens."""
+def enroll(admin: Client, tokens: list[dict[str, Any]]) -> None:
     for token in tokens:
         admin.post("/admin/init", **token)
 
@@ -82,6 +81,6 @@ def change(admin: Client) -> None:
 
 
 def challenge(admin: Client, serial: str, question: str) -> str:
-    """Asks a token a question; returns the transaction to answer."""
+    """Issues a challenge and returns its transaction ID."""
     admin.accepted(serial=serial, data=question, **{"pass": "o"})
     return admin.detail["transactionid"]

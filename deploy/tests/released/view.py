@@ -1,4 +1,4 @@
-"""What administrators see of a cluster, in a form comparable with a later version's."""
+"""Captures the cluster state visible to administrators, for comparison across versions."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -7,12 +7,12 @@ from client import Client
 
 
 def view(admin: Client) -> dict[str, Any]:
-    """Everything, by place, except what changes by itself."""
+    """Returns the state by section, excluding volatile values."""
     seen: dict[str, Any] = {f"token {token['LinOtp.TokenSerialnumber']}": token for token in tokens(admin)}
     seen["settings"] = admin.get("/system/getConfig")
     seen["realms"] = admin.get("/system/getRealms")
     for realm in seen["realms"]:
-        # The directory does not answer.
+        # The LDAP server is unreachable.
         if realm != "directory":
             users = admin.get("/admin/userlist", realm=realm, username="*")
             seen[f"users of {realm}"] = {user["username"]: user for user in users}
@@ -33,7 +33,7 @@ def view(admin: Client) -> dict[str, Any]:
 
 
 def tokens(admin: Client) -> Iterator[dict[str, Any]]:
-    """All tokens, without their numbers, which depend on the list."""
+    """Yields all tokens without their numeric IDs, which are not stable."""
     page, pages = 1, 1
     while page <= pages:
         found = admin.get("/admin/show", pagesize=200, page=page)
@@ -44,16 +44,16 @@ def tokens(admin: Client) -> Iterator[dict[str, Any]]:
         page += 1
 
 
-def differences(expected: Any, found: Any, place: str = "") -> Iterator[str]:
-    """What is gone or different. New things do not count."""
+def differences(expected: Any, found: Any, section: str = "") -> Iterator[str]:
+    """Yields missing and changed values. Ignores additions."""
     if isinstance(expected, dict) and isinstance(found, dict):
         for name, value in expected.items():
             if name in found:
-                yield from differences(value, found[name], f"{place}/{name}")
+                yield from differences(value, found[name], f"{section}/{name}")
             else:
-                yield f"{place}/{name} is gone"
+                yield f"{section}/{name} is gone"
     elif isinstance(expected, list) and isinstance(found, list) and len(expected) == len(found):
         for number, (one, other) in enumerate(zip(expected, found, strict=True)):
-            yield from differences(one, other, f"{place}/{number}")
+            yield from differences(one, other, f"{section}/{number}")
     elif expected != found:
-        yield f"{place}: {expected!r} has become {found!r}"
+        yield f"{section}: {expected!r} has become {found!r}"

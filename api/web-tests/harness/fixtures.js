@@ -1,4 +1,4 @@
-// People and tokens that do not exist.
+// Test users and tokens.
 
 import { createHash } from "node:crypto";
 
@@ -6,12 +6,12 @@ import { codeAt, codeNow, seedOf } from "./code.js";
 
 export const REALM = "office";
 export const PIN = "1234";
-/** Everybody's password. */
+/** The password of every test user. */
 export const PASSWORD = "Grüße & 7 Zwerge";
-const WRONG_CODES_MAX = 3;
+const MAX_FAIL_COUNT = 3;
 
-/** Nobody's login is in the name of somebody else, so that a search finds one person. */
-const PEOPLE = `
+/** No login is a substring of another user's name, so each search finds exactly one user. */
+const USERS = `
   Alice Adams, Bob Brown, Carla Cruz, David Dunn, Elif Erdem, Farid Fonseca, Greta Grimm, Hiro Hayashi, Ines Ivanova,
   Jonas Jung, Kofi Kumi, Lena Lorenz, Mateo Moreno, Nadia Novak, Oskar Olsen, Petra Pohl, Quentin Quist, Rosa Ricci,
   Samir Sharma, Tilda Torres, Umut Uysal, Vera Vogel, Wanda Weber, Xenia Xu, Yusuf Yilmaz, Zoe Zimmer`
@@ -19,7 +19,7 @@ const PEOPLE = `
   .map((name) => name.trim().split(" "))
   .map(([first, last]) => ({ login: first.toLowerCase(), first, last }));
 
-/** What the page checks and the pictures show: type, serial, owner, description, and whether it was used. */
+/** Tokens for page checks and screenshots: type, serial, owner, description, and whether the token has been used. */
 const TOKENS = [
   ["totp", "TOTP0001A3F2", "alice", "iPhone", true],
   ["totp", "TOTP00027C41", "bob", "Phone", true],
@@ -43,39 +43,39 @@ const TOKENS = [
 /** Alice has typed too many wrong codes, Petra is away for some months. */
 const [LOCKED, DISABLED] = ["alice", "TOTP0010F2D7"];
 
-export class Office {
+export class Fixtures {
   /** @type {import("./cluster.js").Cluster} */
   #cluster;
-  #hired = 0;
+  #nextUserIndex = 0;
 
   constructor(cluster) {
     this.#cluster = cluster;
   }
 
-  /** Makes the realm with its people, and as many newcomers as the tests need. */
-  async open(newcomers = 0) {
-    const people = [...PEOPLE, ...Array.from({ length: newcomers }, (_, number) => newcomer(number))];
+  /** Creates the realm with the standard users and `extraUsers` additional ones. */
+  async createRealm(extraUsers = 0) {
+    const users = [...USERS, ...Array.from({ length: extraUsers }, (_, number) => extraUser(number))];
     const hash = `{SHA}${createHash("sha1").update(PASSWORD).digest("base64")}`;
-    const lines = people.map(({ login, first, last }, id) => [login, id + 1000, first, last, "", `+49 170 ${1000 + id}`, `${login}@example.com`, hash].join());
+    const lines = users.map(({ login, first, last }, id) => [login, id + 1000, first, last, "", `+49 170 ${1000 + id}`, `${login}@example.com`, hash].join());
     const file = new Blob([["username,userid,givenname,surname,phone,mobile,email,password", ...lines].join("\n")]);
     await this.#cluster.call("/tools/import_users", { resolver: "people", file });
     await this.#cluster.call("/system/setRealm", { realm: REALM, resolvers: "useridresolver.SQLIdResolver.IdResolver.people" });
-    // The list then tells when somebody logged in last.
+    // Makes the token list show the last login time.
     await this.#cluster.call("/system/setConfig", { "token.last_access": "true" });
   }
 
-  /** Sets a policy for some people, or for all. */
-  async rule(name, scope, action, user = "*") {
+  /** Sets a policy, by default for all users. */
+  async setPolicy(name, scope, action, user = "*") {
     await this.#cluster.call("/system/setPolicy", { name, scope, action, user, realm: REALM, client: "*", active: "True" });
   }
 
-  /** Somebody whom no other task knows. */
-  hire() {
-    return newcomer(this.#hired++);
+  /** Returns a user that no other test has used. */
+  nextUser() {
+    return extraUser(this.#nextUserIndex++);
   }
 
-  /** Makes a token and returns its seed. */
-  async equip(type, serial, login, description = "") {
+  /** Enrolls a token and returns its seed. */
+  async enroll(type, serial, login, description = "") {
     const seed = seedOf(serial, type === "motp" || type === "yubikey" ? 16 : 20);
     const owner = login && { user: login, realm: REALM };
     await this.#cluster.call("/admin/init", {
@@ -87,41 +87,39 @@ export class Office {
     return seed;
   }
 
-  /** Tries to log in. */
   async logIn(login, password) {
     return this.#cluster.call("/validate/check", { user: login, realm: REALM, pass: password });
   }
 
   /** Types wrong codes until the token is locked. */
   async lock(login) {
-    await this.#cluster.call("/admin/set", { user: login, realm: REALM, MaxFailCount: WRONG_CODES_MAX });
-    for (let attempt = 0; attempt < WRONG_CODES_MAX; attempt++) await this.logIn(login, `${PIN}000000`);
+    await this.#cluster.call("/admin/set", { user: login, realm: REALM, MaxFailCount: MAX_FAIL_COUNT });
+    for (let attempt = 0; attempt < MAX_FAIL_COUNT; attempt++) await this.logIn(login, `${PIN}000000`);
   }
 
-  /** The tokens of the list above, in all states. */
-  async furnish() {
+  /** Enrolls `TOKENS`, then locks one and disables another. */
+  async enrollSamples() {
     for (const [type, serial, login, description, isUsed] of TOKENS) {
-      const seed = await this.equip(type, serial, login, description);
+      const seed = await this.enroll(type, serial, login, description);
       if (isUsed) await this.logIn(login, PIN + (type === "totp" ? codeNow(seed) : codeAt(seed, 0)));
     }
     await this.lock(LOCKED);
     await this.#cluster.call("/admin/disable", { serial: DISABLED });
   }
 
-  /** A token as `admin/show` tells it. */
+  /** Returns a token as reported by `admin/show`. */
   async token(serial) {
     const { data } = await this.#cluster.call("/admin/show", { serial });
     return data[0];
   }
 
-  /** All tokens of somebody. */
   async tokensOf(login) {
     const { data } = await this.#cluster.call("/admin/show", { user: login, realm: REALM });
     return data;
   }
 }
 
-const newcomer = (number) => {
+const extraUser = (number) => {
   const login = `new${String(number).padStart(3, "0")}`;
   return { login, first: "Nico", last: login.toUpperCase() };
 };

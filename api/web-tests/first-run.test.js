@@ -1,0 +1,74 @@
+// Sets up an empty cluster through the admin UI alone, up to the first login.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+
+import { Administrator } from "./harness/administrator.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
+import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
+import { codeAt, seedOf } from "./harness/code.js";
+import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
+
+const TOKENS = 500;
+const USERS = [["alice", "Alice", "Adams"], ["bob", "Bob", "Brown"], ["carla", "Carla", "Cruz"]];
+
+const cluster = await Cluster.start();
+const directory = await startLdapServer(cluster.dir, USERS.map(([login, first, last]) => ({ login, first, last })));
+const browser = await openBrowser(cluster);
+after(async () => {
+  await browser.close();
+  await cluster.stop();
+  directory.stop();
+});
+
+test("from an empty cluster to the first login", async () => {
+  const { page, errors } = await openPage(await createContext(browser));
+  const admin = new Administrator(page);
+  const seeds = Array.from({ length: TOKENS }, (_, number) => seedOf(`FT${1000 + number}`));
+  const order = ["serial,key,type,digits", ...seeds.map((seed, number) => `FT${1000 + number},${seed.toString("hex")},hotp,6`)];
+
+  await page.goto(cluster.nodes[0].http);
+  await admin.fill("Login", ADMINISTRATOR.login);
+  await admin.fill("Password", ADMINISTRATOR.password);
+  await admin.press("Sign in");
+
+  await admin.press("Connect a user store");
+  await admin.press("LDAP directory");
+  await admin.fill("Server", directory.address);
+  await admin.fill("Where in it are the people?", BASE);
+  await admin.fill("Account that looks people up", ACCOUNT.name);
+  await admin.fill("Its password", ACCOUNT.password);
+  await admin.press("Encryption");
+  await page.getByLabel("Encrypt the connection").selectOption({ label: "No: passwords can be read on the way" });
+  await admin.press("Test");
+  await admin.expectText("It answers: 3 people");
+  await admin.expectText("alice@corp.example");
+  await admin.fill("Name of the new realm", "office");
+  await admin.fill("What shall the store be called?", "corp");
+  await admin.press("Save");
+
+  await admin.press("Tokens");
+  await admin.press("Import");
+  await admin.chooseFile("Choose the file", { name: "order.csv", mimeType: "text/csv", buffer: Buffer.from(order.join("\n")) });
+  await admin.press(`Import these ${TOKENS}`);
+  await admin.expectText(`${TOKENS} tokens imported`);
+
+  await admin.press("Policies");
+  await admin.press("People type the password of the user store, then the code$");
+  await admin.press("Save");
+  await admin.expectText("saved");
+
+  await admin.press("Tokens");
+  await admin.search("alice");
+  await admin.press("New token");
+  await admin.press("Hardware token");
+  await admin.fill("Serial", "FT1007");
+  await admin.press("Assign");
+  await admin.expectText("assigned");
+
+  assert.equal(await cluster.call("/validate/check", { user: "alice", pass: `alice-password${codeAt(seeds[7], 0)}` }), true);
+  await admin.press("Audit trail");
+  await admin.expectText("alice@office");
+  await admin.expectText("Logged in");
+  assert.deepEqual(errors, []);
+});
