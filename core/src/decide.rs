@@ -1,7 +1,7 @@
-//! The decision of every request.
+//! Decides requests.
 //!
-//! A request is a type that implements [`Request`]; [`decide`] runs it on a view and returns a question, a decision or a
-//! defect. Each family of requests has its own file; rules take effect in the order of the calls in one function.
+//! A request is a type that implements [`Request`]; [`decide`] runs it on a view and returns a question, a decision or
+//! a defect. Each family of requests has its own file; rules take effect in the order of the calls in one function.
 
 pub mod admins;
 pub mod authentication;
@@ -41,7 +41,7 @@ use crate::state::StateRead;
 use crate::txn::Txn;
 use crate::view::View;
 
-/// What a type of request says about itself.
+/// The permission that a request type requires, and whether it is audited.
 #[derive(Clone, Copy, Debug)]
 pub struct Terms {
     right: Option<SystemRight>,
@@ -49,33 +49,32 @@ pub struct Terms {
 }
 
 impl Terms {
-    /// Those of a type.
     #[must_use]
     pub const fn of<R: Request>() -> Self {
         Self { right: R::RIGHT, is_audited: R::AUDITED }
     }
 }
 
-/// Decides a request and keeps the reply, so that its type need not be known.
+/// A type-erased request handler. It stores its reply instead of returning it.
 pub type Rules<'a> = dyn FnMut(&mut Context<'_>) -> Result<(), Stop> + Send + 'a;
 
-/// The rules of a request, which leave the reply of their last run in `kept`.
+/// Returns a handler that decides `request` and stores the reply of its latest run in `slot`.
 pub fn rules_of<R: Request>(
     request: &R,
     kept: &mut Option<R::Reply>,
 ) -> impl FnMut(&mut Context<'_>) -> Result<(), Stop> + Send {
     |cx| {
-        // A former reply may be a long list.
+        // Drop the previous reply first: it may be a long list.
         *kept = None;
         *kept = Some(request.decide(cx)?);
         Ok(())
     }
 }
 
-/// The reply that [`rules_of`] has kept, unless the decision is a refusal.
+/// Returns the reply stored by [`handler_for`], or the refusal.
 ///
 /// # Errors
-/// If the decision was not made by these rules.
+/// Fails if the decision did not come from that handler.
 pub fn kept_reply<R>(decided: Result<(), Refusal>, kept: Option<R>) -> Result<Result<R, Refusal>, Defect> {
     match decided {
         Ok(()) => kept.map(Ok).ok_or(Defect::NoReply),
@@ -100,7 +99,7 @@ pub fn decide<R: Request>(
     }
 }
 
-/// The same for a request of any type.
+/// Type-erased version of [`decide`].
 pub fn decide_by(
     state: &dyn StateRead,
     configuration: Arc<Configuration>,
@@ -145,14 +144,15 @@ pub fn decide_by(
             Err(refusal)
         }
     };
-    // Such requests from administrators are refused, with the reason.
+    // For administrators, a non-UTF-8 request is rejected with an error instead.
     if facts.caller.latin1 && facts.caller.administrator.is_none() {
         cx.note("the request was not UTF-8 and was read as Latin-1");
     }
     Step::Done(finish(cx, reply, terms.is_audited))
 }
 
-/// The node's own requests have no client. They only rewrite what is stored, and a refusal would stop an upgrade or a key rotation.
+/// Enforces size limits, except on the node's own requests, which have no client. Those only rewrite stored data, and
+/// rejecting one would block an upgrade or key rotation.
 fn check_sizes(cx: &Context<'_>) -> Result<(), Stop> {
     if cx.facts.caller.client.is_empty() { Ok(()) } else { Ok(sizes::check_writes(&cx.view)?) }
 }
@@ -164,7 +164,7 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     }
     let Context { mut view, facts, audit, rows, history, effects, about, .. } = cx;
     if view.writes_sealed() {
-        // If the current key changes meanwhile, this is decided again: no secret is ever sealed under a former key.
+        // Conflict with a concurrent key rotation, so that no secret is ever encrypted with a retired key.
         view.read(&rotation::key_check());
     }
     let rows = audited.then_some(audit).into_iter().chain(rows);

@@ -1,4 +1,4 @@
-//! The authentication context: where a login arrives, whose it is, and who sends it.
+//! The authentication context: the entry point, user and caller of a login.
 //!
 //! Every rule that depends on one of these reads it here. The request's path is only a label for the audit log.
 
@@ -6,17 +6,16 @@ use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::record::EntryPoint;
 
-/// The longest station in bytes, which is the limit of a RADIUS attribute.
+/// Maximum station length in bytes, which is the size limit of a RADIUS attribute.
 const STATION_MAX: usize = 253;
 
 /// Where a login comes from, apart from the client's address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Source {
-    /// The entry point.
     pub entry: EntryPoint,
     /// The name of the RADIUS client.
     pub gateway: Option<String>,
-    /// The caller behind the client.
+    /// The end user's device or host, as reported by the client.
     pub station: Option<Station>,
     /// Whether the client can show only one line of text.
     pub is_text_only: bool,
@@ -28,7 +27,8 @@ impl From<EntryPoint> for Source {
     }
 }
 
-/// Calling-Station-Id or `PAM_RHOST`, as the client reports it. It is stored and shown on phones, so it is one short line.
+/// Calling-Station-Id or `PAM_RHOST`, as reported by the client. Limited to one short line because it is stored and
+/// shown on phones.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Station(String);
 
@@ -41,7 +41,6 @@ impl Station {
         (!kept.is_empty()).then(|| Self(kept.replace(char::is_control, " ")))
     }
 
-    /// The station as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -51,7 +50,6 @@ impl Station {
 /// The context of one authentication.
 #[derive(Clone, Copy, Debug)]
 pub struct AuthContext<'a> {
-    /// The entry point.
     pub entry: EntryPoint,
     /// The user with resolver, id and realm; `None` if the request names only a token or a transaction.
     pub user: Option<&'a KnownUser>,
@@ -59,17 +57,17 @@ pub struct AuthContext<'a> {
     pub client: &'a str,
     /// The name of the RADIUS client.
     pub gateway: Option<&'a str>,
-    /// The caller behind the client.
+    /// The end user's device or host, as reported by the client.
     pub station: Option<&'a str>,
 }
 
 impl<'a> AuthContext<'a> {
-    /// The context of a request that comes straight from the user's browser or program.
+    /// Creates the context for a request that comes straight from the user's browser or program.
     pub(crate) fn direct(cx: &Context<'a>, entry: EntryPoint, user: Option<&'a KnownUser>) -> Self {
         Self { entry, user, client: &cx.facts.caller.client, gateway: None, station: None }
     }
 
-    /// The context of a request that a client may send on behalf of a user.
+    /// Creates the context for a request that a client may send on behalf of a user.
     pub(crate) fn new(cx: &Context<'a>, source: &'a Source, user: Option<&'a KnownUser>) -> Self {
         Self {
             gateway: source.gateway.as_deref(),
@@ -78,7 +76,8 @@ impl<'a> AuthContext<'a> {
         }
     }
 
-    /// Where the request comes from, as a phone shows it. The client's address stays, because a client can report any station.
+    /// Describes the caller for display on a phone. Always includes the client's address, because the station can be
+    /// spoofed.
     pub(crate) fn caller(&self) -> String {
         match self.station {
             Some(station) => format!("{station} via {}", self.client),
@@ -88,19 +87,18 @@ impl<'a> AuthContext<'a> {
 }
 
 impl EntryPoint {
-    /// Whether it checks logins for other systems, as opposed to opening a session of this one.
+    /// Returns true if this entry point authenticates users for other systems, rather than for a Tessera session.
     #[must_use]
     pub const fn is_login(self) -> bool {
         matches!(self, Self::Validate | Self::Radius | Self::Plugin)
     }
 
-    /// Whether users manage their own tokens there.
     #[must_use]
     pub const fn is_self_service(self) -> bool {
         matches!(self, Self::Portal | Self::Userservice)
     }
 
-    /// Its name in the `scope` of a token.
+    /// Returns the name used for this entry point in a token's `scope`.
     #[must_use]
     pub const fn token_scope(self) -> &'static str {
         match self {

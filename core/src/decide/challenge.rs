@@ -18,12 +18,12 @@ use crate::user::{Serial, TransactionId};
 pub(crate) struct StoredChallenge {
     pub(crate) id: TransactionId,
     pub(crate) record: Arc<ChallengeV1>,
-    /// Counts created records, which gives the order of age.
+    /// Creation sequence number, used to sort by age.
     pub(crate) created: u64,
 }
 
-/// The unexpired challenges of a token, newest first, optionally of one transaction only. They may belong to any login; a
-/// login finds its own with [`origin::answerable`].
+/// Returns a token's unexpired challenges, newest first, optionally filtered by transaction. They may belong to any
+/// login; use [`origin::answerable`] for those of the current one.
 pub(crate) fn of_token(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -40,13 +40,13 @@ pub(crate) fn of_token(
     found
 }
 
-/// All challenges of a token that still exist, newest first, expired ones included.
+/// Returns all stored challenges of a token, newest first, including expired ones.
 pub(crate) fn of_serial(cx: &mut Context<'_>, serial: &Serial) -> Vec<StoredChallenge> {
     let keys = cx.view.index(&IndexKey::ChallengesOfToken(serial.clone()));
     read(cx, &keys)
 }
 
-/// The challenges of a transaction, newest first, expired ones included.
+/// Returns the challenges of a transaction, newest first, including expired ones.
 pub(crate) fn of_transaction(cx: &mut Context<'_>, wanted: &str) -> Vec<StoredChallenge> {
     let keys = cx.view.index(&IndexKey::ChallengesOfTransaction(root_of(wanted)));
     let configuration = cx.view.configuration();
@@ -73,8 +73,8 @@ fn root_of(wanted: &str) -> TransactionId {
     transaction_root(&TransactionId::from(wanted))
 }
 
-/// Whether an id refers to a challenge. An id of full length without a dot must match exactly; any other is cut at the dot and
-/// stands for all sub-transactions of that root.
+/// Returns true if `requested` refers to the challenge `id`. A full-length id without a dot must match exactly. Any
+/// other is truncated at the dot and matches all sub-transactions of that root.
 fn belongs(settings: &Settings, id: &TransactionId, wanted: &str) -> bool {
     let full = usize::try_from(settings.transaction_id_length()).is_ok_and(|length| wanted.len() == length);
     if full && !wanted.contains('.') {
@@ -84,7 +84,7 @@ fn belongs(settings: &Settings, id: &TransactionId, wanted: &str) -> bool {
     id.as_str().strip_prefix(root.as_str()).is_some_and(|rest| rest.starts_with('.'))
 }
 
-/// Evaluated on reading, so that a change of the configuration affects existing challenges.
+/// Computes expiry at read time, so that configuration changes apply to existing challenges.
 pub(crate) fn is_expired(
     settings: &Settings,
     token: &TokenV1,
@@ -94,7 +94,7 @@ pub(crate) fn is_expired(
     now > challenge.created_at.plus_seconds(validity_seconds(settings, token))
 }
 
-/// Closes a correctly answered challenge and marks it as valid, which a client that polls takes for a successful login.
+/// Closes a correctly answered challenge and marks it valid. A polling client treats that as a successful login.
 pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
     use_up(cx, answered, by_phone);
     change(cx, answered, |record| {
@@ -106,8 +106,10 @@ pub(crate) fn close(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: 
     });
 }
 
-/// Closes a challenge whose code was used, the older ones of its token, those that wait for the same code, and all others of
-/// its transaction. Requests that wait on a phone are decided one by one, so older ones stay.
+/// Closes a challenge whose code was used, along with related challenges.
+///
+/// These are the token's older challenges, any that expect the same code, and the rest of the transaction. Push
+/// requests are answered individually, so older ones stay open.
 pub(crate) fn use_up(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone: bool) {
     let (root, configuration) = (transaction_root(&answered.id), cx.view.configuration());
     let token = cx.view.token(&answered.record.serial);
@@ -127,7 +129,7 @@ pub(crate) fn use_up(cx: &mut Context<'_>, answered: &StoredChallenge, by_phone:
     }
 }
 
-/// Closes a challenge that somebody has declined on the phone.
+/// Closes a challenge that the user declined on the phone.
 pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
     change(cx, answered, |record| {
         record.open = false;
@@ -138,12 +140,11 @@ pub(crate) fn decline(cx: &mut Context<'_>, answered: &StoredChallenge) {
     });
 }
 
-/// Remembers something with a challenge.
 pub(crate) fn replace_data(cx: &mut Context<'_>, challenge: &StoredChallenge, data: &str) {
     change(cx, challenge, |record| record.data = data.into());
 }
 
-/// Counts a wrong answer in those of these challenges that are open, and returns the highest count.
+/// Records a wrong answer on each open challenge and returns the highest resulting count.
 pub(crate) fn count_wrong(cx: &mut Context<'_>, challenges: &[StoredChallenge]) -> u32 {
     let mut highest = 0;
     for challenge in challenges.iter().filter(|challenge| challenge.record.open) {
@@ -163,22 +164,20 @@ fn change(cx: &mut Context<'_>, challenge: &StoredChallenge, change: impl FnOnce
     cx.view.put(Key::Challenge(challenge.id.clone()), Record::Challenge(Arc::new(record)));
 }
 
-/// What the client is told about triggered challenges.
+/// The triggered challenges, as returned to the client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChallengeReply {
-    /// One token was challenged: its object is the `detail`.
+    /// One token was challenged. It is returned directly as `detail`.
     One(ChallengedToken),
     /// Several tokens were challenged under one root transaction.
     Several {
         /// The root transaction.
         transaction_id: TransactionId,
-        /// One object per token.
         challenges: Vec<ChallengedToken>,
     },
 }
 
 impl ChallengeReply {
-    /// The tokens.
     #[must_use]
     pub fn tokens(&self) -> &[ChallengedToken] {
         match self {
@@ -187,7 +186,7 @@ impl ChallengeReply {
         }
     }
 
-    /// The id that answers any of them.
+    /// Returns the transaction id that covers all of the challenges.
     #[must_use]
     pub const fn transaction_id(&self) -> &TransactionId {
         match self {
@@ -201,22 +200,19 @@ impl ChallengeReply {
 /// One challenged token in a reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChallengedToken {
-    /// The id to answer.
     pub transaction_id: TransactionId,
     /// Prompt, or payload for the authenticator.
     pub message: String,
-    /// The token.
     pub serial: Serial,
-    /// Its type as stored (`HMAC`).
+    /// The stored type name, such as `HMAC`.
     pub token_type: &'static str,
-    /// Its description.
     pub description: String,
-    /// What else the type tells, by its name in the reply.
+    /// Additional type-specific reply fields.
     pub attributes: Vec<(String, Attribute)>,
 }
 
 impl ChallengedToken {
-    /// What its type tells under a name, as text or as JSON.
+    /// Returns the named attribute as a plain or JSON string.
     #[must_use]
     pub fn text(&self, wanted: &str) -> Option<&str> {
         match &self.attributes.iter().find(|(name, _)| name == wanted)?.1 {
@@ -225,13 +221,13 @@ impl ChallengedToken {
         }
     }
 
-    /// The type of the device that answers: for a forward token that of its target.
+    /// Returns the token's type, or the target's type for a forward token.
     #[must_use]
     pub fn answers_as(&self) -> Option<TokenType> {
         TokenType::find(self.text("linotp_forward_tokentype").unwrap_or(self.token_type))
     }
 
-    /// What an app has to scan first, if the token is set up by this login.
+    /// Returns the URL that the app must scan first, if this login is enrolling the token.
     #[must_use]
     pub fn seed(&self) -> Option<&str> {
         self.attributes

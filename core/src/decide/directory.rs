@@ -1,4 +1,4 @@
-//! Asks resolvers for users. Local administrators are looked up in the state, everybody else in the outside world.
+//! User lookups. Local administrators come from the replicated state, all other users from external resolvers.
 
 pub(crate) mod account;
 pub mod user;
@@ -15,33 +15,28 @@ use crate::resolver_name::is_local_admins;
 use crate::typed::{composed, decomposed, has_one_spelling, spellings};
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
 
-/// The answer of a resolver that was asked for one user.
+/// The result of looking up one user in a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserLookup {
     /// The user exists.
     Entry(Arc<UserEntry>),
     /// The resolver does not know the user.
     Absent,
-    /// The resolver did not answer or is not defined; noted in the audit row.
+    /// The resolver is unreachable or undefined. This is recorded in the audit row.
     Unavailable,
 }
 
-/// Who has a login in one resolver.
+/// The users that match a login name in one resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Meant {
-    /// One user, or nobody.
+    /// At most one user matches.
     One(UserLookup),
-    /// Several users have it.
     Several,
 }
 
-/// Asks one resolver for the user with this login, in any Unicode composition.
+/// Looks up a login name in one resolver, in any Unicode normalization form.
 ///
-/// A resolver that cannot answer is noted in the audit row and otherwise skipped. A login that several users have belongs to
-/// nobody.
-///
-/// # Errors
-/// To ask; a defect if the answer is of the wrong kind.
+/// An unavailable resolver is recorded in the audit row and skipped. An ambiguous name is treated as not found.
 pub fn user_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<UserLookup, Stop> {
     Ok(match meant_by_login(cx, spec, login)? {
         Meant::One(found) => found,
@@ -49,10 +44,7 @@ pub fn user_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> 
     })
 }
 
-/// Like [`user_by_login`], for callers that must know whether several users have the login.
-///
-/// # Errors
-/// As [`user_by_login`].
+/// Like [`user_by_login`], but reports ambiguous names.
 pub(crate) fn meant_by_login(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<Meant, Stop> {
     if has_one_spelling(login) {
         return meant_by_spelling(cx, spec, login);
@@ -86,11 +78,8 @@ fn meant_by_spelling(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> 
     Ok(Meant::One(user_in(answer)?.unwrap_or_else(|| unavailable(cx, spec))))
 }
 
-/// Asks resolvers for a login before [`meant_by_login`] looks at them one by one. They are asked at the same time, so that
-/// together they take no longer than the slowest.
-///
-/// # Errors
-/// To ask.
+/// Queries all resolvers concurrently before [`match_login`] evaluates them in order, so that the lookup takes no
+/// longer than the slowest resolver.
 pub(crate) fn ask_for_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Result<(), Stop> {
     let spellings = spellings(login);
     let mut questions = Vec::new();
@@ -104,10 +93,7 @@ pub(crate) fn ask_for_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login
     cx.ask_together(questions)
 }
 
-/// Asks an owner's resolver for the user with the owner's id.
-///
-/// # Errors
-/// As [`user_by_login`].
+/// Looks up a token owner by user id.
 pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Stop> {
     if is_local_admins(&owner.resolver) {
         return Ok(local_admin(cx, owner.user_id.as_str()));
@@ -119,10 +105,7 @@ pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Sto
     Ok(user_in(answer)?.unwrap_or_else(|| unavailable(cx, &owner.resolver)))
 }
 
-/// The users of a resolver with these ids; `None` if the resolver did not answer (noted in the audit row).
-///
-/// # Errors
-/// As [`user_by_login`].
+/// Looks up users by id. Returns `None`, and records it in the audit row, if the resolver is unavailable.
 pub(crate) fn users_by_id(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
@@ -141,11 +124,8 @@ pub(crate) fn users_by_id(
     ask_users(cx, &resolver, Question::UsersById { resolver: resolver.clone(), user_ids, page })
 }
 
-/// All users of a resolver that match all terms, in any Unicode composition; `None` if the resolver did not answer (noted in
-/// the audit row).
-///
-/// # Errors
-/// As [`user_by_login`].
+/// Returns the users that match all terms, in any Unicode normalization form. Returns `None`, and records it in the
+/// audit row, if the resolver is unavailable.
 pub fn search_users(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
@@ -161,7 +141,7 @@ pub fn search_users(
     search_in(cx, &resolver, terms)
 }
 
-/// Whether a search finds only a few users: it asks for a login or an id, without wild cards or comparisons.
+/// Returns true if the search is for an exact login name or id, and so matches few users.
 fn finds_few(terms: &[SearchTerm]) -> bool {
     terms.iter().any(|term| {
         matches!(&*term.field, "username" | "userid")
@@ -170,7 +150,7 @@ fn finds_few(terms: &[SearchTerm]) -> bool {
     })
 }
 
-/// Like [`search_users`], with a definition that need not be stored.
+/// Like [`search_users`], but also works with an unsaved resolver definition.
 pub(crate) fn search_in(
     cx: &mut Context<'_>,
     resolver: &ResolverRef,
@@ -194,7 +174,7 @@ pub(crate) fn search_in(
     Ok(Some(found))
 }
 
-/// The terms in each Unicode composition a store may have used; usually just one.
+/// Returns the terms in each distinct Unicode normalization form. Usually there is only one.
 fn written(terms: &[SearchTerm]) -> Vec<Vec<SearchTerm>> {
     let forms: [fn(&str) -> Cow<'_, str>; 3] = [composed, decomposed, |text| text.into()];
     let mut all: Vec<Vec<SearchTerm>> = Vec::new();
@@ -225,7 +205,7 @@ fn ask_users(
     }
 }
 
-/// What a resolver said about one user; `None` if it did not answer.
+/// Extracts the lookup result from a resolver's answer. Returns `None` if the resolver was unavailable.
 fn user_in(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
     Ok(answer.user()?.ok().map(|found| match found {
         Some(entry) => UserLookup::Entry(with_composed_login(entry)),
@@ -233,7 +213,7 @@ fn user_in(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
     }))
 }
 
-/// A user with the login in composed form, because policies and searches compare it with what people type.
+/// Normalizes the login name to NFC, because policies and searches compare it with user input.
 fn with_composed_login(entry: &Arc<UserEntry>) -> Arc<UserEntry> {
     match composed(&entry.login) {
         Cow::Borrowed(_) => entry.clone(),
@@ -241,7 +221,7 @@ fn with_composed_login(entry: &Arc<UserEntry>) -> Arc<UserEntry> {
     }
 }
 
-/// The resolver to ask, with its stored definition.
+/// Returns the resolver with its stored definition.
 pub(crate) fn resolver_ref(cx: &mut Context<'_>, spec: &ResolverSpec) -> Option<ResolverRef> {
     let mut resolver = cx.view.configuration().sources.get(spec).cloned()?;
     if !cx.may_remember() {
@@ -259,7 +239,7 @@ fn unavailable(cx: &mut Context<'_>, spec: &ResolverSpec) -> UserLookup {
     UserLookup::Unavailable
 }
 
-/// Local administrators are records, not an outside user store.
+/// Looks up a local administrator in the replicated state.
 fn local_admin(cx: &mut Context<'_>, login: &str) -> UserLookup {
     let login = AdminLogin::from(login);
     match cx.view.get(&Key::Admin(login.clone())) {

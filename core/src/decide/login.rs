@@ -1,4 +1,4 @@
-//! Logins, from the request of a client to its verdict. Start at [`validate`].
+//! Login handling, from the client's request to the result. Start at [`validate`].
 
 pub(crate) mod attempt;
 pub mod authorize;

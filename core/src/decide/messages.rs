@@ -1,4 +1,4 @@
-//! Messages to users: their wording, and the outbox they leave from.
+//! Messages to users: their content and the outbox.
 
 pub(crate) mod notice;
 pub mod outbox;

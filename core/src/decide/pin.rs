@@ -1,4 +1,4 @@
-//! Splits the submitted text into PIN and OTP, and checks the PIN.
+//! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
 use super::authentication::AuthContext;
 use super::policies::{Who, value, value_at};
@@ -13,11 +13,11 @@ use crate::secret::{Purpose, SealError, Sealed, SecretText, equal};
 use crate::typed::{is_garbled, spellings};
 use crate::user::{RealmName, Serial};
 
-/// The PIN mode that policies set: those of the user's realm, or without a user those of the tokens' only realm or of the
-/// default realm.
+/// Returns the PIN mode from the policies of the user's realm. Without a user, uses the tokens' realms or the default
+/// realm.
 ///
 /// # Errors
-/// To ask a user store; a refusal if a token without an owner is in several realms.
+/// Fails if an unassigned token is in several realms, or if the realms disagree.
 pub fn otp_pin_mode(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
@@ -52,7 +52,7 @@ pub fn otp_pin_mode(
     }
 }
 
-/// The realms whose policies apply to tokens that are checked without a user: the tokens' realms, or else the default realm.
+/// Returns the realms whose policies apply when there is no user: the tokens' realms, or else the default realm.
 pub(crate) fn realms_concerned(cx: &mut Context<'_>, serials: &[Serial]) -> Vec<RealmName> {
     let mut realms: Vec<RealmName> = Vec::new();
     for serial in serials {
@@ -66,12 +66,10 @@ pub(crate) fn realms_concerned(cx: &mut Context<'_>, serials: &[Serial]) -> Vec<
     realms
 }
 
-/// The submitted text, split.
+/// A credential split into PIN and OTP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Split<'p> {
-    /// The PIN part.
     pub pin: &'p str,
-    /// The OTP part.
     pub otp: &'p str,
     /// Whether the PIN comes first.
     pub pin_first: bool,
@@ -97,8 +95,8 @@ impl<'p> Split<'p> {
         Self::by_characters(submitted, digits, prepend_pin, |_| true)
     }
 
-    /// Like [`Self::by_mode`], for OTPs that may be typed in groups: blanks in and after the OTP are not counted. Blanks
-    /// between PIN and OTP stay with the PIN, which may end with some.
+    /// Like [`Self::by_mode`], for OTPs that may be typed in groups. Spaces in and after the OTP are not counted.
+    /// Spaces between PIN and OTP stay with the PIN, which may end in spaces.
     #[must_use]
     pub fn by_groups(submitted: &'p str, mode: OtpPinMode, digits: u32, prepend_pin: bool) -> Self {
         match mode {
@@ -133,20 +131,20 @@ impl<'p> Split<'p> {
         Self { pin, otp, pin_first: prepend_pin, pin_only: false }
     }
 
-    /// The PIN without the blanks between it and the OTP; `None` if there are none.
+    /// Returns the PIN without the spaces that separate it from the OTP, or `None` if there are no such spaces.
     #[must_use]
     pub fn pin_without_gap(&self) -> Option<&'p str> {
         let pin = if self.pin_first { self.pin.trim_end() } else { self.pin.trim_start() };
         (!self.pin_only && pin.len() < self.pin.len()).then_some(pin)
     }
 
-    /// The whole text is the PIN.
+    /// Treats the whole input as the PIN.
     #[must_use]
     pub const fn pin_only(submitted: &'p str) -> Self {
         Self { pin: submitted, otp: "", pin_first: true, pin_only: true }
     }
 
-    /// The lengths of the parts in characters, in the order they were sent: `detail.auth_info`.
+    /// Returns the length of each part in characters, in submission order, for `detail.auth_info`.
     #[must_use]
     pub fn lengths(&self) -> Vec<(String, u32)> {
         let length = |text: &str| u32::try_from(text.chars().count()).unwrap_or(u32::MAX);
@@ -161,10 +159,7 @@ impl<'p> Split<'p> {
     }
 }
 
-/// Whether this is the token's PIN, in any Unicode composition. Each comparison takes constant time.
-///
-/// # Errors
-/// When the stored PIN cannot be opened.
+/// Returns true if `pin` is the token's PIN in any Unicode normalization form. Each comparison is constant-time.
 pub fn is_token_pin(
     cx: &Context<'_>,
     serial: &Serial,
@@ -187,10 +182,10 @@ pub fn is_token_pin(
     Ok(false)
 }
 
-/// Whether letters of the submitted text were lost in transit, which the audit row then says.
+/// Returns true, and records it in the audit row, if characters of the input were lost to an encoding error.
 ///
-/// Such text is neither compared nor sent anywhere: each try would count as a wrong password and could lock a token or an
-/// account.
+/// Such text is neither compared nor sent anywhere: each try would count as a wrong password and could lock a token or
+/// an account.
 pub(crate) fn is_unreadable(cx: &mut Context<'_>, submitted: &str) -> bool {
     let is_unreadable = is_garbled(submitted);
     if is_unreadable && !cx.audit.info.contains(UNREADABLE) {
@@ -200,12 +195,12 @@ pub(crate) fn is_unreadable(cx: &mut Context<'_>, submitted: &str) -> bool {
 }
 
 const UNREADABLE: &str =
-    "the password is not compared: its letters were lost (U+FFFD), the client has to send UTF-8 or Latin-1";
+    "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
 
-/// The stored form of a PIN: hashed, or sealed so that it can be read again.
+/// Returns the stored form of a PIN: encrypted if `reversible`, otherwise hashed.
 ///
 /// # Errors
-/// When this node lacks the active cluster key.
+/// Fails if this node lacks the active cluster key.
 pub fn store_pin(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -221,10 +216,10 @@ pub fn store_pin(
     Ok(Pin::Hashed(cx.facts.keyring.hash_pin(pin, salt)?))
 }
 
-/// The stored form of a device PIN: sealed, because the algorithms need the PIN itself.
+/// Encrypts a device PIN for storage. It cannot be hashed, because the OTP algorithms need the plaintext.
 ///
 /// # Errors
-/// When this node lacks the active cluster key.
+/// Fails if this node lacks the active cluster key.
 pub fn store_device_pin(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -234,7 +229,7 @@ pub fn store_device_pin(
     cx.facts.keyring.seal(Purpose::UserPin, serial.as_str(), pin.expose().as_bytes(), nonce)
 }
 
-/// The PIN checks of one request.
+/// Checks PINs for one request.
 #[derive(Debug)]
 pub struct PinCheck<'a> {
     mode: OtpPinMode,
@@ -244,28 +239,23 @@ pub struct PinCheck<'a> {
 }
 
 impl<'a> PinCheck<'a> {
-    /// Checks PINs in this mode for this user.
     #[must_use]
     pub const fn new(mode: OtpPinMode, user: Option<&'a KnownUser>) -> Self {
         Self { mode, user, matched: None, store_is_silent: false }
     }
 
-    /// The mode.
     #[must_use]
     pub const fn mode(&self) -> OtpPinMode {
         self.mode
     }
 
-    /// Whether a password could not be checked because the user store did not answer.
+    /// Returns true if a password could not be checked because the resolver was unavailable.
     #[must_use]
     pub const fn store_is_silent(&self) -> bool {
         self.store_is_silent
     }
 
-    /// Whether the PIN part is right.
-    ///
-    /// # Errors
-    /// To ask the user store; a defect if the stored PIN cannot be opened.
+    /// Returns true if `pin` is correct under the current mode.
     pub fn accepts(
         &mut self,
         cx: &mut Context<'_>,
@@ -276,7 +266,7 @@ impl<'a> PinCheck<'a> {
         match self.mode {
             OtpPinMode::TokenPin => Ok(is_token_pin(cx, serial, token, pin)?),
             OtpPinMode::Password => self.is_password(cx, pin),
-            // Without this, a token that has only a PIN would let everybody in.
+            // Otherwise a PIN-only token would accept any input.
             OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin
                 if token.token_type.rules().profile().always_checks_pin =>
             {
@@ -287,8 +277,8 @@ impl<'a> PinCheck<'a> {
         }
     }
 
-    /// Once one password was right, any other in the same request is wrong without asking, so that a user with several tokens
-    /// costs one question.
+    /// Verifies the user's password. After a match, later candidates are compared locally, so that a user with several
+    /// tokens needs only one resolver query.
     fn is_password(&mut self, cx: &mut Context<'_>, password: &str) -> Result<bool, Stop> {
         let Some(user) = self.user else { return Ok(false) };
         if is_unreadable(cx, password) {
@@ -336,7 +326,7 @@ mod tests {
         check("äöüßéñx", false, "x", "äöüßéñ");
     }
 
-    /// Only blanks in the OTP are dropped: a PIN or a password may contain blanks.
+    /// Only spaces in the OTP are ignored, since a PIN or password may contain spaces.
     #[test]
     fn blanks_in_an_otp_are_not_counted() {
         for (submitted, prepend_pin, pin, otp) in [

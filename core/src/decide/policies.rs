@@ -1,5 +1,4 @@
-//! Asks the policies on behalf of a request. The request's client, time and user are put together here, so that no caller can
-//! forget one.
+//! Policy lookups for a request. The client, time and user are assembled here, so that no caller can omit one.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -20,7 +19,7 @@ use crate::resolver_name::{name_of, spec};
 use crate::user::{Owner, RealmName, ResolverName, UserEntry};
 use crate::zone::Moment;
 
-/// Whom a lookup is about.
+/// The user and realm that a policy lookup applies to.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Who<'a> {
     pub(crate) user: Option<Identity<'a>>,
@@ -28,7 +27,6 @@ pub(crate) struct Who<'a> {
 }
 
 impl<'a> Who<'a> {
-    /// A user in its realm.
     pub(crate) fn user(user: &'a KnownUser) -> Self {
         let identity = Identity {
             login: &user.login,
@@ -40,12 +38,12 @@ impl<'a> Who<'a> {
         Self { user: Some(identity), realm: Some(&user.realm) }
     }
 
-    /// A realm without a user, for tokens without an owner.
+    /// Targets a realm without a user, for unassigned tokens.
     pub(crate) const fn realm(realm: &'a RealmName) -> Self {
         Self { user: None, realm: Some(realm) }
     }
 
-    /// An administrator; the realm of a lookup is then not the administrator's.
+    /// Targets an administrator. The lookup is not restricted to the administrator's own realm.
     pub(crate) fn administrator(administrator: &'a Administrator) -> Self {
         let identity = Identity {
             login: &administrator.login,
@@ -58,7 +56,7 @@ impl<'a> Who<'a> {
     }
 }
 
-/// The owner of a token as its user store knows it; `None` if the token has no owner or the store does not answer.
+/// Looks up a token's owner. Returns `None` if the token is unassigned or the owner cannot be resolved.
 pub(crate) fn known_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<KnownUser>, Stop> {
     let Some(owner) = &token.owner else { return Ok(None) };
     let UserLookup::Entry(entry) = user_by_id(cx, owner)? else { return Ok(None) };
@@ -67,14 +65,14 @@ pub(crate) fn known_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Optio
     Ok(Some(KnownUser::new(entry, owner.clone(), realm, &login)))
 }
 
-/// The realm in which the owner of a token has it, or else any of the owner's realms.
+/// Returns a realm shared by the token and its owner, or else the owner's first realm.
 pub(crate) fn realm_of_owner(cx: &mut Context<'_>, token: &TokenV1, owner: &Owner) -> Option<RealmName> {
     let realms = realms_of(cx, owner);
     let common = token.realms.iter().find(|realm| realms.contains(realm));
     common.or(realms.first()).cloned()
 }
 
-/// Conditions look into the user stores through the request's own questions.
+/// Lets policy conditions query resolvers through the request's context.
 impl Directory for Context<'_> {
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
         let configuration = self.view.configuration();
@@ -88,7 +86,7 @@ impl Directory for Context<'_> {
     }
 }
 
-/// The subject of a lookup: the request's client and time, and the user it is about.
+/// Builds the subject of a lookup from the user and the request's client and time.
 pub(crate) fn subject<'a>(cx: &mut Context<'_>, who: Who<'a>) -> Result<Subject<'a>, Stop> {
     Ok(Subject {
         user: who.user,
@@ -98,12 +96,12 @@ pub(crate) fn subject<'a>(cx: &mut Context<'_>, who: Who<'a>) -> Result<Subject<
     })
 }
 
-/// The current time in the policies' time zone.
+/// Returns the current time in the policies' time zone.
 pub(crate) fn moment(cx: &mut Context<'_>) -> Moment {
     cx.view.configuration().zone.moment(cx.facts.now)
 }
 
-/// A client address; none for requests of the node itself.
+/// Parses a client address. Returns `None` for the node's own requests, which have none.
 pub(crate) fn client(text: &str) -> Result<Option<IpAddr>, Refusal> {
     if text.is_empty() {
         return Ok(None);
@@ -114,7 +112,7 @@ pub(crate) fn client(text: &str) -> Result<Option<IpAddr>, Refusal> {
     }
 }
 
-/// The value of an action; `None` if no policy sets it. Contradicting policies are noted in the audit row.
+/// Returns an action's value, or `None` if no policy sets it. Conflicting policies are recorded in the audit row.
 pub(crate) fn value<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
@@ -123,7 +121,7 @@ pub(crate) fn value<T: ActionValue>(
     named_value(cx, action.scope, action.name, who)
 }
 
-/// Like [`value`], for one name of a family of actions.
+/// Like [`value`], for an action whose name is built at run time.
 pub(crate) fn named_value<T: ActionValue>(
     cx: &mut Context<'_>,
     scope: Scope,
@@ -139,14 +137,14 @@ pub(crate) fn named_value<T: ActionValue>(
     Ok(found.map(|PolicyValue { value, policy, contradicted_by }| {
         if let Some(other) = contradicted_by {
             cx.note(&format!(
-                "policies {policy} and {other} contradict each other in {name}, {policy} counts"
+                "policies {policy} and {other} conflict on {name}; using {policy}"
             ));
         }
         value
     }))
 }
 
-/// The words of all policies that apply, however close they are: for lists that add up.
+/// Concatenates the list values of all matching policies, regardless of specificity.
 pub(crate) fn united(
     cx: &mut Context<'_>,
     action: &Action<Box<str>>,
@@ -155,7 +153,7 @@ pub(crate) fn united(
     Ok(all_values(cx, action, who)?.iter().flat_map(|text| words(text)).map(Box::from).collect())
 }
 
-/// The values of all policies that apply, those of the closest ones first.
+/// Returns the values of all matching policies, most specific first.
 pub(crate) fn all_values<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
@@ -169,10 +167,8 @@ pub(crate) fn all_values<T: ActionValue>(
     configuration.policies.all_values(action, &subject, cx)
 }
 
-/// What the policies of scope `authentication` say for the owner's realm, or else for the token's realms, which must agree.
-///
-/// # Errors
-/// As a policy look-up; a refusal if the realms have different values.
+/// Returns an `authentication` policy value for the token's owner, or else for the token's realms. Fails if the realms
+/// disagree.
 pub(crate) fn agreed(cx: &mut Context<'_>, name: &str, token: &TokenV1) -> Result<Option<Box<str>>, Stop> {
     let given = |url: Option<Box<str>>| url.filter(|url| !url.trim().is_empty());
     if !cx.view.configuration().policies.has_active(Scope::Authentication) {
@@ -198,12 +194,12 @@ pub(crate) fn agreed(cx: &mut Context<'_>, name: &str, token: &TokenV1) -> Resul
     Ok(found.into_keys().next())
 }
 
-/// Whether a switch is on; it is off by default.
+/// Returns the value of a boolean action, which defaults to false.
 pub(crate) fn is_on(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) -> Result<bool, Stop> {
     Ok(value(cx, action, who)?.unwrap_or(false))
 }
 
-/// Whether an action is set that counts by its presence. A policy that sets it to false is skipped.
+/// Returns true if a presence-only action is set. Policies that set it to false are skipped.
 pub(crate) fn is_set(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(action.scope) {
@@ -213,7 +209,7 @@ pub(crate) fn is_set(cx: &mut Context<'_>, action: &Action<bool>, who: Who<'_>) 
     configuration.policies.is_set(action.scope, action.name, &subject, cx)
 }
 
-/// Whether the closest policy that sets an action names the realm rather than all realms (`*`).
+/// Returns true if the most specific policy that sets the action names the realm explicitly, rather than by `*`.
 pub(crate) fn names_realm<T: ActionValue>(
     cx: &mut Context<'_>,
     action: &Action<T>,
@@ -229,8 +225,8 @@ pub(crate) fn names_realm<T: ActionValue>(
     Ok(found.iter().any(|found| found.realm == Some(Class::Exact) && has_action(found.policy)))
 }
 
-/// Like [`value`], for a login at an entry point. Policies for all realms are meant for users, so they do not apply to the
-/// sign-in of administrators.
+/// Like [`value`], for a login at an entry point. Wildcard-realm policies are meant for users and do not apply to admin
+/// sign-in.
 pub(crate) fn value_at<T: ActionValue>(
     cx: &mut Context<'_>,
     entry: EntryPoint,

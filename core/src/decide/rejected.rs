@@ -1,5 +1,4 @@
-//! A request that was refused before it could be decided: its parameters do not parse, or its sender is not authenticated. It
-//! is written to the audit trail like any other.
+//! Audits requests that were rejected early, because of invalid parameters or failed authentication.
 
 use std::convert::Infallible;
 
@@ -8,10 +7,9 @@ use crate::decide::directory::user::UserParams;
 use crate::decision::{Refusal, Stop};
 use crate::user::RealmName;
 
-/// A refusal that is only recorded.
+/// A request whose only effect is to record a refusal in the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejected {
-    /// Why.
     pub refusal: Refusal,
     /// The serial parameter of the request, or empty.
     pub serial: String,
@@ -20,7 +18,6 @@ pub struct Rejected {
 }
 
 impl Rejected {
-    /// A refusal without tokens or users.
     #[must_use]
     pub fn new(refusal: Refusal) -> Self {
         Self { refusal, serial: String::new(), user: UserParams::default() }

@@ -1,4 +1,4 @@
-//! Tokens and administrators for the tests of this folder.
+//! Test fixtures: tokens, administrators and policies.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ pub(crate) fn add_token(state: &mut TestState, serial: &str, owner: Option<(&str
     state.put(Key::Token(Serial::from(serial)), Record::Token(Arc::new(token)));
 }
 
-/// H1 and H2 belong to alice, H3 to bob, X1 to nobody.
+/// H1 and H2 belong to alice, H3 belongs to bob, and X1 is unassigned.
 pub(crate) fn four_tokens() -> TestState {
     let mut state = TestState::with_users();
     for (serial, owner) in [
@@ -97,13 +97,13 @@ pub(crate) fn add_admins(state: &mut TestState) {
     state.put(Key::Admin(AdminLogin::from("root")), Record::Admin(Arc::new(AdminV1 { password })));
 }
 
-/// The administrator `root` as a caller.
+/// Returns the administrator `root` as a caller.
 pub(crate) fn root() -> Administrator {
     let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
     Administrator { login: "root".to_owned(), folded: None, realm: ADMIN_REALM.to_owned(), resolver }
 }
 
-/// Stores an active policy for everybody.
+/// Stores an active policy for all users.
 pub(crate) fn add_policy(state: &mut TestState, name: &str, scope: &str, action: &str, realm: &str) {
     let policy =
         PolicyV1 { scope: scope.into(), action: action.into(), realm: realm.into(), ..PolicyV1::default() };

@@ -1,7 +1,7 @@
-//! What users do with their own tokens, through `/userservice` and in the portal.
+//! Token self-service, through `/userservice` and the portal.
 //!
-//! [`sign_in`] begins a session. Everything else is an [`session::Errand`]: it is decided in one transaction with the check of
-//! its session, so that a sign-out at one node counts at all of them.
+//! [`sign_in`] starts a session. Everything else is a [`session::SelfServiceAction`], decided in the same transaction
+//! as its session check, so that signing out on one node takes effect on all of them.
 
 pub mod account;
 pub mod change;

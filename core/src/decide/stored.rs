@@ -1,4 +1,4 @@
-//! Writes that many requests share: settings, existing tokens, ids of challenges.
+//! Storage helpers shared by many requests: settings, tokens, sessions, quotas and transaction ids.
 
 pub(crate) mod quota;
 pub(crate) mod secrets;

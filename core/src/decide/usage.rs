@@ -1,4 +1,4 @@
-//! What restricts the use of a token: locks after failures, validity, numbers of logins; and its last use.
+//! Token usage: lockouts, validity periods, usage limits and last-access times.
 
 pub(crate) mod last_access;
 pub mod limits;

@@ -1,26 +1,26 @@
-//! An authenticator and the browser in front of it, written after the specification (Web Authentication, level 3), for Ed25519.
+//! A simulated Ed25519 authenticator and browser, implemented from the Web Authentication Level 3 specification.
 
 use data_encoding::BASE64URL_NOPAD;
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-/// Somebody was there.
+/// The user presence flag.
 const PRESENT: u8 = 0x01;
-/// The authenticator knows who.
+/// The user verification flag.
 const VERIFIED: u8 = 0x04;
-/// A credential follows.
+/// The flag for attested credential data.
 const CREDENTIAL: u8 = 0x40;
 
 /// One credential on a device.
 pub(crate) struct Authenticator {
     key: Ed25519KeyPair,
     id: Vec<u8>,
-    /// What the next answer says.
+    /// The signature counter for the next response.
     pub(crate) counter: u32,
-    /// Whether it verifies its user.
+    /// Whether the authenticator performs user verification.
     pub(crate) verifies: bool,
-    /// The page that asks.
+    /// The origin of the requesting page.
     pub(crate) origin: String,
     user_handle: Option<String>,
 }
@@ -29,7 +29,7 @@ fn text(bytes: &[u8]) -> String {
     BASE64URL_NOPAD.encode(bytes)
 }
 
-/// A head of CBOR with a length below 65536.
+/// Encodes a CBOR header for a length below 65536.
 fn head(major: u8, length: usize) -> Vec<u8> {
     match u8::try_from(length) {
         Ok(length @ 0..24) => vec![major << 5 | length],
@@ -39,7 +39,7 @@ fn head(major: u8, length: usize) -> Vec<u8> {
 }
 
 impl Authenticator {
-    /// A new one; devices with different numbers have different keys.
+    /// Creates an authenticator whose key is derived from `number`.
     pub(crate) fn new(number: u8) -> Self {
         let key = Ed25519KeyPair::from_seed_unchecked(&[number; 32]).unwrap();
         let origin = "https://portal.example.org".to_owned();

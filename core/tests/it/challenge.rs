@@ -1,5 +1,4 @@
-//! Challenges of types that work with and without one, triggered by the login to the self-service.
-//! There the user store's password replaces the PIN.
+//! Challenge-response for token types that also work in one step. The resolver password replaces the PIN.
 
 use std::collections::BTreeMap;
 
@@ -57,7 +56,7 @@ fn check_t(state: &mut TestState, transaction: &str, otp: &str) -> TransactionVe
     state.run(&request).unwrap()
 }
 
-/// Accepted, serial and fail counter.
+/// Returns `(accepted, serial, fail counter)`.
 fn summary(verdict: &TransactionVerdict) -> Option<(bool, &str, u32)> {
     match verdict {
         TransactionVerdict::Unknown(_) | TransactionVerdict::OtherType(_) => None,
@@ -103,7 +102,7 @@ fn password_and_otp_together_still_log_in() {
     let transaction = one(trigger(&mut state));
     assert!(check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
     assert!(!check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
-    assert!(run(&mut state, &answer(&transaction, OTPS[1])).accepted, "the challenge was not answered by it");
+    assert!(run(&mut state, &answer(&transaction, OTPS[1])).accepted, "the challenge is still open");
 }
 
 #[test]
@@ -134,7 +133,7 @@ fn several_tokens_share_a_root() {
     let ids: Vec<&str> = challenges.iter().map(|token| token.transaction_id.as_str()).collect();
     assert_eq!(ids, [format!("{root}.01"), format!("{root}.02")]);
     assert_eq!(challenges[1].serial.as_str(), "B");
-    // A sub-id stands for its root; the answer of either token closes both.
+    // A sub-transaction id refers to its root, and answering with either token closes both.
     assert!(run(&mut state, &answer(ids[0], RFC_OTPS[0])).accepted);
     assert_eq!((state.usage("A").next_counter, state.usage("B").next_counter), (0, 1));
     let shown: Vec<(String, bool, bool)> = status(&mut state, root)
@@ -177,8 +176,8 @@ fn challenges_of_another_type_are_none_of_the_request() {
     assert_eq!(summary(&state.run(&right).unwrap()), Some((true, "A", 0)));
 }
 
-/// Where PIN and OTP are asked for together, a transaction that did not challenge the token is ignored. One that did is
-/// answered by the OTP alone.
+/// In a one-step login, a transaction that did not challenge the token is ignored. One that did must be answered with
+/// the bare OTP.
 #[test]
 fn transaction_of_another_login_does_not_disturb() {
     let mut state = state(false);
@@ -192,7 +191,7 @@ fn transaction_of_another_login_does_not_disturb() {
     assert!(run(&mut state, &answer(&transaction, OTPS[3])).accepted);
 }
 
-/// Only an id of full length names a single challenge; anything shorter or longer is taken for a root.
+/// Only a full-length id identifies a single challenge. Any other is treated as a root.
 #[test]
 fn shortened_ids_find_nothing() {
     let mut state = state(false);
@@ -275,7 +274,7 @@ fn overtaken_answer_conflicts() {
     assert!(!run(&mut state, &answer(&transaction, OTPS[1])).accepted);
 }
 
-/// A Yubikey names its own token. The OTP is explained in `types/yubikey.rs`.
+/// The OTP is explained in `types/yubikey.rs`.
 #[test]
 fn yubikey_names_its_token() {
     use tessera_core::decide::login::transaction::CheckYubikey;
@@ -308,7 +307,7 @@ fn answer_without_realm_is_that_of_the_challenged_owner() {
     let verdict = run(&mut state, &Check { user: there, ..check_request("", PASSWORD) });
     let transaction = one(verdict.challenge.expect("a challenge"));
     assert!(!run(&mut state, &answer(&transaction, "000000")).accepted);
-    assert_eq!((state.usage("L").fail_count, state.usage("A").fail_count), (1, 0), "not her namesake's");
+    assert_eq!((state.usage("L").fail_count, state.usage("A").fail_count), (1, 0), "the other alice is unaffected");
     assert!(run(&mut state, &answer(&transaction, RFC_OTPS[0])).accepted);
     let audit = state.last_audit();
     assert_eq!((&*audit.user, &*audit.realm, &*audit.serial), ("alice", "lab", "L"));

@@ -1,4 +1,4 @@
-//! Enrolment: rules for parameters, what is stored, and what the reply contains.
+//! Enrollment: parameter validation, stored data and replies.
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::Refusal;
@@ -123,7 +123,6 @@ fn uri_of_a_time_based_token() {
     );
 }
 
-/// The length follows the hash for both types.
 #[test]
 fn generated_seeds_are_as_long_as_the_hash() {
     let mut state = TestState::with_users();
@@ -248,7 +247,7 @@ fn the_realm_is_the_one_named_or_the_default_one() {
         let realms: Vec<String> = state.token("A").realms.iter().map(ToString::to_string).collect();
         realms.join(" ")
     };
-    // Not every realm with the user's resolver.
+    // The token is not added to every realm that has the user's resolver.
     assert_eq!(enrolled("alice", None), "corp");
     assert_eq!(enrolled("alice@second", None), "second");
     assert_eq!(enrolled("alice", Some("SECOND")), "second");

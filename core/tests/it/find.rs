@@ -43,9 +43,9 @@ fn an_otp_in_the_next_ten_finds_its_token_and_stays_good() {
             login: "alice".to_owned(),
             resolver: Some(TestState::spec("staff")),
         };
-        assert_eq!(found, expected, "{otp}; a password is no OTP");
+        assert_eq!(found, expected, "{otp}; a password is not an OTP");
     }
-    assert_eq!(state.usage("H1"), before, "nothing is used up");
+    assert_eq!(state.usage("H1"), before, "no OTP is consumed");
     state.change_usage("H1", |usage| usage.next_counter = 1);
     assert_eq!(state.run(&search("755224")).unwrap(), None, "a used one is not found");
     assert!(!state.last_audit().success);
@@ -94,7 +94,7 @@ fn the_moment_of_an_otp_is_found_in_the_past() {
     assert_eq!(state.run(&lookup("07081804", Some("30m"))).unwrap(), None, "outside of the window");
     assert_eq!(state.usage("T1"), before);
     state.now = UnixMillis::from_seconds(1_111_111_109);
-    assert_eq!(state.run(&lookup("07081804", None)).unwrap(), None, "the present step is not over");
+    assert_eq!(state.run(&lookup("07081804", None)).unwrap(), None, "the current time step has not ended");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Bogus and damaged token files are refused or read, but never cause a panic (fuzz targets try the same for longer).
+//! Malformed token files must never cause a panic. The fuzz targets test this more extensively.
 
 use proptest::prelude::*;
 use tessera_core::facts::Random;
@@ -77,7 +77,7 @@ proptest! {
     }
 }
 
-/// What is too much for a token file is refused early; otherwise these would take noticeable time and memory.
+/// Oversized input is rejected early, before it takes noticeable time or memory.
 #[test]
 fn hostile_files_are_refused() {
     let nested = "<a>".repeat(1_000_000);

@@ -1,4 +1,4 @@
-//! `admin/loadtokens` batch by batch: the fate of each row, and what importing again changes.
+//! Batched `admin/loadtokens`: per-row outcomes and reimports.
 
 use tessera_core::decide::tokens::import::{BatchReport, Fate, ImportBatch, Rows};
 use tessera_core::decision::Refusal;
@@ -90,7 +90,7 @@ fn another_seed_sets_the_token_up_again_and_another_type_is_refused() {
     assert_eq!(state.token("A1").token_type, TokenType::Hmac);
 }
 
-/// Rows with users and PINs, for a realm or for none.
+/// Imports one row with a PIN for each user, optionally into a realm.
 fn import_for(state: &mut TestState, users: &[&str], realm: Option<&str>, owners: Owners) -> Vec<Fate> {
     let lines = users.iter().enumerate().map(|(at, user)| format!("B{at},{SEED},hotp,{user},12{at}4\n"));
     let text = format!("serial,key,type,user,pin\n{}", lines.collect::<String>());
@@ -106,7 +106,7 @@ fn users_of_a_file_get_their_tokens() {
     let fates = import_for(&mut state, &["alice", "", "bob", "nobody"], Some("corp"), Owners::AsWritten);
     let unknown = Fate::Failed("user nobody not found in realm corp".to_owned());
     assert_eq!(fates, [Fate::Created, Fate::Created, Fate::Created, unknown]);
-    assert_eq!((state.asked.len(), state.asked_at_once), (3, 3), "the user store is asked about all at once");
+    assert_eq!((state.asked.len(), state.asked_at_once), (3, 3), "all users are looked up concurrently");
     let owner =
         |state: &TestState, serial| state.token(serial).owner.clone().map(|owner| owner.user_id.to_string());
     assert_eq!(
@@ -124,7 +124,7 @@ fn users_of_a_file_get_their_tokens() {
         [Fate::Created, Fate::Created]
     );
     let realms = ["B0", "B1"].map(|serial| state.token(serial).realms[0].to_string());
-    assert_eq!(realms, ["lab", "corp"], "that of the user, as if it was assigned");
+    assert_eq!(realms, ["lab", "corp"], "each token gets its user's realm");
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn addresses_are_logins_only_if_somebody_says_so() {
     assert!(state.token("B0").owner.is_none() && state.asked.is_empty());
 }
 
-/// The silent store may know the user: importing the file again gives them the token.
+/// The user may exist, so reimporting the file later assigns the token.
 #[test]
 fn a_silent_user_store_fails_the_rows_of_its_users() {
     let mut state = TestState::with_users();
@@ -152,7 +152,7 @@ fn a_silent_user_store_fails_the_rows_of_its_users() {
     assert_eq!(fates, [Fate::Created, Fate::Unchanged]);
 }
 
-/// Yubikeys written in sequence, whose identities share the first four bytes.
+/// Returns rows for sequentially programmed Yubikeys, whose public ids share the first four bytes.
 fn keys(numbers: std::ops::Range<u8>) -> Rows {
     let modhex = |number: u8| {
         let digit = |digit: u8| "cbdefghijklnrtuv".chars().nth(digit.into()).unwrap();
@@ -191,11 +191,11 @@ fn keys_in_sequence_become_tokens_of_their_own() {
     assert_eq!(
         fates(state.run(&batch(&keys(60..61))).unwrap())[0].1,
         "UBAMecebeeejccer_1",
-        "a file of its own"
+        "imported from a separate file"
     );
 }
 
-/// Any key of a file may have the short serial, not just the first: files arrive in parts and are imported again.
+/// Any key may already have the short serial, not just the first, because files are imported in parts and reimported.
 #[test]
 fn a_key_keeps_the_serial_it_has() {
     for description in ["ecebeeejcccf", "key of alice"] {
@@ -271,10 +271,11 @@ fn a_dry_run_tells_and_leaves_no_trace() {
     assert_eq!(reports[0].fate, Fate::Created);
     assert!(matches!(reports[1].fate, Fate::Failed(_)));
     assert!(state.audit.is_empty());
-    assert_eq!(state.run(&batch(&rows)).unwrap().rows[0].fate, Fate::Created, "it was not there before");
+    assert_eq!(state.run(&batch(&rows)).unwrap().rows[0].fate, Fate::Created, "the dry run created nothing");
 }
 
-/// Enrolment refuses lengths that no authenticator app supports. An import accepts them, since devices may have any length.
+/// Enrollment refuses lengths that no authenticator app supports. An import accepts them, since devices may have any
+/// length.
 #[test]
 fn lengths_that_no_app_knows_can_be_imported() {
     let mut state = TestState::with_users();

@@ -1,4 +1,4 @@
-//! Tokens locked after too many failures: when their owners get back in, and how many guesses others get meanwhile.
+//! Token lockout: when locks expire, and how many guesses an attacker gets.
 
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -19,7 +19,7 @@ const DAY: u64 = 24 * HOUR;
 const LOCKED: &str = "Failcounter exceeded";
 const WRONG: &str = "wrong otp value";
 
-/// Alice's token `A`, whose first lock ends after 15 minutes.
+/// Sets up Alice's token `A`, whose first lock lasts 15 minutes.
 fn state() -> TestState {
     let mut state = alice_with_token();
     state.set("DefaultLockEnds", "15m");
@@ -34,7 +34,7 @@ fn wait(state: &mut TestState, seconds: u64) {
     state.now = state.now.plus_seconds(seconds);
 }
 
-/// Sends wrong OTPs, none of which meets a lock.
+/// Sends wrong OTPs, asserting that the token is not yet locked.
 #[track_caller]
 fn guess(state: &mut TestState, times: u32) {
     for _ in 0..times {
@@ -60,7 +60,7 @@ fn shown(state: &mut TestState, serial: &str) -> TokenRow {
     state.run(&request).unwrap().rows.remove(0)
 }
 
-/// Seconds until the lock ends, as lists show it; `None` without a lock, or if only a reset ends it.
+/// Returns the remaining lock time in seconds as listed, or `None` if the token is unlocked or locked until reset.
 fn locked_for(state: &mut TestState, serial: &str) -> Option<u64> {
     let now = state.now;
     shown(state, serial).locked_until.map(|UnixMillis(end)| (end - now.0) / 1000)
@@ -71,13 +71,13 @@ fn the_owner_gets_in_again_when_the_lock_has_ended() {
     let mut state = state();
     guess(&mut state, 10);
     expect(&mut state, "alice", &right(0), false, LOCKED);
-    assert_eq!(state.usage("A").next_counter, 0, "a refused OTP is not used up");
+    assert_eq!(state.usage("A").next_counter, 0, "a rejected OTP is not consumed");
     wait(&mut state, 15 * MINUTE - 1);
     expect(&mut state, "alice", &right(0), false, LOCKED);
     wait(&mut state, 1);
     expect(&mut state, "alice", &right(0), true, ALICE);
     let usage = state.usage("A");
-    assert_eq!((usage.fail_count, usage.info.len()), (0, 0), "a success forgets everything");
+    assert_eq!((usage.fail_count, usage.info.len()), (0, 0), "a success clears the lock state");
 }
 
 /// 15, 30, 60, … minutes, then a day each.
@@ -94,7 +94,7 @@ fn each_further_lock_lasts_twice_as_long_up_to_a_day() {
     wait(&mut state, DAY);
     expect(&mut state, "alice", &right(3), true, ALICE);
     guess(&mut state, 10);
-    assert_eq!(locked_for(&mut state, "A"), Some(15 * MINUTE), "the success ended the row of locks");
+    assert_eq!(locked_for(&mut state, "A"), Some(15 * MINUTE), "the success reset the backoff");
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn without_a_rule_a_lock_lasts_until_a_person_ends_it() {
     wait(&mut state, 1000 * DAY);
     expect(&mut state, "alice", &right(0), false, LOCKED);
     let usage = state.usage("A");
-    assert_eq!((usage.fail_count, usage.info.len()), (11, 0), "stored as ever");
+    assert_eq!((usage.fail_count, usage.info.len()), (11, 0), "no lock state is stored");
     assert_eq!(shown(&mut state, "A").locked_until, None);
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
     expect(&mut state, "alice", &right(0), true, ALICE);
@@ -158,7 +158,7 @@ fn policies_say_it_for_realms_and_users() {
     }
 }
 
-/// The limit of a day does not shorten a lock that is configured to last two.
+/// The one-day cap does not shorten a lock configured for two days.
 #[test]
 fn a_first_lock_may_be_longer_than_the_longest() {
     let mut state = alice_with_token();
@@ -184,7 +184,7 @@ fn by_serial_the_owner_or_the_realm_of_the_token_decides() {
         }
     }
     assert_eq!((locked_for(&mut state, "A"), locked_for(&mut state, "N")), (Some(HOUR), Some(2 * HOUR)));
-    // The silent user store may hide an owner whose locks are not to end.
+    // While the resolver is down, the owner's locks might be meant to be permanent.
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
     state.unavailable.insert(TestState::spec("staff"));
     for _ in 0..10 {
@@ -193,10 +193,10 @@ fn by_serial_the_owner_or_the_realm_of_the_token_decides() {
     assert_eq!((state.usage("A").fail_count, state.usage("A").info.len()), (10, 0));
     state.unavailable.clear();
     assert_eq!(check_serial(&mut state, "A", "pin000000"), Ok(false));
-    assert_eq!(locked_for(&mut state, "A"), Some(HOUR), "the next try asks again");
+    assert_eq!(locked_for(&mut state, "A"), Some(HOUR), "the next attempt repeats the lookup");
 }
 
-/// If the request that locks the token failed, the tenth guess could be repeated for ever.
+/// If the request that locks the token failed, the tenth guess could be repeated forever.
 #[test]
 fn a_policy_that_cannot_be_read_does_not_make_guesses_free() {
     let mut state = state();
@@ -240,7 +240,7 @@ fn lists_show_a_locked_token_and_nothing_of_its_memory() {
     let request = Show { sort_by: Some("FailCount".to_owned()), ..Show::default() };
     let serials: Vec<String> =
         state.run(&request).unwrap().rows.iter().map(|row| row.serial.to_string()).collect();
-    assert_eq!(serials, ["A", "B"], "sorted by what is shown");
+    assert_eq!(serials, ["A", "B"], "sorted by the effective fail count");
 }
 
 #[test]
@@ -256,24 +256,25 @@ fn another_limit_of_failures_opens_and_closes() {
     assert_eq!(
         locked_for(&mut state, "A"),
         Some(30 * MINUTE),
-        "a second lock, not what was left of the first"
+        "expected a new lock, not the remainder of the first"
     );
     set(&mut state, 0);
     wait(&mut state, DAY);
     expect(&mut state, "alice", &right(0), false, LOCKED);
-    assert_eq!(shown(&mut state, "A").locked_until, None, "a token that may not fail is locked for good");
+    assert_eq!(shown(&mut state, "A").locked_until, None, "a limit of zero locks permanently");
     set(&mut state, 1);
     expect(&mut state, "alice", "pin000000", false, WRONG);
     expect(&mut state, "alice", &right(0), false, LOCKED);
 }
 
-/// During an upgrade, an older node counts failures and clears them after a success, but does not know that locks end.
+/// During an upgrade, an older node counts failures and clears them after a success, but does not know that locks
+/// expire.
 #[test]
 fn a_node_that_knows_no_end_keeps_the_token_locked_and_gives_no_tries_away() {
     let mut state = state();
     guess(&mut state, 10);
     wait(&mut state, 15 * MINUTE);
-    // The older node still refuses.
+    // The older node still rejects the login.
     state.change_usage("A", |usage| usage.fail_count += 1);
     guess(&mut state, 2);
     // The third try goes to the older node.
@@ -283,7 +284,7 @@ fn a_node_that_knows_no_end_keeps_the_token_locked_and_gives_no_tries_away() {
     assert_eq!(locked_for(&mut state, "A"), Some(30 * MINUTE));
 }
 
-/// Whoever caused the failures, the target of a forward token follows the rule for its own owner.
+/// A forward token's target follows its own owner's policy, no matter who caused the failures.
 #[test]
 fn the_target_of_a_forward_token_is_locked_by_its_owners_rule() {
     let mut state = TestState::with_users();
@@ -316,7 +317,6 @@ fn the_owner_of_a_token_is_not_asked_for_before_it_is_locked() {
     }
 }
 
-/// What can happen to a token under attack.
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Guess,
@@ -368,7 +368,7 @@ proptest! {
     }
 }
 
-/// The greediest attacker, as counted in docs/tokens.md: a guess every minute for a year.
+/// The worst case described in docs/tokens.md: one guess every minute for a year.
 #[test]
 fn an_attacker_has_28_guesses_on_the_first_day_and_three_a_day_later() {
     let mut state = state();

@@ -18,7 +18,7 @@ fn replace(state: &mut TestState, serial: &str) -> Replacement {
     state.run(&lost(serial)).unwrap()
 }
 
-/// The clock stands at 2026-11-21T20:30:00Z.
+/// The clock is set to 2026-11-21T20:30:00Z.
 #[test]
 fn password_stands_in_for_the_lost_token() {
     let mut state = alice_with_token();
@@ -35,7 +35,7 @@ fn password_stands_in_for_the_lost_token() {
     assert!(!check(&mut state, "alice", "pin870581"), "disabled");
     assert!(!check(&mut state, "alice", &password), "the PIN comes first");
     assert!(check(&mut state, "alice", &format!("pin{password}")));
-    assert!(check(&mut state, "alice", &format!("pin{password}")), "again and again");
+    assert!(check(&mut state, "alice", &format!("pin{password}")), "the password is reusable");
     state.now = state.now.plus_seconds(11 * 86_400);
     assert!(!check(&mut state, "alice", &format!("pin{password}")));
 }
@@ -95,7 +95,7 @@ fn add_provider(state: &mut TestState, channel: &str) {
     state.run(&request).unwrap();
 }
 
-/// Users who can be reached get a token that sends its OTPs, all others a password.
+/// Users with an address or phone number get an email or SMS token. All others get a password.
 #[test]
 fn messages_stand_in_for_the_lost_token_of_a_user_who_can_be_reached() {
     let (mail, phone) = ("Please check your emails", "Please check your phone");
@@ -112,7 +112,7 @@ fn messages_stand_in_for_the_lost_token_of_a_user_who_can_be_reached() {
         if expected.1.is_some() {
             let refused = state.run(&request).unwrap_err().to_string();
             assert_eq!(refused, format!("there is no {kind} provider"));
-            assert!(state.token("A").active, "it is not replaced by one that cannot work");
+            assert!(state.token("A").active, "a failed replacement leaves the token active");
             add_provider(&mut state, kind);
         }
         let replacement = state.run(&request).unwrap();

@@ -10,7 +10,7 @@ const SEEDS: usize = 1000;
 /// oathtool prints the OTP for the given time and this many more.
 const FURTHER: u64 = 9;
 
-/// One run: a thousand random seeds, spread over all combinations of hash, digits and time step, ten steps each.
+/// Checks a thousand random seeds, spread over all combinations of hash, digits and time step, ten steps each.
 #[test]
 #[ignore = "servers: needs oathtool"]
 fn values_agree_with_oathtool() {

@@ -1,4 +1,4 @@
-//! Phones with the apps of `qr` and `push` tokens, written after the descriptions of their formats.
+//! Simulated phone apps for `qr` and `push` tokens, implemented from the format descriptions.
 
 use aes::Aes128;
 use ctr::Ctr128BE;
@@ -12,20 +12,20 @@ use ring::signature::{Ed25519KeyPair, KeyPair as _, RSA_PKCS1_SHA256};
 use sha2::{Digest as _, Sha256, Sha512};
 use tessera_core::secret::hmac_sha256;
 
-/// What a phone draws at random.
+/// A fixed value in place of the phone's random ephemeral key.
 const DRAWN: [u8; 32] = [0x42; 32];
 
 fn read(url: &str, action: &str) -> Vec<u8> {
     BASE64URL_NOPAD.decode(url.strip_prefix(&format!("lseqr://{action}/")).unwrap().as_bytes()).unwrap()
 }
 
-/// Key and nonce, or counter block, of a shared secret.
+/// Derives the key and the nonce (or counter block) from a shared secret.
 fn halves(shared: &[u8]) -> ([u8; 16], [u8; 16]) {
     let hash = Sha256::digest(shared);
     (hash[..16].try_into().unwrap(), hash[16..].try_into().unwrap())
 }
 
-/// Seals a phone's key for the server that a pairing URL names.
+/// Encrypts a phone's key for the server in a pairing URL.
 fn paired(url: &str, inner: impl FnOnce(&[u8]) -> Vec<u8>) -> String {
     let data = read(url, "pair");
     assert_eq!(data[0], 2, "version");
@@ -48,7 +48,7 @@ impl QrPhone {
         paired(url, |serial| [&[2, 7, 0, 0, 0][..], &public, serial, &[0, 0]].concat())
     }
 
-    /// The message on the phone, the signature it sends and the code it shows.
+    /// Returns the displayed message, the signature and the displayed code.
     pub(crate) fn read(&self, url: &str, digits: u32) -> (String, String, String) {
         let raw = read(url, "chal");
         let (head, point) = (&raw[..5], MontgomeryPoint(raw[5..37].try_into().unwrap()));
@@ -85,7 +85,7 @@ impl PushPhone {
         })
     }
 
-    /// The signature of a decision about a request.
+    /// Signs the user's decision on a push request.
     pub(crate) fn decide(&self, url: &str, word: &str) -> String {
         let raw = read(url, "push");
         let (body, server_signature) = raw.split_at(raw.len() - 64);
@@ -99,11 +99,11 @@ impl PushPhone {
     }
 }
 
-/// The key of a phone with the privacyIDEA Authenticator, worthless outside of tests.
+/// A test-only private key for the privacyIDEA Authenticator.
 const SECRET: &str = "MIIEvAIBADANBgkqhkiG9w0BAQEFAASCBKYwggSiAgEAAoIBAQCQAAPAAAYAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAC7IAIEQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAPplAgMBAAECggEAH84RBfg7Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5Wwak+VsGpPlbBqT5W6uh7yUPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvChD17woQ9e8KEPXvDXgQKBgQDAAAMAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAADoQKBgQDAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAARQKBgAOe/G9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kIBvf5CAb3+QgG9/kICBAoGAYV0fpoRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe6aEWXumhFl7poRZe8kCgYB5eiRQTeCaCW1X8jBZoGAe8y55m9mb3p3N5YaphtdUz7qngR11xWGjtWaFCygEwIQh4GpPMLLCMmFMb5BF36dQUgDG2F4PuACL9QSN2KNgIUf62tXX/E1YiHkgKThLPywJBDP/Jam9H2VV2hrG+WjnTTKWJCv1kFxHKnaf9u28lQ==";
 pub(crate) const PUBLIC: &str = "MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEAkAADwAAGAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAuyACBEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAD6ZQIDAQAB";
 
-/// What that phone signs.
+/// Signs `text` with the test key.
 pub(crate) fn signed(text: &str) -> String {
     let key = ring::rsa::KeyPair::from_pkcs8(&BASE64.decode(SECRET.as_bytes()).unwrap()).unwrap();
     let mut signature = vec![0; key.public().modulus_len()];

@@ -1,6 +1,6 @@
-//! What policies do.
+//! Tests of policy behavior.
 //!
-//! Cases that wait for a feature are listed in `docs/compatibility.md`.
+//! Cases for unimplemented features are listed in `docs/compatibility.md`.
 
 mod accounts;
 mod administration;

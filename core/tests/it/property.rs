@@ -15,27 +15,26 @@ use tessera_core::txn::Outcome;
 use crate::state::TestState;
 use crate::tokens::{RFC_SEED, check, check_request, check_serial, enroll, init};
 
-/// What can happen to the token.
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// A login with the OTP this far from the expected one.
+    /// A login with the OTP at this offset from the expected counter.
     Login(i64),
-    /// The same with a wrong PIN.
+    /// Like `Login`, but with a wrong PIN.
     WrongPin(i64),
-    /// The same by serial.
+    /// Like `Login`, but by serial.
     LoginBySerial(i64),
     /// A previously accepted OTP, by index.
     Replay(usize),
-    /// Two consecutive OTPs, the first this far from the expected one.
+    /// A resync with two consecutive OTPs, starting at this offset.
     Resync(i64),
-    /// The same with a previously accepted OTP and the one after it.
+    /// A resync with a previously accepted OTP and the one after it.
     ResyncWithUsed(usize),
     /// Sets the fail counter to 0.
     ResetFailures,
     Enable,
     Disable,
     AutoResync(bool),
-    /// Seconds pass.
+    /// Advances the clock by this many seconds.
     Wait(u64),
 }
 
@@ -60,7 +59,7 @@ struct Run {
     state: TestState,
     device: Hotp,
     time_based: bool,
-    /// Counters of accepted OTPs, including those used to resynchronise.
+    /// Counters of accepted OTPs, including those used to resynchronize.
     accepted: Vec<u64>,
 }
 
@@ -78,7 +77,7 @@ impl Run {
         Self { state, device, time_based: token_type == "totp", accepted: Vec::new() }
     }
 
-    /// The counter this far from the expected one.
+    /// Returns the counter at this offset from the expected one.
     fn counter(&self, distance: i64) -> u64 {
         let usage = self.state.usage("A");
         let expected = if self.time_based {
@@ -108,7 +107,7 @@ impl Run {
         self.state.run(&request).unwrap()
     }
 
-    /// Carries out an event and returns the counters that were accepted.
+    /// Applies an event and returns the counters that were accepted.
     fn happen(&mut self, event: Event) -> Vec<u64> {
         match event {
             Event::Login(distance) => {
@@ -226,7 +225,8 @@ proptest! {
         }
     }
 
-    /// Two nodes decide on the same state: the second conflicts, decides again, and refuses an OTP used or skipped by then.
+    /// Two nodes decide on the same state: the second conflicts, decides again, and refuses an OTP used or skipped by
+    /// then.
     #[test]
     fn overtaken_login_conflicts(
         token_type in select(vec!["hmac", "totp"]),
@@ -246,7 +246,7 @@ proptest! {
         prop_assert_eq!(run.state.run(&late).unwrap().accepted, second > first);
     }
 
-    /// Any change to the token or what surrounds it makes a login decide again.
+    /// Any concurrent change to the token or the configuration forces the login to be retried.
     #[test]
     fn login_overtaken_by_a_change_conflicts(change in 0_u8..6) {
         let mut run = Run::new("hmac");

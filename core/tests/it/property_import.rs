@@ -1,5 +1,5 @@
-//! Importing a file again between logins makes no OTP good twice and moves no counter back. A forward token and its
-//! target never accept the same OTP.
+//! Reimporting a file between logins never revalidates an OTP or rewinds a counter. A forward token and its target
+//! never accept the same OTP.
 
 use proptest::prelude::*;
 use tessera_core::algo::HashAlgorithm;
@@ -17,13 +17,13 @@ const SEED: &str = "3132333435363738393031323334353637383930";
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// A login with the OTP this far from the expected one, by the token itself or the one that forwards to it.
+    /// A login with the OTP at this offset from the expected counter, directly or through the forward token.
     Login { distance: i64, forwarded: bool },
     /// A previously accepted OTP, by index.
     Replay { index: usize, forwarded: bool },
     /// Imports the file again.
     Import,
-    /// The same as a dry run.
+    /// Imports the file as a dry run.
     DryRun,
 }
 

@@ -1,6 +1,7 @@
-//! Invariants of the types without a counter: whatever came before, a login succeeds exactly if value and PIN are right
-//! now and the token is neither locked nor used up. Passwords can be reused, except those enrolled for one login and the
-//! OTPs of a validation server.
+//! Invariants of token types without a counter.
+//!
+//! A login succeeds if and only if the value and PIN are currently correct and the token is neither locked nor
+//! exhausted. Passwords are reusable, except for single-use ones and OTPs checked by a validation server.
 
 use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit, Mac};
@@ -31,13 +32,13 @@ enum Kind {
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// The right value; for a Yubikey, the OTP with this number.
+    /// The correct value; for a Yubikey, the OTP with this number.
     Right(usize),
     /// The value from this many days ago, or another wrong one.
     Wrong(u64),
     WrongPin,
     ResetFailures,
-    /// Days pass.
+    /// Advances the clock by this many days.
     Wait(u64),
 }
 
@@ -51,7 +52,7 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-/// The state, and what the test itself knows about it.
+/// The state under test, and the model's view of it.
 struct Run {
     state: TestState,
     kind: Kind,
@@ -62,7 +63,7 @@ struct Run {
 }
 
 fn yubikey(number: usize) -> String {
-    // 12 characters of identity and 32 more.
+    // A 12-character public id followed by 32 characters.
     format!("vvincredible{}", "cbdefghijklnrtuv".chars().cycle().skip(number).take(32).collect::<String>())
 }
 
@@ -118,7 +119,7 @@ impl Run {
         }
     }
 
-    /// Prepares the validation server's answer to an OTP: yes, but only once.
+    /// Mocks the validation server, which accepts each OTP once.
     fn prepare(&mut self, number: usize) {
         let otp = yubikey(number);
         let status = if self.seen.contains(&number) { "REPLAYED_OTP" } else { "OK" };
@@ -134,7 +135,7 @@ impl Run {
         self.state.answers = vec![(question, Answer::Yubico { nonce: "n0".to_owned(), body })];
     }
 
-    /// Tries a login; whether it was accepted, and whether it should have been.
+    /// Attempts a login and returns the actual and expected results.
     fn login(&mut self, pass: &str, is_right: bool) -> (bool, bool) {
         let used_up = matches!(self.kind, Kind::PwOnce | Kind::SpassOnce) && self.successes > 0;
         let expected = is_right && self.failures < FAILURES_MAX && !used_up;

@@ -27,18 +27,17 @@ enum Kind {
     Ocra2,
 }
 
-/// What can happen to the token.
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// A login with the value this far from the expected one.
+    /// A login with the value at this offset from the expected one.
     Login(i64),
-    /// The same with a wrong PIN.
+    /// Like `Login`, but with a wrong PIN.
     WrongPin(i64),
     /// A previously accepted value, by index.
     Replay(usize),
     ResetFailures,
     AutoResync(bool),
-    /// Seconds pass.
+    /// Advances the clock by this many seconds.
     Wait(u64),
 }
 
@@ -83,7 +82,7 @@ impl Run {
         Self { state, kind, accepted: Vec::new() }
     }
 
-    /// The counter or slot this far from the expected one.
+    /// Returns the counter or time slot at this offset from the expected one.
     fn place(&self, distance: i64) -> u64 {
         let expected = match self.kind {
             Kind::Motp => self.state.now.seconds() / 10,
@@ -118,7 +117,7 @@ impl Run {
         self.state.run(&Check { transaction_id, ..check_request("alice", &value) }).unwrap().accepted
     }
 
-    /// Carries out an event and returns the accepted counter or slot.
+    /// Applies an event and returns the accepted counter or slot.
     fn happen(&mut self, event: Event) -> Option<u64> {
         let (pin, place) = match event {
             Event::Login(distance) => ("pin", self.place(distance)),
@@ -141,7 +140,7 @@ impl Run {
     }
 }
 
-/// What a Yubikey with the key above types at this counter.
+/// Returns the OTP that a Yubikey with the key above generates at this counter.
 fn yubikey(counter: u64) -> String {
     let mut block = [0_u8; 16];
     block[..6].copy_from_slice(&[0xad, 0xb0, 0xee, 0x7d, 0xd2, 0x4a]);
@@ -187,7 +186,8 @@ proptest! {
         }
     }
 
-    /// mOTP: twice the window, in slots. OCRA2: half the window back, but never below the counter. Yubikey: no upper limit.
+    /// mOTP: twice the window, in slots. OCRA2: half the window back, but never below the counter. Yubikey: no upper
+    /// limit.
     #[test]
     fn value_is_accepted_exactly_inside_the_window(
         kind in select(vec![Kind::Motp, Kind::Yubikey, Kind::Ocra2]),

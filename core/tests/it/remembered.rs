@@ -1,4 +1,4 @@
-//! Remembered answers of the user stores (`user_lookup_cache`) are for administrators only. Whoever logs in must exist now.
+//! Only admin requests use `user_lookup_cache`. Logins always query the resolver.
 
 use tessera_core::context::Request;
 use tessera_core::decide::admins::session::{AdminLogin, StillThere};
@@ -44,13 +44,13 @@ fn administrator() -> Administrator {
     }
 }
 
-/// How old a request allows answers to be.
+/// Returns the maximum cache age of each lookup that a request makes.
 #[track_caller]
 fn ages<R: Request>(mut state: TestState, request: &R) -> Vec<Option<u64>> {
     let _ = state.run(request);
     let ages: Vec<Option<u64>> =
         state.asked.iter().filter_map(asked).map(|resolver| resolver.max_age).collect();
-    assert!(!ages.is_empty(), "no user store was asked");
+    assert!(!ages.is_empty(), "no resolver was queried");
     ages
 }
 

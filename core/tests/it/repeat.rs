@@ -1,4 +1,4 @@
-//! Checks that are sent again under the same `Idempotency-Key`.
+//! Retries of a check with the same `Idempotency-Key`.
 
 use tessera_core::decide::login::once::KEPT_SECONDS;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
@@ -76,7 +76,7 @@ fn the_answer_is_for_the_same_request_of_the_same_client_only() {
     state.caller.client = "192.0.2.8".to_owned();
     assert!(
         !accepted(&mut state, &once("k1", &submitted)),
-        "another client gets no answer that is not its own"
+        "another client must not get the stored reply"
     );
 }
 

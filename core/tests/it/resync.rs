@@ -1,4 +1,4 @@
-//! Resynchronisation of event-based tokens: by an administrator, and by two logins in a row.
+//! Manual and automatic resynchronization of event-based tokens.
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::selection::Selection;
@@ -28,7 +28,7 @@ fn two_consecutive_otps_move_the_counter() {
     assert!(!check(&mut state, "alice", "pin204809"), "used by the resynchronisation");
     assert!(check(&mut state, "alice", "pin957690"));
     assert_eq!(state.usage("A").next_counter, 41);
-    assert!(!resync(&mut state, "719818", "204809"), "they lie below the counter");
+    assert!(!resync(&mut state, "719818", "204809"), "both OTPs are below the counter");
 }
 
 #[test]
@@ -156,7 +156,6 @@ fn second_otp_has_to_come_in_time() {
     }
 }
 
-/// The server learns nothing from an OTP behind a wrong PIN.
 #[test]
 fn wrong_pin_leaves_no_memory() {
     let mut state = alice_with_token();

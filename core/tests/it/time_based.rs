@@ -1,7 +1,7 @@
 //! Logins with time-based tokens.
 //!
-//! The clock stands at 1111111109, the last second but one of step 37037036. Expected OTPs: RFC 6238 where it lists
-//! them, else `oathtool --totp -d 8 -N @<time> 3132…3930`.
+//! The clock is set to 1111111109, at the end of step 37037036. Expected OTPs come from RFC 6238 where it lists them,
+//! otherwise from `oathtool --totp -d 8 -N @<time> 3132…3930`.
 
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::tokens::resync::Resync;
@@ -16,7 +16,7 @@ use crate::tokens::{RFC_SEED, check, enroll, init};
 
 const STEP: u64 = 37_037_036;
 
-/// OTPs by their distance from the current step.
+/// Returns the OTP at this offset from the current step.
 fn otp(distance: i32) -> &'static str {
     match distance {
         -11 => "04787670",
@@ -117,7 +117,7 @@ fn steps_of_a_minute() {
     let mut state = TestState::with_users();
     state.now = UnixMillis::from_seconds(1_111_111_109);
     enroll(&mut state, &Init { time_step: Some(60), ..init_totp() });
-    assert!(!check(&mut state, "alice", "07081804"), "that of a step of 30 s");
+    assert!(!check(&mut state, "alice", "07081804"), "the OTP for a 30 s step");
     assert!(check(&mut state, "alice", "19360094"));
     assert_eq!(state.usage("T").next_counter, 1_111_111_109 / 60 + 1);
     assert!(check(&mut state, "alice", "68593113"));
@@ -167,7 +167,7 @@ fn otps_outside_of_the_window_resynchronise() {
     assert_eq!(remembered(&state), memory(20));
     expect(&mut state, 20, false);
     expect(&mut state, 11, false);
-    assert_eq!(remembered(&state), memory(20), "the same and an earlier one do not count");
+    assert_eq!(remembered(&state), memory(20), "repeated and earlier OTPs are ignored");
     expect(&mut state, 24, false);
     assert_eq!(remembered(&state), memory(24), "more than three steps apart");
     state.now = state.now.plus_seconds(3600);
@@ -264,7 +264,7 @@ fn change_of_the_step_keeps_the_replay_bar_in_time() {
     }
     let (mut token, mut usage) = ((*state.token("T")).clone(), (*state.usage("T")).clone());
     TokenType::Hmac.rules().change_time_step(&mut token, &mut usage, 60).unwrap();
-    assert_eq!(usage, *state.usage("T"), "other types only note it");
+    assert_eq!(usage, *state.usage("T"), "other types only store the value");
 }
 
 #[test]

@@ -10,7 +10,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use crate::state::TestState;
 
-/// What the audit row says about alice's successful login.
+/// The audit detail for alice's successful login.
 pub(crate) const ALICE: &str = "user 'alice'@'corp' successfully authenticated.";
 /// A seed and its first OTPs (`oathtool -w 11`).
 pub(crate) const SEED: &str = "AD8EABE235FC57C815B26CEF3709075580B44738";
@@ -24,14 +24,14 @@ pub(crate) const OTPS_FROM_35: [&str; 6] = ["732866", "920079", "328973", "71981
 pub(crate) const RFC_SEED: &str = "3132333435363738393031323334353637383930";
 pub(crate) const RFC_OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
-/// Stores an active policy for everybody.
+/// Stores an active policy for all users.
 pub(crate) fn add_policy(state: &mut TestState, name: &str, scope: &str, action: &str, realm: &str) {
     let (scope, action, realm) = (scope.into(), action.into(), realm.into());
     let policy = PolicyV1 { scope, action, realm, ..PolicyV1::default() };
     state.put(Key::Policy(name.into()), Record::Policy(policy.into()));
 }
 
-/// An enrolment of an event-based token.
+/// Builds an enrollment request for an event-based token.
 pub(crate) fn init(serial: &str, seed: &str, pin: &str, user: &str) -> Init {
     Init {
         serial: Some(serial.to_owned()),
@@ -50,7 +50,7 @@ pub(crate) fn enroll(state: &mut TestState, request: &Init) -> Enrolled {
     enrolled
 }
 
-/// The usual users; alice owns the token `A`.
+/// Returns the standard test users, with token `A` assigned to alice.
 pub(crate) fn alice_with_token() -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, &init("A", SEED, "pin", "alice"));
@@ -81,7 +81,7 @@ pub(crate) fn check_serial(state: &mut TestState, serial: &str, submitted: &str)
     state.run(&request).map(|verdict| verdict.accepted)
 }
 
-/// Checks the verdict and the reason in the audit trail.
+/// Checks the verdict and the reason in the audit log.
 #[track_caller]
 pub(crate) fn expect(state: &mut TestState, user: &str, submitted: &str, accepted: bool, detail: &str) {
     let verdict = check(state, user, submitted);
@@ -89,7 +89,7 @@ pub(crate) fn expect(state: &mut TestState, user: &str, submitted: &str, accepte
     assert_eq!(state.last_audit().success, accepted);
 }
 
-/// Sets the policy that says what stands before the OTP.
+/// Sets the `otppin` policy.
 pub(crate) fn pin_policy(state: &mut TestState, action: &str) {
     add_policy(state, "pins", "authentication", action, "*");
 }

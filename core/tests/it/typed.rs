@@ -1,4 +1,4 @@
-//! What people type and paste: blanks around a login, in and around an OTP, and letters with two encodings.
+//! User input handling: spaces in login names and OTPs, and Unicode normalization.
 
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::validate::Check;
@@ -54,7 +54,7 @@ fn blanks_of_a_pin_count() {
     assert!(check(&mut state, "alice", "my pin 870 581"));
 }
 
-/// A user store may lock an account after some wrong passwords, and only it knows what a blank means.
+/// A directory may lock an account after several wrong passwords, and only it knows whether a space is significant.
 #[test]
 fn passwords_are_asked_for_as_they_were_typed() {
     let mut state = TestState::with_users();
@@ -128,7 +128,7 @@ fn decomposed_letters_of_logins_and_pins_are_the_same_letters() {
     }
 }
 
-/// A database may have both spellings of a name, for different people. Neither is taken for the other.
+/// A database may hold both forms of a name for different users. They must not be confused.
 #[test]
 fn a_login_of_two_people_is_nobodys() {
     let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
@@ -147,7 +147,8 @@ fn a_login_of_two_people_is_nobodys() {
     }
 }
 
-/// Some RADIUS modules put U+FFFD where they cannot read a password. That is useless for guessing, so it costs nothing.
+/// Some RADIUS modules replace undecodable characters with U+FFFD. Such input is useless for guessing, so it does not
+/// count as a failure.
 #[test]
 fn a_password_that_was_lost_on_its_way_counts_no_failure() {
     let lost = |otp: &str| format!("h\u{fffd}h\u{fffd}{otp}");
@@ -161,12 +162,12 @@ fn a_password_that_was_lost_on_its_way_counts_no_failure() {
         assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (0, 0));
     }
     assert!(check(&mut state, "alice", "h\u{fc}h\u{fc}870581"));
-    // The user store, which may count wrong passwords, is not asked either.
+    // The resolver, which may count wrong passwords, is not asked either.
     pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", &lost("793334")));
     assert!(!state.asked.iter().any(|question| matches!(question, Question::CheckPassword { .. })));
     assert_eq!(state.usage("A").fail_count, 0);
-    // Where the PIN does not matter, neither does what was lost of it.
+    // If the PIN is ignored, so are encoding errors in it.
     pin_policy(&mut state, "otppin=ignore_pin");
     assert!(check(&mut state, "alice", &lost("793334")));
     assert!(!check(&mut state, "alice", &lost("000000")));
@@ -183,7 +184,7 @@ fn the_audit_trail_says_that_a_request_was_no_utf8() {
     }
 }
 
-/// Each question may mean a directory search, so both are asked at once.
+/// Each lookup may be a directory search, so both run concurrently.
 #[test]
 fn only_accents_cost_a_second_question() {
     for (login, questions) in [("alice ", 1), ("nobody", 1), ("corp\\nobody ", 1), ("m\u{fc}ller", 2)] {

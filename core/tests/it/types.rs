@@ -1,4 +1,4 @@
-//! One file per token type: enrolment, right and wrong values, replay, lock.
+//! One file per token type, covering enrollment, valid and invalid OTPs, replay and lockout.
 
 mod dpw;
 mod fido2;
@@ -21,25 +21,25 @@ use tessera_core::token::init::Init;
 use crate::state::TestState;
 use crate::tokens::{check, init};
 
-/// An enrolment of alice's token `A` of a type, with seed and the PIN `pin`.
+/// Builds an enrollment request for alice's token `A`, with the PIN `pin`.
 fn of_type(token_type: &str, seed: &str) -> Init {
     Init { token_type: Some(token_type.to_owned()), ..init("A", seed, "pin", "alice") }
 }
 
-/// Why an enrolment is refused.
+/// Runs an enrollment that must fail and returns the error.
 #[track_caller]
 fn refused(request: &Init) -> Refusal {
     TestState::with_users().run(request).unwrap_err()
 }
 
-/// Logs in as alice and expects the reason in the audit trail.
+/// Logs in as alice and asserts the result.
 #[track_caller]
 fn login(state: &mut TestState, submitted: &str, accepted: bool) {
     let verdict = check(state, "alice", submitted);
     assert_eq!(verdict, accepted, "{submitted}: {}", state.last_audit().action_detail);
 }
 
-/// Ten wrong values lock a token. Then even a right one is refused until the fail counter is reset.
+/// Asserts that ten wrong values lock the token, and that a correct one is then rejected until the counter is reset.
 #[track_caller]
 fn locks(state: &mut TestState, wrong: &str, right: &str) {
     for _ in 0..10 {

@@ -1,4 +1,4 @@
-//! A security key of the generation before passkeys, written after "FIDO U2F Raw Message Formats".
+//! A simulated U2F security key, implemented from "FIDO U2F Raw Message Formats".
 
 use data_encoding::BASE64URL_NOPAD;
 use ring::rand::SystemRandom;
@@ -8,14 +8,14 @@ use sha2::{Digest as _, Sha256};
 
 /// The algorithm and the curve of a public key on P-256.
 const P256: &[u8] = b"\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07";
-/// A key pair in PKCS #8, worthless outside of tests.
+/// A test-only key pair in PKCS #8.
 const PAIR: &str = "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgB_osKoQIIJxnfC-lZ_ZLrxN7DdSIIdKDs6DFC97MZM-hRANCAAQXkYJAr42Q2I87kMna9xzUn5g_-Iuw-v0eUvJPp4xTQObLVJyVkftUxT87ml51SiY4S0cwbcKwuomSL4ViHNzs";
 const HANDLE: [u8; 32] = [9; 32];
 
 pub(crate) struct U2fKey {
     pair: EcdsaKeyPair,
     pub(crate) counter: u32,
-    /// The page that asks.
+    /// The origin of the requesting page.
     pub(crate) origin: String,
 }
 
@@ -23,7 +23,7 @@ fn text(bytes: &[u8]) -> String {
     BASE64URL_NOPAD.encode(bytes)
 }
 
-/// A short value in DER.
+/// Encodes a short value in DER.
 fn der(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
     let content = parts.concat();
     let length = u8::try_from(content.len()).unwrap();
@@ -49,7 +49,7 @@ impl U2fKey {
             .into_bytes()
     }
 
-    /// What a U2F client returns for a new key.
+    /// Returns a U2F registration response.
     pub(crate) fn register(&self, wished: &Value) -> String {
         let public = self.pair.public_key().as_ref();
         let client = self.client_data(("typ", "navigator.id.finishEnrollment"), &wished["challenge"]);
@@ -63,14 +63,14 @@ impl U2fKey {
         json!({ "registrationData": text(&message), "clientData": text(&client) }).to_string()
     }
 
-    /// What it adds to the signature: it was touched, and its counter.
+    /// Returns the user presence byte and the counter, then increments the counter.
     fn touched(&mut self) -> Vec<u8> {
         let head = [&[1][..], &self.counter.to_be_bytes()].concat();
         self.counter = self.counter.wrapping_add(1);
         head
     }
 
-    /// What a U2F client returns for a login.
+    /// Returns a U2F authentication response.
     pub(crate) fn log_in(&mut self, wished: &Value) -> String {
         let client = self.client_data(("typ", "navigator.id.getAssertion"), &wished["challenge"]);
         let (head, application) = (self.touched(), Sha256::digest(wished["appId"].as_str().unwrap()));
@@ -81,7 +81,7 @@ impl U2fKey {
         .to_string()
     }
 
-    /// The same by way of a browser, whose answer says whether the key knows the site by its application.
+    /// Returns a browser assertion that uses the `appid` extension.
     pub(crate) fn get(&mut self, wished: &Value) -> String {
         let client = self.client_data(("type", "webauthn.get"), &wished["challenge"]);
         let application = Sha256::digest(wished["extensions"]["appid"].as_str().unwrap());

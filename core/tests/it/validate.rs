@@ -1,4 +1,4 @@
-//! Logins with event-based tokens: every way in, and what must stay shut.
+//! Accepted and rejected logins with event-based tokens.
 
 use std::sync::Arc;
 
@@ -74,7 +74,7 @@ fn window_ends_where_it_says() {
     let mut state = alice_with_token();
     assert!(check(&mut state, "alice", &format!("pin{}", OTPS[4])));
     for skipped in &OTPS[..5] {
-        assert!(!check(&mut state, "alice", &format!("pin{skipped}")), "{skipped} lies below the counter");
+        assert!(!check(&mut state, "alice", &format!("pin{skipped}")), "{skipped} is below the counter");
     }
 }
 
@@ -140,7 +140,7 @@ fn user_must_exist_in_the_realm() {
     expect(&mut state, "alice@corp", "pin870581", true, ALICE);
 }
 
-/// A user who seems unknown, or seems to have no token, may have one in the store that is silent.
+/// A user who appears unknown or tokenless may have a token in the unavailable resolver.
 #[test]
 fn nobody_is_let_in_because_a_user_store_is_silent() {
     for setting in ["PassOnUserNotFound", "PassOnUserNoToken"] {
@@ -166,7 +166,7 @@ fn user_without_token_is_refused_unless_configured() {
     expect(&mut state, "alice", "x", false, "wrong otp pin -1");
 }
 
-/// `PassOnUserNoToken` is about the user: naming a token that does not exist must not let the owner of another one in.
+/// Naming a nonexistent token must not trigger `PassOnUserNoToken` for a user who has another one.
 #[test]
 fn narrowing_a_request_does_not_make_a_user_without_token() {
     let mut state = alice_with_token();
@@ -211,11 +211,11 @@ fn only_tokens_whose_pin_matches_are_blamed() {
     expect(&mut state, "alice", "x123456", false, "wrong otp pin -1");
     assert_eq!(counts(&state), [1, 2, 2]);
     expect(&mut state, "alice", "b755224", true, ALICE);
-    assert_eq!(counts(&state), [0, 0, 0], "a success resets all that took part");
+    assert_eq!(counts(&state), [0, 0, 0], "a success resets all checked tokens");
     assert_eq!(&*state.last_audit().serial, "B");
 }
 
-/// An empty text in the user store, as in a passwd file, stays an empty text: portals copy it unchanged.
+/// An empty attribute, as in a passwd file, stays an empty string, because portals copy it unchanged.
 #[test]
 fn attributes_are_told_as_the_user_store_has_them() {
     let mut state = alice_with_token();
@@ -341,7 +341,7 @@ fn empty_and_zero_limits_are_none() {
     );
 }
 
-/// As in LinOTP, a wrong OTP behind a right PIN is counted with or without a limit.
+/// As in LinOTP, a wrong OTP with a correct PIN is counted with or without a limit.
 #[test]
 fn wrong_answers_are_counted() {
     let mut state = alice_with_token();
@@ -354,7 +354,7 @@ fn wrong_answers_are_counted() {
     assert_eq!(state.usage("A").count_auth, Some(2));
 }
 
-/// Neither a serial nor a wild card reaches beyond the user's own tokens.
+/// Neither a serial nor a wildcard reaches beyond the user's own tokens.
 #[test]
 fn a_serial_picks_one_of_the_users_own_tokens() {
     let mut state = alice_with_token();
@@ -379,7 +379,7 @@ fn token_in_another_realm_is_not_the_users() {
     expect(&mut state, "alice", "pin870581", true, ALICE);
 }
 
-/// The OTP is used up on every token for which it is right, and nothing else changes.
+/// The OTP is consumed on every token it matches, and nothing else changes.
 #[test]
 fn several_valid_tokens_refuse_and_use_up_the_otp() {
     let mut state = TestState::with_users();
@@ -497,14 +497,14 @@ fn the_password_of_the_user_store_can_replace_the_pin() {
     pin_policy(&mut state, "otppin=password, challenge_response=*");
     expect(&mut state, "alice", "pin870581", false, "wrong user password -1");
     expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
-    assert_eq!(state.usage("A").fail_count, 2, "every token is blamed in this mode");
-    assert_eq!(state.usage("A").next_counter, 0, "the OTP behind a wrong password was not used up");
+    assert_eq!(state.usage("A").fail_count, 2, "the failure counts against every token in this mode");
+    assert_eq!(state.usage("A").next_counter, 0, "a wrong password does not consume the OTP");
     state.asked.clear();
     expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
     let asks_password = |state: &TestState| {
         state.asked.iter().filter(|question| matches!(question, Question::CheckPassword { .. })).count()
     };
-    assert_eq!(asks_password(&state), 1, "all of it, which could be the password that triggers a challenge");
+    assert_eq!(asks_password(&state), 1, "the full input is checked once, as a possible challenge trigger");
     expect(&mut state, "alice", "alice-password870581", true, ALICE);
     assert_eq!(asks_password(&state), 2);
     assert_eq!(state.usage("A").fail_count, 0);
@@ -536,7 +536,7 @@ fn last_use_is_recorded_if_configured() {
     assert_eq!(times(&state), (at(1_795_219_200), at(1_795_219_200)));
 }
 
-/// A login depends on this and nothing else: each further dependency is one more reason to decide again.
+/// Each additional dependency would be another source of conflicts and retries.
 #[test]
 fn fresh_otp_depends_on_four_things() {
     let mut state = alice_with_token();

@@ -1,4 +1,4 @@
-//! Issuing challenges. Every request gets a transaction of its own; a repeated request is answered before it gets here.
+//! Issues challenges. Every request gets its own transaction; retries are answered before they reach this module.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,26 +14,25 @@ use crate::token::challenge::{Attribute, store};
 use crate::token::{Posed, Rest};
 use crate::user::{Serial, TransactionId};
 
-/// Sub-transactions have two digits.
+/// Sub-transaction numbers have two digits.
 const SEVERAL_MAX: usize = 99;
 
-/// The longest text that a client can give to a challenge or its message, in bytes.
+/// Maximum length in bytes of client-supplied challenge data or message text.
 const TEXT_MAX: usize = 2048;
 
-/// A token to challenge.
 #[derive(Clone, Debug)]
 pub(crate) struct ToChallenge {
     pub(crate) serial: Serial,
     pub(crate) token: Arc<TokenV1>,
-    /// The challenge, if another server has worded it.
+    /// A ready-made challenge, such as one from an upstream server.
     pub(crate) posed: Option<Posed>,
 }
 
-/// Challenges tokens under one transaction, which is bound to this login. If there are several tokens, those that cannot be
-/// challenged are left out.
+/// Challenges tokens under one transaction, which is bound to this login. If there are several tokens, those that
+/// cannot be challenged are left out.
 ///
 /// # Errors
-/// When no token could be challenged.
+/// Fails if no token could be challenged.
 pub(crate) fn create(
     cx: &mut Context<'_>,
     tokens: &[ToChallenge],
@@ -112,8 +111,10 @@ fn challenge(
     })
 }
 
-/// During a token's blocking time no message is sent. The request gets a copy of the open challenge under its own id, because
-/// the id of the other login would also collect what a phone confirms for that login. The copy keeps the original's times.
+/// Reuses the open challenge during the token's resend cooldown, instead of sending another message.
+///
+/// The request gets a copy under its own id, because the other login's id would also let it claim a push confirmation
+/// meant for that login. The copy keeps the original's timestamps.
 fn share_code(cx: &mut Context<'_>, wanted: &ToChallenge, id: &TransactionId) -> Option<Posed> {
     let Rest { seconds, message } =
         wanted.token.token_type.rules().rest(&cx.view.configuration().settings)?;
@@ -130,8 +131,8 @@ fn share_code(cx: &mut Context<'_>, wanted: &ToChallenge, id: &TransactionId) ->
     Some(Posed { message: message.to_owned(), data: String::new(), attributes })
 }
 
-/// Removes open transactions of a token's owner so that the new one stays within the limit. Expired ones go first, then those
-/// of the same caller, so that a flood from one place spares the user's other logins.
+/// Evicts open transactions of the token's owner to stay within the limit. Expired ones go first, then the same
+/// caller's, so that a flood from one source does not affect the user's other logins.
 fn make_room(cx: &mut Context<'_>, wanted: &ToChallenge, auth: AuthContext<'_>) {
     let configuration = cx.view.configuration();
     let tokens = match &wanted.token.owner {

@@ -1,9 +1,10 @@
 //! Binds a transaction to the login that opened it.
 //!
-//! An answer has to come to the same entry point, for the same user and realm, from the same RADIUS client and station. The
-//! client's address may differ, because login servers run in pools: the id is a secret that only the opener received.
+//! An answer must arrive at the same entry point, for the same user and realm, from the same RADIUS client and station.
+//! The client's address may differ, because login servers run in pools; the transaction id is a secret known only to
+//! the original caller.
 //!
-//! A challenge has no origin if an administrator's enrollment made it, or if it is older than the format level.
+//! A challenge has no origin if it was created by an admin enrollment or predates `GUARDS_LEVEL`.
 
 use std::sync::Arc;
 
@@ -16,13 +17,13 @@ use crate::record::{
 use crate::token::forward;
 use crate::user::{RealmName, Serial, TransactionId};
 
-/// For how many seconds an origin outlives its challenges, so that none of them is ever left unbound.
+/// How long an origin outlives its challenges, so that no challenge is ever left unbound.
 const MARGIN_SECONDS: u64 = 60;
 
-/// Who sends an answer.
+/// The sender of an answer to a challenge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Responder {
-    /// The client at which the user logs in.
+    /// The client that the user is logging in through.
     #[default]
     Client,
     /// A push app. It answers at its own endpoint, wherever the login came from, and the login collects the result.
@@ -62,7 +63,7 @@ pub(super) fn forget(cx: &mut Context<'_>, root: TransactionId) {
 }
 
 fn of(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
-    // What a transaction has read travels in the log, so older members would meet the key.
+    // A transaction's read set is written to the log, and older members cannot decode this key.
     if format_level(cx) < GUARDS_LEVEL {
         return None;
     }
@@ -72,7 +73,7 @@ fn of(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>
     Some(origin)
 }
 
-/// The unexpired challenges of a token that this login may answer, newest first.
+/// Returns the unexpired challenges of a token that this login may answer, newest first.
 pub(crate) fn answerable(
     cx: &mut Context<'_>,
     (auth, responder): (AuthContext<'_>, Responder),
@@ -82,8 +83,8 @@ pub(crate) fn answerable(
     let mut found = of_token(cx, serial, token, transaction);
     found.retain(|challenge| {
         let Some(origin) = of(cx, &challenge.id) else { return true };
-        // Without a transaction the request carries PIN and code, which is a whole credential. Sites send the code from a web
-        // page and take it at a VPN.
+        // Without a transaction, the request carries both PIN and code, which is a complete credential. Some
+        // deployments trigger the code from a web page and accept it at a VPN.
         if transaction.is_none() && origin.entry.is_login() && auth.entry.is_login() {
             return true;
         }
@@ -104,22 +105,22 @@ fn is_answered_by_app(cx: &mut Context<'_>, token: &TokenV1, opened_at: EntryPoi
     token_type == TokenType::Qr || (token_type == TokenType::Ocra2 && opened_at == EntryPoint::Validate)
 }
 
-/// Whether a request may learn the state of a challenge. It may come from anywhere, since a user's browser may poll.
+/// Returns true if the request may poll a challenge. Any address is allowed, since the user's browser may poll.
 pub(crate) fn may_poll(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
     of(cx, id).is_none_or(|origin| origin.entry == auth.entry && has_user(&origin, auth))
 }
 
-/// Whether the challenge was opened by this very client, at the same address.
+/// Returns true if the challenge was opened by the same client from the same address.
 pub(crate) fn is_from(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
     of(cx, id).is_none_or(|origin| has_caller(&origin, auth) && *origin.client == *auth.client)
 }
 
-/// The realm of the login that opened a challenge, if that login named a user.
+/// Returns the realm of the login that opened a challenge, if that login named a user.
 pub(crate) fn realm(cx: &mut Context<'_>, id: &TransactionId) -> Option<RealmName> {
     of(cx, id)?.user.as_ref().map(|(_, realm)| realm.clone())
 }
 
-/// If either request names no user, the token decides whose login it is.
+/// Compares the users. If either request has no user, the token identifies the user and this check passes.
 fn has_user(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
     let (Some((opener, realm)), Some(user)) = (&origin.user, auth.user) else { return true };
     *realm == user.realm && user.owners().any(|owner| owner.user_id == opener.user_id)

@@ -1,7 +1,8 @@
-//! Keeps accounts that Active Directory has disabled or expired from logging in.
+//! Blocks logins for accounts that are disabled or expired in Active Directory.
 //!
-//! Such a user is still found like any other, so that administrators can manage the tokens, and so that no rule for unknown
-//! users applies. The checks come before any token is looked at: a rejected login uses up no OTP and counts no failure.
+//! Lookups still find these users, so that administrators can manage their tokens and the rules for unknown users do
+//! not apply. The checks run before any token is examined, so a rejected login consumes no OTP and does not count as a
+//! failure.
 
 use std::borrow::Cow;
 
@@ -26,7 +27,7 @@ pub(crate) enum Barred {
 }
 
 impl Barred {
-    /// What the status in a user's entry means at the time of the decision.
+    /// Evaluates the account status in a user's entry at the current time.
     pub(crate) fn of_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<Self> {
         if entry.account.is_disabled {
             return Some(Self::Disabled);
@@ -34,7 +35,7 @@ impl Barred {
         entry.account.expires_at.is_some_and(|end| end <= cx.facts.now).then_some(Self::Expired)
     }
 
-    /// Checks a user in every resolver that has the user: one disabled account is enough.
+    /// Checks every resolver that contains the user. One disabled account is enough to block the login.
     pub(crate) fn of_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
         // The entries in an administrator's request may come from the user cache.
         if cx.may_remember() {
@@ -46,7 +47,7 @@ impl Barred {
             return Ok(None);
         }
         for owner in &user.also {
-            // The resolver has answered this question already, when the user was identified.
+            // This lookup already ran when the user was identified, so it needs no new query.
             if has_status(cx, &owner.resolver)
                 && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.typed)?
                 && let Some(barred) = Self::of_entry(cx, &entry)
@@ -57,7 +58,7 @@ impl Barred {
         Ok(Self::of_entry(cx, &user.entry))
     }
 
-    /// Asks Active Directory about the owner of a token, bypassing the user cache. Other resolvers are not asked.
+    /// Checks a token's owner in Active Directory, bypassing the user cache. Other resolver types are not queried.
     fn of_owner(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<Self>, Stop> {
         if !has_status(cx, &owner.resolver) {
             return Ok(None);
@@ -97,7 +98,7 @@ fn has_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
     cx.view.configuration().sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
 }
 
-/// Whether the directory allows a user to log in. If not, the audit row says why.
+/// Returns true if the directory allows a user to log in. If not, the audit row says why.
 pub(crate) fn allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Ok(Barred::of_user(cx, user)?.inspect(|barred| barred.note(cx)).is_none())
 }
@@ -115,7 +116,7 @@ pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool
     Ok(false)
 }
 
-/// The tokens that may take part in a login; `None` if the directory excludes all of them.
+/// Returns the tokens that may be used for a login, or `None` if the directory blocks all of them.
 ///
 /// Without a user, each token's owner is checked.
 pub(crate) fn allowed_tokens<'s>(

@@ -1,7 +1,7 @@
-//! Which user a request is about.
+//! Identifies the user that a request refers to.
 //!
-//! [`UserParams::parse`] splits the parameters and only works on text. Looking the user up asks all resolvers of the realm at
-//! the same time, and evaluates their answers in the order of the resolvers.
+//! [`UserParams::parse`] splits the parameters without any lookup. The lookup then queries all of the realm's resolvers
+//! concurrently and evaluates the results in resolver order.
 
 use std::sync::Arc;
 
@@ -18,57 +18,53 @@ pub(crate) use super::resolver_ref;
 pub(crate) use super::users_by_id;
 pub use super::{UserLookup, search_users, user_by_id, user_by_login};
 
-/// The parameters that name a user, as sent; an empty text counts as absent.
+/// The raw parameters that identify a user. Empty strings count as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserParams {
     /// `user`: a login, possibly with its realm.
     pub user: String,
-    /// `realm`.
     pub realm: Option<String>,
     /// `resConf`: a resolver name, possibly followed by its specification in brackets.
     pub res_conf: Option<String>,
 }
 
-/// The parameters split into their parts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ParsedUser<'a> {
-    /// The login.
     pub login: &'a str,
-    /// The realm from the parameter or from the login; `None` stands for the default realm.
+    /// The realm from the parameter or from the login; `None` means the default realm.
     pub realm: Option<&'a str>,
     /// The resolver name from `resConf`.
     pub resolver: Option<&'a str>,
-    /// Whether the realm was sent as a parameter of its own.
+    /// Whether the realm was sent as a separate parameter.
     pub realm_sent: bool,
 }
 
-/// A user as the request names it, found or not.
+/// The user named in a request, who may not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestUser {
     /// The login after splitting.
     pub login: String,
-    /// The realm as sent, split off, or the default realm; `None` if there is none.
+    /// The realm from the parameter or login name, or else the default realm, if any.
     pub realm: Option<RealmName>,
 }
 
 /// A user found by a resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownUser {
-    /// The login as the user store spells it: the same user may be found by several spellings.
+    /// The resolver's canonical login name. Several spellings may match the same user.
     pub login: String,
-    /// The login as the request spells it, after splitting.
+    /// The login name as submitted, without the realm.
     pub typed: String,
-    /// The login in lower case, if the user store ignores case.
+    /// The lowercase login name, if the resolver is case-insensitive.
     pub folded: Option<String>,
     /// The realm the user was found in.
     pub realm: RealmName,
-    /// The realm as the request spells it, or else as it is stored: the spelling people see.
+    /// The realm name for display: as submitted, or else as stored.
     pub realm_typed: String,
-    /// Where the user was found; the last resolver wins if several know the same user id.
+    /// The resolver and user id. The last resolver wins if several have the same user id.
     pub owner: Owner,
-    /// The same user id in the other resolvers that know the login; tokens of these owners count as well.
+    /// The same user in the other resolvers that matched. Their tokens belong to this user too.
     pub also: Vec<Owner>,
-    /// What the resolver says about the user.
     pub entry: Arc<UserEntry>,
 }
 
@@ -77,28 +73,27 @@ pub struct KnownUser {
 pub enum Identified {
     /// The request names no user.
     NoUser,
-    /// No resolver of the realm knows the user, or the realm does not exist.
+    /// The user is in none of the realm's resolvers, or the realm does not exist.
     Unknown(RequestUser),
-    /// Several users of the realm have the login, in different resolvers or in one.
+    /// Several users in the realm share the login name, in one resolver or across resolvers.
     Ambiguous(RequestUser),
-    /// Found.
     Known(KnownUser),
 }
 
 impl UserParams {
-    /// A user without realm or resolver parameter.
+    /// Creates parameters with only a login name.
     #[must_use]
     pub fn login(user: &str) -> Self {
         Self { user: user.to_owned(), ..Self::default() }
     }
 
-    /// The realm parameter, if it was sent and not empty.
+    /// Returns the realm parameter unless it is missing or empty.
     #[must_use]
     pub fn realm(&self) -> Option<&str> {
         self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty())
     }
 
-    /// The resolver name of `resConf`: the text before the first bracket.
+    /// Returns the resolver name from `resConf`: the part before the first parenthesis.
     #[must_use]
     pub fn resolver(&self) -> Option<&str> {
         let text = self.res_conf.as_deref()?;
@@ -106,8 +101,10 @@ impl UserParams {
         (!name.is_empty()).then_some(name)
     }
 
-    /// Splits the parameters; `None` if they name no user. The login is not split if a realm parameter exists or
-    /// `split_at_sign` is off. Blanks around it are dropped: keyboards that complete words add them.
+    /// Splits the parameters. Returns `None` if there is no user.
+    ///
+    /// The login name is not split if there is a realm parameter or `split_at_sign` is off. Surrounding whitespace,
+    /// which autocompleting keyboards add, is trimmed.
     #[must_use]
     pub fn parse(&self, split_at_sign: bool) -> Option<ParsedUser<'_>> {
         if self.user.is_empty() {
@@ -137,7 +134,7 @@ pub fn split_login(text: &str) -> (&str, Option<&str>) {
 }
 
 impl ParsedUser<'_> {
-    /// The second reading of a login that was not found: the part after its last `@` may be a realm.
+    /// Returns the fallback for a login name that was not found: the part after the last `@` is taken as the realm.
     #[must_use]
     fn reread(self) -> Option<Self> {
         if self.realm_sent || self.resolver.is_some() {
@@ -149,7 +146,7 @@ impl ParsedUser<'_> {
 }
 
 impl KnownUser {
-    /// A user that a resolver found in a realm; `typed` is the request's spelling of the login.
+    /// Creates a user from a resolver entry. `submitted` is the login name as spelled in the request.
     #[must_use]
     pub fn new(entry: Arc<UserEntry>, owner: Owner, realm: RealmName, typed: &str) -> Self {
         let login = if entry.login.is_empty() { typed } else { &entry.login }.to_owned();
@@ -158,12 +155,12 @@ impl KnownUser {
         Self { login, typed: typed.to_owned(), folded, realm, realm_typed, owner, also: Vec::new(), entry }
     }
 
-    /// The user in each resolver of the realm that was found to know them.
+    /// Returns the user's identity in each resolver that matched.
     pub fn owners(&self) -> impl Iterator<Item = &Owner> {
         std::iter::once(&self.owner).chain(&self.also)
     }
 
-    /// Whether the user is in the realm of administrators.
+    /// Returns true if the user is in the admin realm.
     #[must_use]
     pub fn is_administrator(&self) -> bool {
         self.realm.as_str() == ADMIN_REALM
@@ -171,10 +168,7 @@ impl KnownUser {
 }
 
 impl Identified {
-    /// The user, if there is one.
-    ///
-    /// # Errors
-    /// When several users have the login.
+    /// Returns the user, if found. Fails if the login name is ambiguous.
     pub fn known(self) -> Result<Option<KnownUser>, Refusal> {
         match self {
             Self::Known(user) => Ok(Some(user)),
@@ -184,10 +178,7 @@ impl Identified {
     }
 }
 
-/// Finds the user of a request and adds them to the audit row.
-///
-/// # Errors
-/// To ask a resolver; a defect if an answer is of the wrong kind. That a user does not exist is not an error.
+/// Looks up the request's user and records them in the audit row. An unknown user is not an error.
 pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<Identified, Stop> {
     let configuration = cx.view.configuration();
     let Some(parsed) = params.parse(configuration.settings.split_at_sign()) else {
@@ -214,7 +205,7 @@ pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<Identified,
     Ok(identified)
 }
 
-/// Rows are found by the user store's login, so a row also says what was typed if that differs.
+/// Records the canonical login name, which audit searches use, and also the submitted spelling if it differs.
 fn note_user(cx: &mut Context<'_>, identified: &Identified) {
     if let Identified::Known(user) = identified
         && composed(&user.typed) != user.login
@@ -230,7 +221,7 @@ fn note_user(cx: &mut Context<'_>, identified: &Identified) {
     cx.audit.realm = realm.map_or("", RealmName::as_str).into();
 }
 
-/// Looks a login up in all resolvers of a realm: exactly one distinct user id must result.
+/// Looks up a login name in all of a realm's resolvers. It must resolve to exactly one user id.
 fn find(
     cx: &mut Context<'_>,
     configuration: &Configuration,
@@ -247,7 +238,7 @@ fn find(
     let is_meant =
         |spec: &&ResolverSpec| parsed.resolver.is_none_or(|name| name.eq_ignore_ascii_case(name_of(spec)));
     let resolvers: Vec<&ResolverSpec> = record.resolvers.iter().filter(is_meant).collect();
-    // One question needs no company.
+    // Prefetching only helps if there is more than one query.
     if resolvers.len() > 1 || !has_one_spelling(parsed.login) {
         ask_for_login(cx, &resolvers, parsed.login)?;
     }
@@ -257,7 +248,7 @@ fn find(
         let entry = match meant_by_login(cx, spec, parsed.login)? {
             Meant::One(UserLookup::Entry(entry)) => entry,
             Meant::One(UserLookup::Absent | UserLookup::Unavailable) => continue,
-            // The person logging in may be anyone who has the login.
+            // The caller could be any of the users with this name.
             Meant::Several => return Ok(Identified::Ambiguous(named(Some(name)))),
         };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
@@ -280,7 +271,7 @@ fn find(
     })
 }
 
-/// Without any realm, `resConf` alone still names a place: the first realm that contains the resolver.
+/// Returns the first realm that contains the resolver, for requests with `resConf` but no realm.
 fn realm_of_resolver(configuration: &Configuration, resolver: &str) -> Option<RealmName> {
     let contains = |spec: &ResolverSpec| name_of(spec).eq_ignore_ascii_case(resolver);
     configuration
@@ -290,7 +281,7 @@ fn realm_of_resolver(configuration: &Configuration, resolver: &str) -> Option<Re
         .map(|(name, _)| name.clone())
 }
 
-/// All realms a user belongs to: those that include the user's resolver, ordered by name.
+/// Returns all realms that include the user's resolver, ordered by name.
 #[must_use]
 pub fn realms_of(cx: &mut Context<'_>, owner: &Owner) -> Vec<RealmName> {
     let configuration = cx.view.configuration();
@@ -303,10 +294,7 @@ pub fn realms_of(cx: &mut Context<'_>, owner: &Owner) -> Vec<RealmName> {
     realms
 }
 
-/// The tokens a user owns that are in the user's realm or in none, ordered by serial.
-///
-/// # Errors
-/// None at present; the signature leaves room for questions.
+/// Returns the user's tokens that are in the user's realm or have no realm, ordered by serial.
 pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, Stop> {
     let mut serials = Vec::new();
     for owner in user.owners() {
@@ -325,7 +313,7 @@ pub fn tokens_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Vec<Serial>, 
     Ok(serials)
 }
 
-/// Requests of the same user, or about the same token, share a lane.
+/// Returns the key under which requests for the same user or token are queued.
 pub(crate) fn lane(user: &UserParams, serial: Option<&str>) -> String {
     match sent(serial) {
         Some(serial) => ["s\0", serial].concat(),
@@ -333,7 +321,6 @@ pub(crate) fn lane(user: &UserParams, serial: Option<&str>) -> String {
     }
 }
 
-/// A parameter that is present and not empty.
 pub(crate) fn sent(parameter: Option<&str>) -> Option<&str> {
     parameter.filter(|text| !text.is_empty())
 }

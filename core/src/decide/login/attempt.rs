@@ -1,23 +1,23 @@
-//! Checks the submitted text against a list of tokens.
+//! Checks the submitted credential against a list of tokens.
 //!
-//! Each usable token is checked as a [`TokenInCheck`] and becomes a [`CheckedToken`] with one [`CheckResult`]. An
-//! [`Interruption`] defers a token, skips it, or stops the request. After all tokens have been checked, [`outcome`] combines
-//! the results. The first row that applies to any token decides the login:
+//! Each usable token is checked as a [`CandidateToken`] and becomes a [`CheckedToken`] with one [`CheckResult`]. An
+//! [`Interruption`] defers a token, skips it, or stops the request. After all tokens have been checked, [`outcome`]
+//! combines the results. The first row that applies to any token decides the login:
 //!
-//! | Result        | Meaning                                             | Login                   | Fail counter        |
-//! |---------------|-----------------------------------------------------|-------------------------|---------------------|
-//! | `Valid`       | PIN and OTP are right                               | accepted, if only one   | reset, if accepted  |
-//! | `Confirmed`   | the user confirmed on the phone                     | accepted                | unchanged           |
-//! | `Declined`    | the user declined on the phone                      | rejected                | unchanged           |
-//! | `Challenged`  | the request asks for a challenge                    | challenged              | unchanged           |
-//! | `WrongOtp`    | the PIN is right and the OTP is wrong               | rejected                | these tokens        |
-//! | `Undecided`   | the phone has not confirmed                         | rejected                | `WrongAnswer` only  |
-//! | `Unanswered`  | a remote server or the resolver did not answer      | rejected                | `WrongAnswer` only  |
-//! | `WrongAnswer` | the answer to a challenge is wrong                  | rejected                | all tokens          |
-//! | `Invalid`     | nothing matches                                     | rejected                | all tokens          |
+//! | Result        | Meaning                                         | Login                   | Fail counter        |
+//! |---------------|-------------------------------------------------|-------------------------|---------------------|
+//! | `Valid`       | PIN and OTP are right                           | accepted, if only one   | reset, if accepted  |
+//! | `Confirmed`   | the user confirmed on the phone                 | accepted                | unchanged           |
+//! | `Declined`    | the user declined on the phone                  | rejected                | unchanged           |
+//! | `Challenged`  | the request asks for a challenge                | challenged              | unchanged           |
+//! | `WrongOtp`    | the PIN is right and the OTP is wrong           | rejected                | these tokens        |
+//! | `Undecided`   | the phone has not confirmed                     | rejected                | `WrongAnswer` only  |
+//! | `Unavailable` | a remote server or the resolver did not answer  | rejected                | `WrongAnswer` only  |
+//! | `WrongAnswer` | the answer to a challenge is wrong              | rejected                | all tokens          |
+//! | `Invalid`     | nothing matches                                 | rejected                | all tokens          |
 //!
-//! `Deferred` is temporary: the token needs a remote server, which [`others`] asks after the local tokens have been checked.
-//! A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
+//! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
+//! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
 
 mod input;
 mod others;
@@ -59,12 +59,12 @@ pub(crate) use outcome::detail;
 use preference::Preference;
 use state::{CheckResult, CheckedToken, Interruption, TokenInCheck};
 
-/// Whether a request says what a challenge should be about.
+/// Returns true if the request supplies data for a challenge.
 fn has_input(options: &BTreeMap<String, String>) -> bool {
     options.contains_key("data") || options.contains_key("challenge")
 }
 
-/// Checks a login against tokens, in their order.
+/// Checks a login against each token in order.
 pub(crate) fn check_tokens(
     cx: &mut Context<'_>,
     login: Login<'_>,
@@ -96,10 +96,10 @@ pub(crate) fn check_tokens(
     round.conclude(cx)
 }
 
-/// A request by serial without submitted text: it may trigger a challenge if the token's type needs no PIN for that.
+/// Handles a request with a serial but no `pass`. Triggers a challenge if the token type allows that without a PIN.
 ///
 /// # Errors
-/// When the parameter `pass` would be needed, or the token cannot be challenged.
+/// Fails if `pass` is required or the token cannot be challenged.
 pub(crate) fn trigger(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
@@ -139,9 +139,9 @@ struct Round<'a> {
     pins: PinCheck<'a>,
     stamp: Option<UnixMillis>,
     candidates: Vec<CheckedToken>,
-    /// Why the last token that took no part was skipped.
+    /// The most recent reason for skipping a token.
     skipped: Option<FailureReason>,
-    /// Whether servers that know the OTPs of some tokens may be asked yet.
+    /// Whether upstream OTP servers may be queried yet.
     may_ask: bool,
 }
 
@@ -213,7 +213,7 @@ impl<'a> Round<'a> {
         Ok(())
     }
 
-    /// Whether it is a login, an answer to a challenge, or a request for one.
+    /// Handles the request as a plain login, a challenge response or a challenge request, as appropriate.
     fn examine(
         &mut self,
         cx: &mut Context<'_>,
@@ -246,25 +246,25 @@ impl<'a> Round<'a> {
         Ok(if asks { CheckResult::Challenged(None) } else { result })
     }
 
-    /// Whether to challenge the token. A forward token is challenged if its own type is or that of its target.
+    /// Returns true if the token should be challenged. For a forward token, its own type and its target's both count.
     fn is_preferred(&self, subject: &TokenInCheck<'_>) -> bool {
         [subject.token, subject.otp_token()].iter().any(|token| self.preference.includes(token.token_type))
     }
 
-    /// Whether the request names a transaction in which this token was challenged. If a client sends the state of an earlier
-    /// login or of another token, it is ignored.
+    /// Returns true if this token was challenged in the request's transaction. A `state` from an earlier login or
+    /// another token is ignored.
     fn names_challenge(&self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> bool {
         self.login.transaction.is_some()
             && !self.login.challenges(cx, subject.serial, subject.token).is_empty()
     }
 
-    /// Whether the phone decides about the login that the request names.
+    /// Returns true if the request refers to a transaction that must be confirmed on the phone.
     fn waits_for_phone(&self, subject: &TokenInCheck<'_>) -> bool {
         let answering = subject.rules().profile().answering;
         answering == Answering::OnPhone && !self.login.by_phone() && self.login.transaction.is_some()
     }
 
-    /// Whether the whole submitted text is the PIN.
+    /// Returns true if the submitted credential is just the PIN.
     fn is_pin(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
         let submitted = self.login.submitted.expose();
         Ok(self.pins.accepts(cx, subject.serial, subject.token, submitted)?)
@@ -285,7 +285,7 @@ impl<'a> Round<'a> {
         }
     }
 
-    /// The challenges that can be answered, newest first.
+    /// Returns the challenges that can be answered, newest first.
     fn open_challenges(&self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Vec<StoredChallenge> {
         let rules = subject.rules();
         let settings = &self.configuration.settings;
@@ -296,8 +296,8 @@ impl<'a> Round<'a> {
         found
     }
 
-    /// Checks the PIN first, and the OTP only after a right PIN. With the user store's password it is the other way round, so
-    /// that guessing does not lock directory accounts.
+    /// Checks the PIN, then the OTP if the PIN is correct. With a resolver password the order is reversed, so that
+    /// guessing does not lock directory accounts.
     fn authenticate(
         &mut self,
         cx: &mut Context<'_>,
@@ -309,7 +309,7 @@ impl<'a> Round<'a> {
             return Ok(CheckResult::Invalid);
         }
         let verification = match self.verify(cx, subject, split.otp, None) {
-            // Without a right PIN, this may be anybody's guess.
+            // Only a correct PIN shows that this is more than a guess.
             Err(Interruption::Unanswered(fault))
                 if self.pins.mode() == OtpPinMode::TokenPin
                     && subject.checks_pin()
@@ -343,7 +343,7 @@ impl<'a> Round<'a> {
         })
     }
 
-    /// PIN and OTP together, or the bare OTP if a transaction is named. Either answers the newest challenge.
+    /// Accepts PIN plus OTP, or the bare OTP if a transaction is given. Either answers the newest challenge.
     fn answer_anytime(
         &mut self,
         cx: &mut Context<'_>,
@@ -361,7 +361,7 @@ impl<'a> Round<'a> {
         Ok(if matches!(answered, CheckResult::Valid { .. }) { answered } else { result })
     }
 
-    /// An answer to a challenge: the bare OTP, for some types also after the PIN.
+    /// Checks a challenge response: the bare OTP or, for some token types, PIN plus OTP.
     fn respond(
         &mut self,
         cx: &mut Context<'_>,
@@ -427,7 +427,7 @@ impl<'a> Round<'a> {
         subject.rules().split(subject.otp_token(), self.pins.mode(), self.prepend_pin, submitted)
     }
 
-    /// Lets the type check an OTP. What a refused one adds to the memory of a resynchronisation is kept.
+    /// Verifies an OTP according to the token type. A rejected OTP still updates the auto-resync state.
     fn verify(
         &self,
         cx: &mut Context<'_>,
@@ -443,7 +443,7 @@ impl<'a> Round<'a> {
             token: subject.otp_token(),
             usage: target.map_or(&subject.usage, |target| &target.usage),
             otp: otp.expose(),
-            // Only other servers read it. They have their own users, so they get the login as typed.
+            // Only upstream servers use this. They have their own users, so they get the login name as submitted.
             login: self.login.auth.user.map(|user| (user.typed.as_str(), user.realm.as_str())),
             challenge,
             answer: None,
@@ -496,7 +496,8 @@ impl<'a> Round<'a> {
         if self.pins.accepts(cx, subject.serial, subject.token, split.pin)? {
             return Ok(true);
         }
-        // A blank before the OTP may belong to the PIN. A user store is not asked twice: it may count wrong passwords.
+        // A space before the OTP may or may not be part of the PIN. Never retry against a resolver, which may count
+        // wrong passwords.
         match split.pin_without_gap() {
             Some(pin)
                 if subject.rules().profile().skips_blanks && self.pins.mode() == OtpPinMode::TokenPin =>

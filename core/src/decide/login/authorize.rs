@@ -1,5 +1,5 @@
-//! Policies of scope `authorization` around a login: where the user is looked up, whether they may log in at all and with this
-//! token, and what the client is told.
+//! Applies `authorization` policies to a login: the realm to search, whether the user and token are allowed, and the
+//! details returned to the client.
 
 use std::collections::BTreeMap;
 
@@ -27,26 +27,25 @@ use crate::record::EntryPoint;
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
-/// What a client is told about a login besides the verdict. Stored as JSON with the answer to a repeatable request.
+/// Extra login details for the client. Stored as JSON with the reply to an idempotent request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LoginDetail {
-    /// Who logged in, with which token.
     Success(SuccessDetail),
-    /// Why the login failed, in the words of the audit trail.
+    /// The failure reason, as written to the audit log.
     Failure(String),
-    /// What the other server that decided the login said: a JSON object.
+    /// The JSON object returned by the upstream server that handled the login.
     Remote(String),
 }
 
 impl LoginDetail {
-    /// The reason that the sentence of a [`Self::Failure`] states.
+    /// Parses the reason from the message of a [`Self::Failure`].
     #[must_use]
     pub fn failure_reason(&self) -> Option<FailureReason> {
         let Self::Failure(sentence) = self else { return None };
         FailureReason::from_detail(sentence)
     }
 
-    /// Transaction and prompt, if the other server has asked back.
+    /// Returns the transaction id and prompt if the upstream server issued a challenge.
     #[must_use]
     pub fn remote_challenge(&self) -> Option<(String, String)> {
         let Self::Remote(text) = self else { return None };
@@ -59,45 +58,42 @@ impl LoginDetail {
     }
 }
 
-/// The members of `detail` after a successful login.
+/// The fields of `detail` after a successful login.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SuccessDetail {
-    /// The realm of the user, as the request spells it.
+    /// The user's realm, as spelled in the request.
     pub realm: Option<String>,
-    /// What the user store says about the user; empty values are `None`.
+    /// The user's attributes from the resolver. Empty values are `None`.
     pub user: Option<BTreeMap<String, Option<String>>>,
-    /// Whether the user is an administrator.
     pub is_admin: Option<bool>,
-    /// The type of the token that was used.
     pub token_type: Option<String>,
-    /// The token that was used.
     pub serial: Option<String>,
 }
 
-/// Who logs in.
+/// The user who is attempting to log in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Visitor {
-    /// The user, in the realm that applies.
+    /// The lookup result in the effective realm.
     pub(crate) identified: Identified,
     /// The default realm, for requests without a user.
     default_realm: Option<RealmName>,
-    /// Whether this is the sign-in of an administrator, to which only policies that name their realm apply.
+    /// Whether this is an admin sign-in. If so, only policies that explicitly name the admin realm apply.
     signs_in_as_administrator: bool,
 }
 
 impl Visitor {
-    /// The visitor of a request that names no user.
+    /// Creates the placeholder for a request without a user.
     pub(crate) fn nobody(cx: &mut Context<'_>) -> Self {
         let default_realm = cx.view.configuration().settings.default_realm();
         Self { identified: Identified::NoUser, default_realm, signs_in_as_administrator: false }
     }
 
-    /// An administrator whose password was right.
+    /// Wraps an administrator whose password has been verified.
     pub(super) const fn administrator(user: KnownUser) -> Self {
         Self { identified: Identified::Known(user), default_realm: None, signs_in_as_administrator: true }
     }
 
-    /// The value of a policy action for this login.
+    /// Returns the value of a policy action for this login.
     fn value<T: ActionValue>(&self, cx: &mut Context<'_>, action: &Action<T>) -> Result<Option<T>, Stop> {
         match self.signs_in_as_administrator {
             true => value_at(cx, EntryPoint::Admin, action, self.who()),
@@ -130,8 +126,9 @@ impl Visitor {
 
     /// Like [`Self::find`], for a request that may answer a challenge.
     ///
-    /// Some clients leave the realm out then. The client that opened the challenge means the owner of the challenged token.
-    /// Any other client means the user of the default realm, and must not get a yes for a namesake.
+    /// Some clients omit the realm when answering. For the client that opened the challenge, the name refers to the
+    /// owner of the challenged token. For any other client it refers to the default realm, and must not authenticate a
+    /// different user with the same name.
     pub(crate) fn answering(
         cx: &mut Context<'_>,
         params: &UserParams,
@@ -150,7 +147,7 @@ impl Visitor {
         }
     }
 
-    /// Notes that the user logs in.
+    /// Records the user as the subject of this login.
     pub(crate) fn note_login(&self, cx: &mut Context<'_>) {
         if let Some(user) = self.known() {
             let owners = user.owners();
@@ -158,7 +155,7 @@ impl Visitor {
         }
     }
 
-    /// The user as policies see it.
+    /// Returns the subject for policy matching.
     pub(crate) fn who(&self) -> Who<'_> {
         match &self.identified {
             Identified::NoUser => Who { user: None, realm: self.default_realm.as_ref() },
@@ -183,7 +180,7 @@ impl Visitor {
     }
 }
 
-/// The realm of a transaction that this client has opened, if the login owns a token that was challenged in it.
+/// Returns the realm of a transaction opened by this client, if the user owns one of the challenged tokens.
 fn challenged_realm(
     cx: &mut Context<'_>,
     source: &Source,
@@ -197,10 +194,10 @@ fn challenged_realm(
         }
         let Some(token) = cx.view.token(&challenge.record.serial) else { continue };
         let Some(owner) = &token.owner else { continue };
-        // The user store decides whether the login is theirs: there may be several spellings.
+        // Let the resolver match the name, since it may accept several spellings.
         let is_his = match user_by_login(cx, &owner.resolver, login)? {
             UserLookup::Entry(entry) => entry.user_id == owner.user_id,
-            // The user will not be found in this realm either, and no namesake elsewhere is blamed.
+            // Fail in this realm, so that the failure does not count against a user of the same name in another.
             UserLookup::Unavailable => true,
             UserLookup::Absent => false,
         };
@@ -211,7 +208,7 @@ fn challenged_realm(
     Ok(None)
 }
 
-/// Whether the user may log in at all. Until a policy has the action, the directory alone decides.
+/// Returns true if the user may log in. If no policy uses `authorize`, only the account status is checked.
 pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool, Stop> {
     if let Some(user) = visitor.known()
         && !account::allows(cx, user)?
@@ -233,7 +230,7 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, visitor: &Visitor) -> Result<bool
     Ok(false)
 }
 
-/// Revokes a success that was reached with a token the user may not use. The token's counters stay where they are.
+/// Rejects an accepted login if the user may not use that token. The token's counters are not rolled back.
 pub(crate) fn restrict_token(
     cx: &mut Context<'_>,
     visitor: &Visitor,
@@ -251,7 +248,7 @@ pub(crate) fn restrict_token(
     Ok(verdict)
 }
 
-/// Why a policy forbids the user this token, if one does.
+/// Returns the reason if a policy forbids the user from using this token.
 pub(super) fn violated(
     cx: &mut Context<'_>,
     visitor: &Visitor,
@@ -271,11 +268,11 @@ pub(super) fn violated(
     Ok((!search.is_in(used.serial.as_str())).then_some(FailureReason::SerialNotAuthorized))
 }
 
-/// Adds what policies let the client know. If the request names no user, the owner of the token is the user.
+/// Adds the details that policies allow the client to see. If the request has no user, the token's owner is used.
 pub(crate) fn tell(cx: &mut Context<'_>, visitor: &Visitor, mut verdict: Verdict) -> Result<Verdict, Stop> {
     let used = verdict.token.take();
     let configuration = cx.view.configuration();
-    // What another server says is passed on unmixed.
+    // Details from an upstream server are passed through unchanged.
     if verdict.detail.is_some() || !configuration.policies.has_active(Scope::Authorization) {
         return Ok(verdict);
     }

@@ -1,8 +1,8 @@
-//! Tokens that a login assigns to a user without tokens.
+//! Automatically assigns a token at login to a user who has none.
 //!
-//! A realm may have many unassigned tokens, so they are scanned without becoming preconditions. What the decision depends on is
-//! read in the usual way: that the user has no token, which tokens the realm has, and the token being assigned, so that two
-//! users cannot get the same one.
+//! A realm may have many unassigned tokens, so the scan does not record them as preconditions. The preconditions are
+//! the user's lack of tokens, the realm's token index and the assigned token itself, so two users cannot get the same
+//! token.
 
 use crate::decide::login::validate::UsedToken;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,13 +33,13 @@ use crate::settings::Settings;
 use crate::token::{Attempt, Proof, Verification, claim, is_accepted};
 use crate::user::{RealmName, Serial};
 
-/// How many unassigned tokens of a realm one login may try; with more, nothing is assigned. The request needs no authentication
-/// and could otherwise keep the node busy.
+/// Maximum number of unassigned tokens to try per login. If the realm has more, nothing is assigned. The request is
+/// unauthenticated and could otherwise tie up the node.
 const TOKENS_MAX: usize = 10_000;
-/// How many other servers one login may ask.
+/// Maximum number of upstream servers to query per login.
 const SERVERS_MAX: usize = 3;
 
-/// The token whose OTP was sent.
+/// The token that matches the submitted OTP.
 struct Hit {
     serial: Serial,
     token: Arc<TokenV1>,
@@ -49,7 +49,7 @@ struct Hit {
     pin: SecretText,
 }
 
-/// The answer if the submitted text is the OTP of exactly one unassigned token: policy `autoassignment_without_password`.
+/// Applies `autoassignment_without_password`: succeeds if the OTP matches exactly one unassigned token.
 pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
     let who = Who::user(user);
     let names_token = check.serial.as_deref().is_some_and(|serial| !serial.is_empty());
@@ -66,8 +66,8 @@ pub(crate) fn by_otp(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> R
     assign(cx, user, hit, Some(Pin::Unset))
 }
 
-/// The answer if the submitted text is the user's password and the OTP of exactly one unassigned token: policy
-/// `autoassignment`.
+/// Applies `autoassignment`: succeeds if the user's password is correct and the OTP matches exactly one unassigned
+/// token.
 pub(crate) fn by_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -93,19 +93,19 @@ pub(crate) fn by_password(
     assign(cx, user, hit, pin)
 }
 
-/// Whether tokens of a type are found by their OTP.
+/// Returns true if a token of this type can be identified by its OTP.
 const fn is_found_by_otp(token_type: TokenType) -> bool {
     match token_type {
         TokenType::Hmac | TokenType::Totp | TokenType::Motp | TokenType::Pw | TokenType::Yubikey => true,
         TokenType::Spass | TokenType::Dpw | TokenType::Ocra2 | TokenType::Forward => false,
         TokenType::Sms | TokenType::Email | TokenType::Voice => false,
         TokenType::Fido2 | TokenType::U2f | TokenType::Qr | TokenType::Push | TokenType::Tan => false,
-        // Another server would have to be asked about each one; see `remote_hit`.
+        // Each of these would need an upstream query; see `remote_match`.
         TokenType::Remote | TokenType::Radius | TokenType::Yubico => false,
     }
 }
 
-/// The unassigned tokens of a realm that the check may be about, of some types; none if there are too many.
+/// Returns the realm's unassigned tokens of the eligible types, or an empty list if there are too many.
 fn unassigned(
     cx: &mut Context<'_>,
     realm: &RealmName,
@@ -132,7 +132,7 @@ fn unassigned(
     found
 }
 
-/// The unassigned token of a realm that has the submitted OTP, split as the mode says; none if there are several.
+/// Returns the unassigned token that matches the submitted OTP, or `None` unless exactly one does.
 fn only_hit(cx: &mut Context<'_>, realm: &RealmName, check: &Check, mode: OtpPinMode) -> Option<Hit> {
     let submitted = check.pass.as_ref()?;
     let configuration = cx.view.configuration();
@@ -142,7 +142,7 @@ fn only_hit(cx: &mut Context<'_>, realm: &RealmName, check: &Check, mode: OtpPin
         let parts = token.token_type.rules().split(&token, mode, settings.prepends_pin(), submitted.expose());
         let Some((usage, proof)) = proven(cx, settings, (&serial, &token), parts.otp) else { continue };
         if found.is_some() {
-            cx.note("not assigned: the OTP is that of several tokens");
+            cx.note("not assigned: the OTP matches several tokens");
             return None;
         }
         let pin = SecretText::from(parts.pin);
@@ -151,16 +151,16 @@ fn only_hit(cx: &mut Context<'_>, realm: &RealmName, check: &Check, mode: OtpPin
     unchanged(cx, found?)
 }
 
-/// Makes the token found a precondition, if it has not changed.
+/// Records the matched token as a precondition. Returns `None` if it has changed.
 fn unchanged(cx: &mut Context<'_>, hit: Hit) -> Option<Hit> {
     let is_same = cx.view.token(&hit.serial).as_ref() == Some(&hit.token);
     (is_same && cx.view.usage(&hit.serial) == hit.usage).then_some(hit)
 }
 
-/// The unassigned `remote` token whose server accepts the login with the whole submitted text: policy `autoassignment_forward`.
+/// Applies `autoassignment_forward`: finds the unassigned `remote` token whose server accepts the full credential.
 ///
-/// Other servers are asked only if the password is right. Tokens that would put the same question to the same server are alike,
-/// and the first of them is assigned.
+/// Servers are queried only if the password is correct. Tokens that would send the same query to the same server are
+/// interchangeable, so the first is assigned.
 fn remote_hit(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Hit>, Stop> {
     let Some(submitted) = &check.pass else { return Ok(None) };
     if !is_on(cx, &AUTOASSIGNMENT_FORWARD, Who::user(user))? {
@@ -179,7 +179,7 @@ fn remote_hit(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<O
             continue;
         }
         if candidates.len() == SERVERS_MAX {
-            cx.note(&format!("not assigned: more than {SERVERS_MAX} servers would have to be asked"));
+            cx.note(&format!("not assigned: more than {SERVERS_MAX} servers would have to be queried"));
             return Ok(None);
         }
         let (digits, prepends) = (token.digits, settings.prepends_pin());
@@ -208,14 +208,14 @@ fn remote_hit(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<O
     Ok(found.and_then(|hit| unchanged(cx, hit)))
 }
 
-/// The usage of a token, if it can be used at all.
+/// Returns the token's usage record if the token is usable.
 fn usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Option<Arc<UsageV1>> {
     let usage = cx.view.unrecorded().usage(serial);
     let occasion = Occasion { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };
     matches!(find_obstacle(token, &usage, occasion), Ok(None)).then_some(usage)
 }
 
-/// Whether an OTP is a token's, if the token can be used at all.
+/// Verifies an OTP against a token. Returns `None` if it does not match or the token is unusable.
 fn proven(
     cx: &Context<'_>,
     settings: &Settings,
@@ -237,7 +237,7 @@ fn proven(
     }
 }
 
-/// Assigns the token to the user and logs in with it; `None` if a limit forbids that. A given PIN becomes the token's.
+/// Assigns the token, sets `pin` if given, and accepts the login. Returns `None` if a token limit would be exceeded.
 fn assign(
     cx: &mut Context<'_>,
     user: &KnownUser,

@@ -1,4 +1,4 @@
-//! A token that a login creates for a user without tokens: policy `autoenrollment`.
+//! The `autoenrollment` policy: creates a token at login for a user who has none.
 
 mod device;
 
@@ -32,8 +32,8 @@ use crate::serial;
 use crate::token::init::{Init, SeedSource};
 use crate::user::Serial;
 
-/// The answer if the user gets a token: the challenge of the new token for anyone who knows the password, and yes for the first
-/// right answer of an app or a passkey.
+/// Enrolls and challenges a new token if the password is correct, or accepts the first valid response from a new app or
+/// passkey. Returns `None` if the policy does not apply.
 pub(crate) fn by_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -63,7 +63,7 @@ pub(crate) fn by_password(
     challenged(cx, auth, &token, &check.options).map(Some)
 }
 
-/// The answer to a request that names only the transaction, if a login has begun its token.
+/// Handles a request that has only a transaction id, if the token's enrollment was started by a login.
 pub(super) fn by_transaction(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
@@ -82,7 +82,7 @@ pub(super) fn by_transaction(
     device::answer(cx, AuthContext { user: Some(&user), ..auth }, transaction, typed)
 }
 
-/// Whether the user has to set up a device, instead of being sent a code.
+/// Returns true if the user has to set up a device, instead of being sent a code.
 const fn is_device(token_type: TokenType) -> bool {
     matches!(token_type, TokenType::Totp | TokenType::Fido2)
 }
@@ -99,23 +99,24 @@ fn challenged(
     Ok(Verdict { challenge: Some(challenge), token: Some(used), ..Verdict::default() })
 }
 
-/// Whether a policy gives the user a token.
+/// Returns true if auto-enrollment applies to the user.
 pub(super) fn is_on(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<bool, Stop> {
     Ok(offered(cx, user, owned)?.is_some())
 }
 
-/// The types that a policy offers to the user.
+/// Returns the token types that a policy offers to the user.
 fn offered(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Option<Vec<TokenType>>, Stop> {
     let Some(written) = value(cx, &AUTOENROLLMENT, Who::user(user))? else { return Ok(None) };
     Ok(if owned.permits(cx, user, &AUTOENROLLMENT)? { wanted(&written) } else { None })
 }
 
-/// Whether a token that a login has started may be finished. It may not if the user has got a second factor since.
+/// Returns true if an enrollment started at login may be completed, which it may not if the user has since gained a
+/// second factor.
 pub(crate) fn may_finish(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Enrollment::of(cx, user)?.any.permits(cx, user, &AUTOENROLLMENT)
 }
 
-/// The types in the order they are tried; `None` if the policy has any other word, which switches it off.
+/// Parses the token types in order of preference. An unknown name yields `None`, which disables the policy.
 fn wanted(written: &str) -> Option<Vec<TokenType>> {
     let mut types = Vec::new();
     for word in words(written) {
@@ -131,7 +132,7 @@ fn wanted(written: &str) -> Option<Vec<TokenType>> {
     (!types.is_empty()).then_some(types)
 }
 
-/// The enrolment of a token of this type, if the user store knows where to send its OTPs.
+/// Builds the enrollment parameters. Returns `None` if the user lacks the required phone number or email address.
 fn init(user: &KnownUser, token_type: TokenType) -> Option<Init> {
     let attribute = |name: &str| {
         let text = user.entry.attributes.get(name)?.trim();
@@ -154,7 +155,7 @@ fn init(user: &KnownUser, token_type: TokenType) -> Option<Init> {
     })
 }
 
-/// Enrols the token. The password becomes its PIN, or a random one is sent by e-mail if a policy says so.
+/// Enrolls the token. The password becomes its PIN, or a random one is sent by email if a policy says so.
 fn enroll(
     cx: &mut Context<'_>,
     user: &KnownUser,

@@ -1,5 +1,5 @@
-//! `auth_cache`: the very same PIN and OTP from the same client stand for the login they had. Gateways ask twice, or again when a
-//! tunnel renews its keys.
+//! The `auth_cache` policy: accepts the same PIN and OTP again from the same client. VPN gateways send duplicate
+//! requests, and reauthenticate when a tunnel rekeys.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::secret::SecretText;
 use crate::token::Modes;
 use crate::user::Serial;
 
-/// The place of one credential of one user at one client.
+/// The cache slot for one combination of credential, user and client.
 pub(super) struct Cached<'a> {
     key: Key,
     rule: AuthCache,
@@ -32,7 +32,7 @@ pub(super) struct Cached<'a> {
 }
 
 impl<'a> Cached<'a> {
-    /// `None` if the check can neither be repeated nor repeat one.
+    /// Returns the slot for this request, or `None` if it is not cacheable.
     pub(super) fn find(
         cx: &mut Context<'_>,
         check: &'a Check,
@@ -61,7 +61,7 @@ impl<'a> Cached<'a> {
         }))
     }
 
-    /// Repeats the login, or else checks it as usual.
+    /// Accepts the login from the cache, or runs `check` and caches a success.
     pub(super) fn or(
         self,
         cx: &mut Context<'_>,
@@ -73,7 +73,7 @@ impl<'a> Cached<'a> {
         }
     }
 
-    /// The verdict, if there was such a login and it may be repeated once more.
+    /// Returns the verdict if the login is cached and may be reused once more.
     fn repeat(&self, cx: &mut Context<'_>) -> Result<Option<Verdict>, Stop> {
         let Some(Record::CachedLogin(login)) = cx.view.get(&self.key) else { return Ok(None) };
         let Some(token) = cx.view.token(&login.serial) else { return Ok(None) };
@@ -89,12 +89,12 @@ impl<'a> Cached<'a> {
         let repeated = CachedLoginV1 { repeats: login.repeats + 1, ..CachedLoginV1::clone(&login) };
         cx.view.put(self.key.clone(), Record::CachedLogin(Arc::new(repeated)));
         cx.audit.success = true;
-        detail(cx, "the same credential again, accepted by auth_cache");
+        detail(cx, "repeated credential accepted by auth_cache");
         let token = Some(UsedToken::noted(cx, &login.serial, token.token_type));
         Ok(Some(Verdict { accepted: true, token, ..Verdict::default() }))
     }
 
-    /// Everything but the OTP is checked again, so that blocking a token or changing a password counts at once.
+    /// Rechecks everything except the OTP, so that disabling a token or changing a password takes effect immediately.
     fn would_work(&self, cx: &mut Context<'_>, serial: &Serial, token: &Arc<TokenV1>) -> Result<bool, Stop> {
         let is_usable = tokens_of(cx, self.user)?.contains(serial) && works_for(cx, self.user, serial);
         if !is_usable || !token.token_type.rules().checks_pin(token) {
@@ -114,7 +114,7 @@ impl<'a> Cached<'a> {
         Ok(false)
     }
 
-    /// Remembers a login, if a token has accepted it unasked. Codes by SMS answer a challenge even without its transaction.
+    /// Caches a login accepted without a challenge. SMS codes always answer a challenge, even with no transaction id.
     fn keep(self, cx: &mut Context<'_>, verdict: &Verdict) {
         let Some(used) = verdict.token.as_ref().filter(|_| verdict.accepted) else { return };
         let Some(token) = cx.view.token(&used.serial) else { return };

@@ -1,6 +1,6 @@
-//! `admin/why`: what keeps a user from logging in.
+//! `admin/why`: explains why a user cannot log in.
 //!
-//! It goes the way of a login as far as that is possible without a PIN and an OTP, and changes nothing.
+//! Follows the login path as far as possible without a PIN or OTP, and changes nothing.
 
 use super::authorize::{Visitor, may_log_in, violated};
 use super::enrollment::Enrollment;
@@ -25,53 +25,49 @@ use crate::time::UnixMillis;
 use crate::token::forward;
 use crate::user::{RealmName, Serial};
 
-/// Asks what keeps a user from logging in.
+/// A request to explain why a user cannot log in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnose {
-    /// The user.
     pub user: UserParams,
-    /// `client`: the address the user logs in from. Without it, policies for certain addresses count as if it were one of them.
+    /// `client`: the address the user logs in from. If absent, policies restricted by address are assumed to match.
     pub client: Option<String>,
 }
 
-/// What keeps a user or a token out.
+/// The reason a user or token cannot log in.
 ///
-/// Of a user with several tokens, the token counts whose reason comes first: the others are further from working.
+/// Variants are ordered by how close the token is to working. With several tokens, the lowest variant is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reason {
-    /// Nothing: the right PIN and OTP let the user in.
+    /// No problem: the correct PIN and OTP will be accepted.
     Ready,
     /// Locked after too many wrong PINs or OTPs.
     Locked,
-    /// Used as often as allowed.
+    /// The usage limit has been reached.
     UsedUp,
-    /// The validity period is over.
     Expired,
-    /// The validity period has not begun.
     NotYetValid,
-    /// Disabled.
     Disabled,
-    /// Waits for its first right code.
+    /// The token has not been confirmed with a first code.
     Unconfirmed,
-    /// Its phone or key was never connected.
+    /// The phone or security key was never paired.
     Unconnected,
     /// A policy does not let the user log in with this token.
     TokenForbidden,
-    /// The token is for another part of the interface.
+    /// The token is restricted to a different entry point.
     OutOfScope,
-    /// Its limits cannot be read, or the token that it forwards to is gone.
+    /// The token's limits cannot be parsed, or its forward target no longer exists.
     Damaged,
     /// The user has no token for this realm.
     NoToken,
     /// A policy does not let the user log in.
     UserForbidden,
-    /// Another server decides about the user's logins.
+    /// The user's logins are forwarded to another server.
     Forwarded,
-    /// No user store of the realm knows the login.
+    /// The user is in none of the realm's resolvers.
     UnknownUser,
-    /// Several users have the login.
+    /// Several users share the login name.
     AmbiguousUser,
-    /// A user store does not answer, and might know more.
+    /// A resolver is unavailable, so the result may be incomplete.
     SilentStore,
     /// Active Directory has disabled the account.
     AccountDisabled,
@@ -80,7 +76,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// The name in replies.
+    /// Returns the name used in replies.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -131,35 +127,28 @@ impl From<Barred> for Reason {
     }
 }
 
-/// A token of the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiagnosedToken {
-    /// Its serial.
     pub serial: Serial,
-    /// Its type.
     pub token_type: TokenType,
-    /// Its description.
     pub description: Box<str>,
-    /// What keeps it out.
     pub reason: Reason,
-    /// When its lock ends, if it does so by itself.
+    /// When the lock expires, if it is temporary.
     pub locked_until: Option<UnixMillis>,
 }
 
-/// What was found out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnosis {
-    /// The login as the user store spells it, or else as sent.
+    /// The canonical login name, or the submitted one if the user was not found.
     pub login: String,
     /// The realm the user logs in to, if there is one.
     pub realm: Option<RealmName>,
-    /// What keeps the user out.
     pub reason: Reason,
-    /// The settings and policy actions by which users log in whom nobody knows, or who have no token.
+    /// The settings and policy actions that let this user log in despite being unknown or having no token.
     pub rules: Vec<&'static str>,
     /// The user's tokens for this realm, ordered by serial.
     pub tokens: Vec<DiagnosedToken>,
-    /// Whether the caller may see the audit trail, and in it the last login.
+    /// Whether the caller may view the audit log, and therefore the last login.
     pub sees_trail: bool,
 }
 
@@ -169,7 +158,7 @@ impl Request for Diagnose {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Diagnosis, Stop> {
         let address = self.client.as_deref().unwrap_or_default().trim();
         client(address)?;
-        // Anyone who may do anything with the tokens of a realm may list them.
+        // Any permission on a realm's tokens implies permission to list them.
         let granted = granted(cx, &[])?;
         let sees_trail = sees_trail(cx)?;
         cx.imagined_client = Some(address.to_owned());
@@ -187,7 +176,7 @@ impl Request for Diagnose {
     }
 }
 
-/// Whether the caller may see the audit trail. API keys get no part of it here, because their scopes may leave it out.
+/// Returns true if the caller may view the audit log. Always false for API keys, whose scopes may exclude it.
 fn sees_trail(cx: &mut Context<'_>) -> Result<bool, Stop> {
     if cx.facts.caller.administrator.as_ref().is_some_and(is_key) {
         return Ok(false);
@@ -297,7 +286,7 @@ mod tests {
         found
     }
 
-    /// The reason for alice and for her tokens after a change of A1.
+    /// Applies `change` to token A1 and returns the reasons for alice and her tokens.
     fn after(change: impl FnOnce(&mut TokenV1)) -> (Reason, Vec<Reason>) {
         let mut state = state();
         state.change_token("A1", change);
@@ -315,7 +304,7 @@ mod tests {
         for (found, expected) in [
             (after(|_| {}), Reason::Ready),
             (after(|token| token.active = false), Reason::Disabled),
-            // A token that may not fail at all is locked.
+            // A token with a failure limit of zero is locked.
             (after(|token| token.fail_count_max = 0), Reason::Locked),
             (info("validity_period_end", "01/01/20 00:00"), Reason::Expired),
             (info("validity_period_start", "01/01/60 00:00"), Reason::NotYetValid),
@@ -355,7 +344,7 @@ mod tests {
         assert_eq!(
             why(&mut state, "bob", "").rules,
             ["PassOnUserNoToken"],
-            "it ends the login before passthru"
+            "the setting takes precedence over passthru"
         );
 
         let found = why(&mut state, "eve", "");

@@ -1,7 +1,8 @@
-//! The one answer to "does this person have a second factor?". Every rule that waives a factor or hands out a token asks here.
+//! Determines whether a person has a second factor. Every rule that waives a factor or issues a token uses this.
 //!
-//! A person is the same user id in any resolver, with the same login unless the id is globally unique. Disabled and locked
-//! tokens count, or a stolen password could block the token and then enroll another.
+//! Accounts in different resolvers are the same person if they share a user id and, unless the id is globally unique, a
+//! login name. Disabled and locked tokens count; otherwise an attacker with the password could lock the token and
+//! enroll another.
 
 use std::sync::Arc;
 
@@ -24,25 +25,27 @@ const UNIQUE_ID_LENGTH: usize = 16;
 /// Where a person has tokens, from the least to the most protected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Owned {
-    /// The person has none.
     #[default]
     Nothing,
-    /// All of them are for other realms.
+    /// All of the person's tokens are in other realms.
     Elsewhere,
-    /// A resolver is unavailable, or a namesake in the realm has a token. Nothing is waived.
+    /// A resolver is unavailable, or a user of the same name in the realm has a token. Nothing is waived.
     Unknown,
-    /// At least one is for this realm, or was moved to where its owner cannot log in: moving a token must waive nothing.
+    /// At least one token is in this realm, or in a realm where its owner cannot log in. Moving a token must never
+    /// waive the second factor.
     Here,
 }
 
 impl Owned {
-    /// Whether a setting for users without a token may apply. None applies to administrators.
+    /// Returns true if settings for users without a token apply. They never apply to administrators.
     pub(crate) fn is_tokenless(self, user: &KnownUser) -> bool {
         self == Self::Nothing && !user.is_administrator()
     }
 
-    /// Whether a policy action for users without a token may apply. For a person with a token elsewhere the policy has to name
-    /// this realm; otherwise the password would get around the token through any realm with the same users.
+    /// Returns true if a policy action for users without a token applies.
+    ///
+    /// If the person has a token in another realm, the policy must name this realm explicitly. Otherwise the token
+    /// could be bypassed through any realm that has the same users.
     pub(crate) fn permits<T: ActionValue>(
         self,
         cx: &mut Context<'_>,
@@ -59,21 +62,18 @@ impl Owned {
 /// The tokens of a person, in all resolvers and realms.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Enrollment {
-    /// Counts every token, except those that wait for their first code. Logins go by this.
+    /// Based on all tokens except unconfirmed ones. Used for logins.
     pub(crate) any: Owned,
-    /// Leaves out devices that were never connected. The self-service goes by this, since users connect them there.
+    /// Also excludes devices that were never paired. Used for self-service, where users pair them.
     pub(crate) finished: Owned,
-    /// The finished tokens in other realms.
+    /// The fully enrolled tokens in other realms.
     elsewhere: Vec<(Serial, Arc<TokenV1>)>,
     /// The tokens that are valid in this realm.
     here: Vec<Serial>,
 }
 
 impl Enrollment {
-    /// Looks up the tokens of a user.
-    ///
-    /// # Errors
-    /// To ask a resolver.
+    /// Looks up the user's tokens.
     pub(crate) fn of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
         let mut found = Self::default();
         for owner in user.owners() {
@@ -83,7 +83,7 @@ impl Enrollment {
             return Ok(found);
         }
         found.search_realm(cx, user)?;
-        // The local administrators have to get in while a directory of their realm is down.
+        // Local administrators must be able to sign in while a directory in their realm is down.
         if cx.store_is_silent && !user.is_administrator() {
             found.raise(Owned::Unknown, true);
         }
@@ -91,8 +91,10 @@ impl Enrollment {
         Ok(found)
     }
 
-    /// The tokens by which the person can prove who they are: those of this realm, or else those of the realm of their oldest
-    /// token. A younger one may have been handed out for the password alone, by a policy that names its realm.
+    /// Returns the tokens that can prove the person's identity: those in this realm, or else those in the realm of the
+    /// oldest token.
+    ///
+    /// A newer token may have been issued on the password alone, under a policy that names its realm.
     pub(crate) fn proofs(&self) -> Vec<Serial> {
         let oldest = self.elsewhere.iter().min_by_key(|(_, token)| token.created_at);
         let Some((_, oldest)) = oldest.filter(|_| self.finished == Owned::Elsewhere) else {
@@ -110,7 +112,7 @@ impl Enrollment {
             .collect()
     }
 
-    /// Asks the realm's other resolvers, which a request can leave out with `resConf`.
+    /// Searches the realm's other resolvers, which the request may have excluded with `resConf`.
     fn search_realm(&mut self, cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
         let configuration = cx.view.configuration();
         let resolvers = configuration.realms.get(&user.realm).into_iter().flat_map(|realm| &realm.resolvers);
@@ -177,8 +179,8 @@ impl Enrollment {
     }
 }
 
-/// Returns true if the user's id owns tokens in another resolver and may be the same person there. That resolver is asked only
-/// if there are such tokens, so an unrelated outage blocks no login.
+/// Returns true if the user's id owns tokens in another resolver and may be the same person there. That resolver is
+/// queried only if there are such tokens, so an unrelated outage blocks no login.
 fn has_tokens_as(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
     if is_local_admins(&other.resolver)
         || is_local_admins(&user.owner.resolver)

@@ -1,4 +1,4 @@
-//! What happens to a token that is used again after reaching its limits.
+//! Handles a token that is used after reaching its limits.
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
@@ -13,8 +13,8 @@ use crate::policy::catalogue::authentication::{
 use crate::record::TokenV1;
 use crate::user::Serial;
 
-/// Disables or deletes a token that has reached a limit, if a policy says so; `true` if it was deleted. The token is refused in
-/// any case. A token to be deleted is not disabled first.
+/// Disables or deletes an exhausted token if a policy requires it. Returns true if the token was deleted, which takes
+/// precedence over disabling. The token is rejected either way.
 pub(crate) fn retire(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
@@ -42,7 +42,8 @@ pub(crate) fn retire(
     Ok(false)
 }
 
-/// Without a user, a policy of any of the token's realms applies, or of the default realm if the token has none.
+/// Returns true if the action is enabled. Without a user, checks each of the token's realms, or the default realm if it
+/// has none.
 fn applies(
     cx: &mut Context<'_>,
     action: &Action<bool>,

@@ -1,14 +1,13 @@
-//! `/u2f/valid_facets`: the sites where the keys of an application may be used. U2F clients ask for it.
+//! `/u2f/valid_facets`: the origins from which U2F clients may use an application's keys.
 
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::token::u2f::facets;
 use crate::user::RealmName;
 
-/// The sites of a realm, or of the default realm.
+/// Lists the trusted facets of a realm, or of the default realm.
 #[derive(Clone, Debug, Default)]
 pub struct TrustedFacets {
-    /// The realm.
     pub realm: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! The second factor by itself, for somebody whose password has been checked: no PIN is asked for.
+//! Checks a second factor without a PIN, for a user whose password has already been verified.
 
 use std::sync::Arc;
 
@@ -19,12 +19,12 @@ use crate::secret::SecretText;
 use crate::token::forward;
 use crate::user::Serial;
 
-/// The token whose answers count for this one: itself, or the one it forwards to.
+/// Returns the token that verifies OTPs: the forward target if there is one, otherwise `token` itself.
 pub(crate) fn answering(cx: &mut Context<'_>, token: &Arc<TokenV1>) -> Arc<TokenV1> {
     forward::find(cx, token).ok().flatten().map_or_else(|| token.clone(), |target| target.token)
 }
 
-/// Whether a token would take part in a login of the user now.
+/// Returns true if the user can currently log in with this token.
 pub(super) fn works_for(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> bool {
     let occasion = Occasion { now: cx.facts.now, realm: Some(&user.realm), entry: EntryPoint::Validate };
     cx.view.token(serial).is_some_and(|token| {
@@ -33,10 +33,10 @@ pub(super) fn works_for(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial)
     })
 }
 
-/// Checks an answer against tokens of the user. It counts and fails as at any login. The first right answer of a token that
-/// waits for one lets it count.
+/// Checks a response against the user's tokens, updating counters as in a normal login. The first valid response
+/// activates an unconfirmed token.
 ///
-/// An empty answer asks what a phone has decided about the transaction.
+/// An empty response polls for the transaction's push result.
 pub(crate) fn check(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
@@ -64,7 +64,7 @@ pub(crate) fn check(
     Ok(verdict)
 }
 
-/// People type their PIN out of habit, and LinOTP's application sends it.
+/// Strips the PIN, which users type out of habit and LinOTP's frontend sends.
 fn without_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, typed: &SecretText) -> SecretText {
     let (token, prepends) = (answering(cx, token), cx.view.configuration().settings.prepends_pin());
     let split = token.token_type.rules().split(&token, OtpPinMode::IgnorePin, prepends, typed.expose());

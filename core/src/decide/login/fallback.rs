@@ -1,4 +1,4 @@
-//! The answer for users without any token.
+//! Handles logins by users who have no token.
 
 use super::autoassign;
 use super::autoenroll;
@@ -16,7 +16,7 @@ use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN,
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
 use crate::secret::SecretText;
 
-/// The answer for a user who has no token in this realm. The first rule that applies decides alone.
+/// Decides the login of a user who has no token in this realm. The first rule that applies is final.
 pub(crate) fn without_tokens(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -31,7 +31,7 @@ pub(crate) fn without_tokens(
     if let Some(verdict) = autoenroll::by_password(cx, user, check, owned)? {
         return Ok(verdict);
     }
-    // These rules are for logins. The self-service has `mfa_passOnNoToken`.
+    // These rules apply to logins only. Self-service uses `mfa_passOnNoToken`.
     let door = if check.source.entry.is_login() { open_door(cx, user, owned)? } else { None };
     match door {
         Some(OpenDoor::Setting) => return Ok(passed(cx, "authenticated by PassOnUserNoToken")),
@@ -53,20 +53,20 @@ pub(crate) fn without_tokens(
     if owned == Owned::Elsewhere {
         cx.note("the user has tokens in other realms only");
     } else if owned == Owned::Unknown && !cx.store_is_silent {
-        cx.note("a namesake in the realm has a token");
+        cx.note("another user of the same name in the realm has a token");
     }
     cx.note_failure(FailureReason::UserHasNoToken);
     Ok(Verdict::default())
 }
 
-/// What lets users without a token in without an OTP.
+/// A rule that lets users without a token log in without an OTP.
 #[derive(Clone, Copy)]
 enum OpenDoor {
-    /// `PassOnUserNoToken`: whatever they type.
+    /// The `PassOnUserNoToken` setting, which accepts any input.
     Setting,
-    /// With the password of the user store.
+    /// The `passthru` policy, which accepts the resolver password.
     Passthru,
-    /// Whatever they type.
+    /// The `passOnNoToken` policy, which accepts any input.
     PassOnNoToken,
 }
 
@@ -80,7 +80,7 @@ impl OpenDoor {
     }
 }
 
-/// The first one that applies to a user.
+/// Returns the first bypass that applies to the user.
 fn open_door(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Option<OpenDoor>, Stop> {
     let who = Who::user(user);
     if owned.is_tokenless(user) && cx.view.configuration().settings.passes_users_without_token() {
@@ -93,8 +93,8 @@ fn open_door(cx: &mut Context<'_>, user: &KnownUser, owned: Owned) -> Result<Opt
     Ok(is_open.then_some(OpenDoor::PassOnNoToken))
 }
 
-/// The settings and policy actions by which a user without a token in this realm may get in, in the order they are tried. Most
-/// of them end the login, whatever comes of it.
+/// Returns the settings and policy actions that may admit a user with no token in this realm, in evaluation order. Most
+/// are final, whether or not they succeed.
 pub(super) fn rules_without_token(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -122,7 +122,7 @@ pub(super) fn rules_without_token(
     Ok(rules)
 }
 
-/// Whether this is the user's password. An empty one never is: directories treat it as an anonymous request.
+/// Verifies the user's password. An empty password always fails, because directories treat it as an anonymous bind.
 pub(crate) fn is_password(
     cx: &mut Context<'_>,
     user: &KnownUser,

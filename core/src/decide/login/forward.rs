@@ -1,4 +1,4 @@
-//! Logins that another server decides: `forward_server`.
+//! The `forward_server` policy: forwards logins to another server.
 
 use serde_json::Value;
 
@@ -17,7 +17,7 @@ use crate::policy::forward::{SEALED_IN, Server, servers};
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
 use crate::url::Parts;
 
-/// The answer for a user whose logins another server decides, whatever tokens exist here.
+/// Forwards the login if the policy applies regardless of the user's local tokens.
 pub(crate) fn forwarded(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -29,13 +29,13 @@ pub(crate) fn forwarded(
     ask(cx, user, check)
 }
 
-/// Whether another server decides about all logins of a user.
+/// Returns true if all of the user's logins are forwarded.
 pub(crate) fn is_forwarded(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let who = Who::user(user);
     Ok(!is_on(cx, &FORWARD_ON_NO_TOKEN, who)? && value(cx, &FORWARD_SERVER, who)?.is_some())
 }
 
-/// The answer for a user without tokens whose logins another server decides.
+/// Forwards the login of a user without tokens, if the policy applies.
 pub(crate) fn forwarded_without_token(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -44,7 +44,7 @@ pub(crate) fn forwarded_without_token(
     ask(cx, user, check)
 }
 
-/// Asks the servers that the policy names; `None` if there is no policy.
+/// Queries the servers listed in the policy. Returns `None` if no policy applies.
 fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
     let Some(urls) = value(cx, &FORWARD_SERVER, Who::user(user))? else { return Ok(None) };
     let Some(pass) = &check.pass else {
@@ -61,7 +61,7 @@ fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<V
         return Ok(Some(Verdict::default()));
     }
     let login = ForwardedLogin {
-        // The other server has its own users, so it gets the login as typed.
+        // The other server has its own users, so it gets the login name as submitted.
         user: user.typed.clone(),
         pass: pass.clone(),
         transaction: check.transaction_id.clone(),
@@ -83,7 +83,8 @@ fn ask(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<V
     Ok(Some(verdict))
 }
 
-/// The servers with their secrets opened. Servers whose secret is missing or was sealed in another cluster are left out.
+/// Returns the servers with decrypted secrets, skipping any whose secret is missing or was encrypted by another
+/// cluster.
 fn usable(cx: &mut Context<'_>, urls: &str) -> Result<Vec<RemoteServer>, Stop> {
     let configuration = cx.view.configuration();
     let nas_identifier = configuration.settings.radius_nas_identifier();
@@ -111,19 +112,19 @@ fn usable(cx: &mut Context<'_>, urls: &str) -> Result<Vec<RemoteServer>, Stop> {
     Ok(usable)
 }
 
-/// The secret of a server; `None` if it was sealed in another cluster.
+/// Decrypts a server's secret. Returns `None` if it was encrypted by another cluster.
 fn opened(cx: &mut Context<'_>, sealed: &Sealed, server: &str) -> Result<Option<SecretText>, Stop> {
     match cx.facts.keyring.open(Purpose::Policy, SEALED_IN, sealed) {
         Ok(opened) => Ok(Some(SecretText::new(String::from_utf8_lossy(&opened).into_owned()))),
         Err(SealError::Damaged(_)) => {
-            cx.note(&format!("the secret of {server} cannot be opened"));
+            cx.note(&format!("failed to decrypt the secret of {server}"));
             Ok(None)
         }
         Err(error @ SealError::UnknownKey(_)) => Err(error.into()),
     }
 }
 
-/// What is sent besides user and password: the realm, and every other parameter of the request.
+/// Returns the parameters to forward besides user and password: the realm and all other request parameters.
 fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
     let mut all = vec![("realm".to_owned(), user.realm.to_string())];
     let named = [
@@ -139,7 +140,7 @@ fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
     all
 }
 
-/// Adopts the server's verdict. Anything else it says goes to the client unchanged.
+/// Converts the server's reply to a verdict. Its details are passed to the client unchanged.
 fn conclude(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
     let (accepted, told) = match reply {
         RemoteReply::Accepted => (true, None),
@@ -155,7 +156,7 @@ fn conclude(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
                 (result("/result/status") && result("/result/value"), told.map(Value::to_string))
             }
             Err(_) => {
-                cx.note("the server's reply is not what LinOTP replies");
+                cx.note("the server's reply is not a valid LinOTP response");
                 (false, None)
             }
         },

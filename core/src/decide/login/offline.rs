@@ -1,4 +1,4 @@
-//! Data by which a computer can go on checking a token while it has no network: `support_offline`.
+//! The `support_offline` policy: data that lets a client verify a token without a network connection.
 
 use serde_json::Value;
 
@@ -12,22 +12,16 @@ use crate::record::TokenV1;
 use crate::token::forward;
 use crate::user::Serial;
 
-/// What a client gets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offline {
-    /// The token.
     pub serial: Serial,
-    /// Its type.
     pub token_type: &'static str,
-    /// What its type needs, as a JSON object.
+    /// Type-specific data, as a JSON object.
     pub info: Value,
 }
 
-/// The data of a token; `None` if its type has none, or no policy hands it out. The policy names the type of the token itself:
-/// `forward` for the OTPs of another one.
-///
-/// # Errors
-/// As a policy look-up.
+/// Returns a token's offline data, if its type has any and a policy allows it. For a forward token, the policy must
+/// list `forward` rather than the target's type.
 pub(crate) fn data(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
@@ -65,7 +59,7 @@ pub(crate) fn data(
     Ok(info.map(|info| Offline { serial: serial.clone(), token_type, info }))
 }
 
-/// Whether a policy lets a token be used without the cluster.
+/// Returns true if a policy allows offline use of the token.
 pub(super) fn is_allowed(cx: &mut Context<'_>, who: Who<'_>, token: &TokenV1) -> Result<bool, Stop> {
     let Words(allowed) = value(cx, &SUPPORT_OFFLINE, who)?.unwrap_or_default();
     Ok(allowed.iter().any(|name| **name == *token.token_type.name()))

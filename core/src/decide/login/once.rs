@@ -1,8 +1,8 @@
-//! Checks that a client may repeat without knowing what became of the first attempt: `Idempotency-Key`.
+//! `Idempotency-Key`: lets a client safely retry a check whose outcome it does not know.
 //!
-//! A node that dies between commit and reply leaves its client without an answer, and another node would refuse the repeated
-//! OTP as a replay. So the transaction that advances the counter also stores the answer, and the repeated request gets it back.
-//! Only the same client address gets it, for the same request, password included, and only for [`KEPT_SECONDS`].
+//! If a node dies between commit and reply, another node would reject the retried OTP as a replay. The transaction that
+//! advances the counter therefore also stores the reply. It is returned only to the same client address, for an
+//! identical request including the password, and only for [`REPLY_TTL_SECONDS`].
 
 use std::sync::Arc;
 
@@ -23,11 +23,11 @@ use crate::secret::SecretText;
 use crate::token::challenge::Attribute;
 use crate::user::{Serial, TransactionId};
 
-/// How long an answer is kept: longer than clients retry, but no longer, because anyone who saw the request could ask for its
-/// answer as well.
+/// How long a reply is stored. Just long enough to cover retries, because anyone who captured the request could also
+/// fetch the reply.
 pub const KEPT_SECONDS: u32 = 60;
 
-/// All that the answer to a check depends on, secrets included, unambiguously.
+/// Returns an unambiguous encoding of everything the reply depends on, including secrets.
 pub(super) fn fingerprint(check: &Check, kind: &str) -> SecretText {
     text_of(
         &check.user,
@@ -43,7 +43,7 @@ pub(super) fn fingerprint(check: &Check, kind: &str) -> SecretText {
     )
 }
 
-/// Each part is preceded by its length, so that no two lists of parts have the same text.
+/// Prefixes each part with its length, so that different inputs never encode to the same string.
 fn text_of(
     user: &UserParams,
     parts: [Option<&str>; 6],
@@ -65,7 +65,7 @@ fn text_of(
     SecretText::new(text)
 }
 
-/// Decides a check, or answers it as before if its client has sent it already. `kind` tells calls apart that take the same
+/// Runs a check, or returns the stored reply if this is a retry. `kind` distinguishes endpoints that take the same
 /// parameters.
 pub(super) fn repeatable(
     cx: &mut Context<'_>,
@@ -74,7 +74,8 @@ pub(super) fn repeatable(
     decide: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
 ) -> Result<Verdict, Stop> {
     let Some(key) = &check.repeat_key else { return decide(cx) };
-    // Two stations behind one gateway are two logins, even if their keys collide. Nodes below this level ignore the station.
+    // Two stations behind one RADIUS client are separate logins, even if their keys collide. Nodes below this format
+    // level ignore the station.
     let station = check.source.station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
     let key = place(&cx.facts.caller.client, key, station);
     let request = fingerprint(check, kind);
@@ -98,8 +99,8 @@ pub(super) fn repeatable(
     Ok(verdict)
 }
 
-/// The answer without challenges whose messages have turned out undeliverable. Messages still on their way are waited for, as
-/// in the first attempt.
+/// Removes challenges whose message could not be delivered. Waits for messages still in flight, as the first attempt
+/// did.
 fn still_posed(cx: &mut Context<'_>, mut verdict: Verdict) -> Verdict {
     let ids: Vec<TransactionId> =
         verdict.challenges().iter().map(|token| token.transaction_id.clone()).collect();
@@ -113,7 +114,7 @@ fn still_posed(cx: &mut Context<'_>, mut verdict: Verdict) -> Verdict {
     verdict
 }
 
-/// Where an answer is kept. Clients can neither read nor block each other's.
+/// Returns the storage key for a reply. It is per client, so clients cannot read or block each other's replies.
 fn place(client: &str, key: &str, station: Option<&Station>) -> Key {
     let mut hash = Sha256::new();
     hash.update(client.as_bytes());
@@ -162,7 +163,7 @@ fn remember(
     })
 }
 
-/// What an answer has besides verdict and challenges.
+/// The parts of a reply other than the result and the challenges.
 #[derive(Default, Serialize, Deserialize)]
 struct Beside {
     detail: Option<LoginDetail>,
@@ -179,7 +180,7 @@ impl Beside {
         Self { detail, warning, offline, attributes }
     }
 
-    /// A detail alone is written by itself, as nodes of the first release read it.
+    /// Serializes to JSON. If only `detail` is set, it is written unwrapped so that first-release nodes can read it.
     fn into_text(self) -> Option<Box<str>> {
         let is_alone = self.warning.is_none() && self.offline.is_none() && self.attributes.is_empty();
         let text = if is_alone { serde_json::to_string(&self.detail?) } else { serde_json::to_string(&self) };
@@ -192,7 +193,7 @@ impl Beside {
     }
 }
 
-/// `None` for a seed: such an answer is not kept, and the repeated request gets a new one.
+/// Returns `None` for a seed. Replies that contain one are not stored, so a retry gets a new seed.
 fn kept((name, attribute): &(String, Attribute)) -> Option<(Box<str>, ChallengeAttributeV1)> {
     let attribute = match attribute {
         Attribute::Text(text) => ChallengeAttributeV1::Text(text.as_str().into()),

@@ -1,7 +1,7 @@
-//! Logging in with a passkey alone: nobody types a name, because the passkey says whose it is.
+//! Usernameless login: the passkey identifies its owner.
 //!
-//! Anybody may ask for a challenge, so none is stored. It carries its time and a seal of the cluster, and any node can tell
-//! that one of them made it. Only its answer is remembered, so that it cannot be given twice.
+//! Anyone can request a challenge, so challenges are not stored. Each carries a timestamp and a MAC that any node can
+//! verify. Only answered challenges are recorded, to prevent replay.
 
 use serde_json::json;
 
@@ -27,21 +27,21 @@ use crate::token::fido2::{Assertion, FIRST_FACTOR, Question, domain_of};
 use crate::user::{RealmName, Serial, TransactionId};
 use std::sync::Arc;
 
-/// `validate/initialize`: a challenge for whoever has a passkey.
+/// `validate/initialize`: issues a challenge that any passkey can answer.
 #[derive(Clone, Debug, Default)]
 pub struct BeginPasskey {
     /// `realm`: where the policies are looked up; the default realm if absent.
     pub realm: Option<String>,
 }
 
-/// What a browser has to know to ask for a passkey.
+/// The options a browser needs to request a passkey assertion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PasskeyChallenge {
-    /// The challenge, which is also the transaction to be answered.
+    /// The challenge, which doubles as the transaction id.
     pub challenge: String,
-    /// The domain of the passkeys.
+    /// The relying party id.
     pub rp_id: String,
-    /// Whether the authenticator has to know who is there. It always has: there is no other factor.
+    /// Always required, because the passkey is the only factor.
     pub user_verification: &'static str,
 }
 
@@ -81,7 +81,7 @@ impl Ticket {
         Ok(base64url::encode(&bytes))
     }
 
-    /// The ticket in a text; `None` if the cluster has not made it.
+    /// Parses a ticket. Returns `None` if this cluster did not issue it.
     fn read(text: &str, keyring: &Keyring) -> Result<Option<Self>, SealError> {
         let bytes = base64url::decode(text).unwrap_or_default();
         let parts = bytes.split_first_chunk::<16>().and_then(|(random, rest)| {
@@ -94,7 +94,7 @@ impl Ticket {
         })
     }
 
-    /// Where it is remembered that it was answered.
+    /// Returns the id under which the ticket is recorded as used.
     fn id(&self) -> TransactionId {
         TransactionId::from(base64url::encode(&self.random))
     }
@@ -105,33 +105,29 @@ impl Ticket {
 pub struct CheckPasskey {
     /// `transaction_id`: the challenge.
     pub transaction_id: Option<String>,
-    /// What the browser has returned, as JSON.
+    /// The browser's assertion, as JSON.
     pub answer: SecretText,
-    /// Whose it has to be, if the request names somebody: such a client takes a yes to be about them.
+    /// The expected owner, if any. A client that names a user assumes that a success applies to that user.
     pub user: UserParams,
-    /// Which token it has to be, likewise.
+    /// The expected token, if any.
     pub serial: Option<String>,
-    /// Whether the letters of the challenge were signed instead of its bytes, as privacyIDEA's plug-ins have it.
+    /// Whether the encoded challenge string was signed instead of its raw bytes, as privacyIDEA's plugins do.
     pub signs_text: bool,
 }
 
-/// The answer to [`CheckPasskey`].
+/// The reply to [`CheckPasskey`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PasskeyVerdict {
-    /// The verdict, as for any check.
     pub verdict: Verdict,
-    /// Who has logged in, and with which token; the client does not know yet.
+    /// The authenticated user and token, which the client does not know yet.
     pub user: Option<PasskeyUser>,
 }
 
-/// Somebody who has logged in with a passkey.
+/// A user authenticated by a passkey.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PasskeyUser {
-    /// The login.
     pub login: String,
-    /// The realm.
     pub realm: RealmName,
-    /// The token.
     pub serial: Serial,
 }
 
@@ -152,14 +148,14 @@ impl CheckPasskey {
         let wanted = self.transaction_id.as_deref().unwrap_or_default();
         let Some(ticket) = self.open(cx, wanted)? else { return Ok(PasskeyVerdict::default()) };
         let Some((user, serial)) = self.whose(cx)? else { return Ok(PasskeyVerdict::default()) };
-        // Without a realm the client reads it from the reply. With one it takes the login to be of that realm.
+        // A client that sends no realm reads it from the reply. One that sends a realm assumes the user belongs to it.
         let realm = Some(self.user.realm().unwrap_or(user.realm.as_str()).to_owned());
         let owner = UserParams { user: user.login, realm, ..self.user.clone() };
         let visitor = Visitor::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
         let is_named = self.serial.as_ref().is_none_or(|named| named == serial.as_str());
         visitor.note_login(cx);
         let mut verdict = Verdict::default();
-        // A policy may have moved the login to another realm, where somebody else may have the name.
+        // A policy may have moved the login to another realm, where the name could belong to a different user.
         let user = match &visitor.identified {
             Identified::Known(found) if is_named && tokens_of(cx, found)?.contains(&serial) => found.clone(),
             Identified::Known(_) | Identified::NoUser | Identified::Unknown(_) | Identified::Ambiguous(_) => {
@@ -176,7 +172,7 @@ impl CheckPasskey {
         Ok(PasskeyVerdict { user: verdict.accepted.then_some(known), verdict })
     }
 
-    /// Whose passkey has answered, if the answer is right. The policies of scope `authorization` are not asked.
+    /// Verifies the assertion and returns the passkey's owner. Does not apply `authorization` policies.
     pub(crate) fn owner(&self, cx: &mut Context<'_>, entry: EntryPoint) -> Result<Option<KnownUser>, Stop> {
         let Some(ticket) = self.open(cx, self.transaction_id.as_deref().unwrap_or_default())? else {
             return Ok(None);
@@ -219,7 +215,7 @@ impl CheckPasskey {
         Ok(verdict)
     }
 
-    /// The challenge, if it may be answered.
+    /// Returns the ticket if it is authentic, unexpired and unused.
     fn open(&self, cx: &mut Context<'_>, wanted: &str) -> Result<Option<Ticket>, Stop> {
         let Some(ticket) = Ticket::read(wanted, cx.facts.keyring)? else {
             cx.note_failure_with(FailureReason::UnknownTransaction, wanted);
@@ -236,7 +232,7 @@ impl CheckPasskey {
         Ok(Some(ticket))
     }
 
-    /// The owner of the passkey, and its token.
+    /// Returns the passkey's owner and token serial.
     fn whose(&self, cx: &mut Context<'_>) -> Result<Option<(KnownUser, Serial)>, Stop> {
         let Some(answer) = Assertion::read(self.answer.expose()) else {
             cx.note_failure(FailureReason::PasskeyMalformed);
@@ -259,14 +255,14 @@ impl CheckPasskey {
     }
 }
 
-/// The last moment at which a challenge can be answered.
+/// Returns the last instant at which the challenge can be answered.
 fn ends_at(cx: &mut Context<'_>, ticket: &Ticket) -> UnixMillis {
     let name = capitalised(TokenType::Fido2.stored_name());
     let seconds = cx.view.configuration().settings.challenge_validity_seconds(&name);
     ticket.made_at.plus_seconds(seconds.into())
 }
 
-/// Remembers an answered challenge until it would expire anyway.
+/// Records a challenge as answered until it expires.
 fn remember(cx: &mut Context<'_>, ticket: &Ticket, serial: &Serial) {
     let record = ChallengeV1 {
         serial: serial.clone(),
@@ -283,7 +279,7 @@ fn remember(cx: &mut Context<'_>, ticket: &Ticket, serial: &Serial) {
     cx.view.put(Key::Challenge(ticket.id()), Record::Challenge(Arc::new(record)));
 }
 
-/// `/.well-known/webauthn`: the sites where passkeys may be used although their domain is another one. Browsers ask for it.
+/// `/.well-known/webauthn`: lists the origins on other domains where browsers may use the passkeys.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RelatedOrigins;
 

@@ -1,4 +1,4 @@
-//! What phones send: the answers of `push` tokens, and what the privacyIDEA Authenticator needs besides.
+//! Requests from phone apps: pairing, push responses, and the privacyIDEA Authenticator's other calls.
 
 use std::collections::BTreeMap;
 
@@ -44,9 +44,9 @@ impl Request for Pair {
             .view
             .token(&serial)
             .filter(|token| token.token_type == wanted && pairing::accepts(token, partition, now));
-        // The same answer whatever is wrong, so that serials cannot be tried out.
+        // Return the same error in every case, to prevent serial enumeration.
         let Some(token) = token else {
-            cx.note("the token does not exist, has another pairing URL, or its pairing has expired");
+            cx.note("the token does not exist, has a different pairing URL, or its pairing has expired");
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
         note_tokens(cx, std::slice::from_ref(&serial))?;
@@ -57,15 +57,14 @@ impl Request for Pair {
     }
 }
 
-/// `validate/accept_transaction` and `reject_transaction`: what somebody has decided with LinOTP's app. The reply is whether the
-/// phone has signed it.
+/// `validate/accept_transaction` and `reject_transaction`: a push response from LinOTP's app. Replies true if the
+/// signature is valid.
 #[derive(Clone, Debug, Default)]
 pub struct Decide {
     /// `transactionid`.
     pub transaction_id: Option<String>,
-    /// `signature`.
     pub signature: Option<String>,
-    /// Whether it is them.
+    /// Whether the user approved the login.
     pub accepts: bool,
 }
 
@@ -100,7 +99,7 @@ impl Request for Decide {
     }
 }
 
-/// Checks what a phone has decided, like any other answer to a challenge.
+/// Verifies a push response like any other challenge response.
 fn answer(cx: &mut Context<'_>, id: &TransactionId, serial: &Serial, word: &Word) -> Result<bool, Stop> {
     let submitted = SecretText::new(serde_json::to_string(word).unwrap_or_default());
     let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
@@ -110,10 +109,9 @@ fn answer(cx: &mut Context<'_>, id: &TransactionId, serial: &Serial, word: &Word
     Ok(verdict.accepted || verdict.declined)
 }
 
-/// The key of a phone with the privacyIDEA Authenticator.
+/// Registers the public key of a phone running the privacyIDEA Authenticator.
 #[derive(Clone, Debug, Default)]
 pub struct EnrolPhone {
-    /// `serial`.
     pub serial: String,
     /// `enrollment_credential`.
     pub credential: SecretText,
@@ -127,8 +125,8 @@ impl Request for EnrolPhone {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         let serial = Serial::from(self.serial.as_str());
-        // The same answer whatever is wrong, so that serial numbers cannot be tried out.
-        let refused = || Stop::from(Refusal::Other("the code for the phone is wrong, or too old".to_owned()));
+        // Return the same error in every case, to prevent serial enumeration.
+        let refused = || Stop::from(Refusal::Other("invalid or expired enrollment credential".to_owned()));
         let token = cx.view.token(&serial).filter(|token| token.token_type == TokenType::Push);
         let token = token.ok_or_else(refused)?;
         let phone = Enrolling { credential: self.credential.expose(), public_key: &self.public_key };
@@ -140,26 +138,22 @@ impl Request for EnrolPhone {
     }
 }
 
-/// How far the clock of a phone may be off when it asks for requests, in seconds.
+/// Allowed clock skew when a phone polls.
 const POLL_SECONDS: u64 = 60;
-/// The same when it tells its new address.
+/// Allowed clock skew when a phone updates its push address.
 const ADDRESS_SECONDS: u64 = 300;
 
-/// A phone asks what there is to decide.
+/// A phone's poll for pending push requests.
 #[derive(Clone, Debug, Default)]
 pub struct Poll {
-    /// `serial`.
     pub serial: String,
-    /// `timestamp`.
     pub timestamp: String,
-    /// `signature`.
     pub signature: String,
 }
 
-/// Why a phone is not told anything.
 const NOT_VERIFIED: &str = "Could not verify signature!";
 
-/// The token of a phone, if the phone has signed a text.
+/// Returns the token if its phone signed `text`.
 fn signed_by(
     cx: &mut Context<'_>,
     serial: &str,
@@ -169,20 +163,20 @@ fn signed_by(
     let serial = Serial::from(serial);
     let token = cx.view.token(&serial);
     let token = token.filter(|token| Phone { serial: &serial, token }.has_signed(text, signature));
-    // One text for both, so that serial numbers cannot be tried out.
+    // Use one message for both failures, to prevent serial enumeration.
     token.map(|token| (serial, token)).ok_or_else(|| Refusal::Other(NOT_VERIFIED.to_owned()))
 }
 
 impl Request for Poll {
-    /// The open requests, each as the members that the app knows.
+    /// The pending requests, with the field names that the app expects.
     type Reply = Vec<BTreeMap<&'static str, String>>;
-    /// Phones ask every few seconds.
+    /// Phones poll every few seconds.
     const AUDITED: bool = false;
     const LISTS: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         if !may_poll(cx.facts.now, &self.timestamp, POLL_SECONDS) {
-            return Err(Refusal::Other("the time of the phone is wrong".to_owned()).into());
+            return Err(Refusal::Other("the phone's clock is out of sync".to_owned()).into());
         }
         let text = format!("{}|{}", self.serial, self.timestamp);
         let (serial, token) = signed_by(cx, &self.serial, &text, &self.signature)?;
@@ -199,14 +193,11 @@ impl Request for Poll {
     }
 }
 
-/// What somebody has decided with the privacyIDEA Authenticator.
+/// A push response from the privacyIDEA Authenticator.
 #[derive(Clone, Debug, Default)]
 pub struct DecideFreely {
-    /// `serial`.
     pub serial: String,
-    /// `nonce` of the request.
     pub nonce: String,
-    /// `signature`.
     pub signature: String,
     /// `presence_answer`: the button that was pressed.
     pub answer: Option<String>,
@@ -216,12 +207,11 @@ pub struct DecideFreely {
     pub reason: Option<String>,
 }
 
-/// What the phone is told.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Decided {
-    /// Whether the decision counts.
+    /// Whether the server accepted the response.
     pub is_taken: bool,
-    /// The code to show, which is then typed where somebody logs in.
+    /// The code for the phone to display, which the user then enters at the login prompt.
     pub code: Option<String>,
 }
 
@@ -250,7 +240,7 @@ impl Request for DecideFreely {
         let phone = Phone { serial: &serial, token: &token };
         if self.has_accepted(&phone) {
             if !found.record.open {
-                // The connection broke, and the phone says it again.
+                // The phone is retrying after a dropped connection.
                 note_tokens(cx, std::slice::from_ref(&serial))?;
                 cx.audit.success = found.record.confirmed == Some(true);
                 return Ok(Decided { is_taken: cx.audit.success, code: None });
@@ -275,7 +265,7 @@ impl Request for DecideFreely {
 }
 
 impl DecideFreely {
-    /// Whether the phone has signed that it accepts.
+    /// Returns true if this is a validly signed approval.
     fn has_accepted(&self, phone: &Phone<'_>) -> bool {
         let text = match &self.answer {
             Some(answer) => format!("{}|{}|{answer}", self.nonce, self.serial),
@@ -285,7 +275,7 @@ impl DecideFreely {
     }
 }
 
-/// The phone shows a code; the login is complete when somebody has typed it there.
+/// Has the phone display a code. The login completes when the user enters it at the login prompt.
 fn show_code(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -300,16 +290,13 @@ fn show_code(
     Ok(Decided { is_taken: true, code: Some(code) })
 }
 
-/// A phone has another address at its push service. This server uses none, but the app wants to be heard.
+/// Reports a phone's new push service address. Tessera does not use it, but the app expects an acknowledgment.
 #[derive(Clone, Debug, Default)]
 pub struct NewAddress {
-    /// `serial`.
     pub serial: String,
     /// `new_fb_token`.
     pub address: String,
-    /// `timestamp`.
     pub timestamp: String,
-    /// `signature`.
     pub signature: String,
 }
 
@@ -320,7 +307,7 @@ impl Request for NewAddress {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if !may_poll(cx.facts.now, &self.timestamp, ADDRESS_SECONDS) {
-            return Err(Refusal::Other("the time of the phone is wrong".to_owned()).into());
+            return Err(Refusal::Other("the phone's clock is out of sync".to_owned()).into());
         }
         let text = format!("{}|{}|{}", self.address, self.serial, self.timestamp);
         signed_by(cx, &self.serial, &text, &self.signature)?;

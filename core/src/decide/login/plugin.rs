@@ -1,5 +1,5 @@
-//! What privacyIDEA's plug-ins ask: checks that may hand out offline data, challenges without a PIN, and whether a phone has
-//! answered.
+//! Requests from privacyIDEA's plugins: checks that may return offline data, challenges without a PIN, and push
+//! polling.
 
 pub mod refill;
 
@@ -27,32 +27,28 @@ use crate::secret::SecretText;
 use crate::token::Modes;
 use crate::user::{RealmName, Serial, TransactionId};
 
-/// What a plug-in presents.
 #[derive(Clone, Debug)]
 pub enum Credential {
-    /// A user or a token, and what was typed or signed.
+    /// A user or serial, with a password, OTP or signature.
     Named(Check),
-    /// A passkey by itself.
+    /// A passkey without a user name.
     Passkey(CheckPasskey),
 }
 
-/// A login at a plug-in.
+/// A login through a plugin.
 #[derive(Clone, Debug)]
 pub struct PluginCheck {
-    /// What it presents.
     pub credential: Credential,
-    /// Whether the plug-in can check logins without the cluster.
+    /// Whether the plugin supports offline logins.
     pub works_offline: bool,
 }
 
-/// The answer to [`PluginCheck`].
+/// The reply to [`PluginCheck`].
 #[derive(Clone, Debug, Default)]
 pub struct PluginVerdict {
-    /// As for any check.
     pub verdict: Verdict,
-    /// Who has logged in with a token, in which realm, and with which one.
+    /// The login name, realm and serial, if a token was accepted.
     pub accepted: Option<(String, RealmName, Serial)>,
-    /// For logins without the cluster.
     pub supply: Option<Supply>,
 }
 
@@ -73,7 +69,7 @@ impl Request for PluginCheck {
     fn decide(&self, cx: &mut Context<'_>) -> Result<PluginVerdict, Stop> {
         let (verdict, serial, user, typed) = match &self.credential {
             Credential::Named(check) => {
-                // A setting can let requests without any name pass.
+                // `PassOnUserNoToken` would accept a request with neither user nor serial.
                 if check.user.user.is_empty() && sent(check.serial.as_deref()).is_none() {
                     return Err(Refusal::NoSelection.into());
                 }
@@ -85,7 +81,8 @@ impl Request for PluginCheck {
                 (check.waiting(cx, verdict)?, serial, visitor.known().cloned(), check.pass.as_ref())
             }
             Credential::Passkey(check) => {
-                // Plug-ins read only the login from the reply, so a namesake in another realm must not get a yes.
+                // Plugins read only the login name from the reply, so a user of the same name in another realm must be
+                // rejected.
                 let mut check = check.clone();
                 if check.user.user.is_empty() && check.user.realm().is_none() {
                     check.user.realm =
@@ -108,8 +105,8 @@ impl Request for PluginCheck {
     }
 }
 
-/// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has checked itself. The answer needs no
-/// PIN, which is why this takes a right.
+/// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has already verified.
+/// Requires a permission, because the response needs no PIN.
 #[derive(Clone, Debug)]
 pub struct TriggerChallenge(pub Check);
 
@@ -162,14 +159,15 @@ fn to_challenge(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> Optio
     (can_be_asked && works_for(cx, user, &serial)).then_some(ToChallenge { serial, token, posed: None })
 }
 
-/// `validate/polltransaction`: has a phone answered? It lets nobody in; a check with the transaction does.
+/// `validate/polltransaction`: reports whether a push was answered. Only a subsequent check with the transaction id
+/// authenticates the user.
 #[derive(Clone, Debug)]
 pub struct PollTransaction(pub String);
 
 impl Request for PollTransaction {
-    /// Whether it was accepted; `None` until then, and for transactions that do not exist.
+    /// Whether the push was approved. `None` if it is pending or the transaction does not exist.
     type Reply = Option<bool>;
-    /// Plug-ins ask twice a second.
+    /// Plugins poll twice a second.
     const AUDITED: bool = false;
     const LISTS: bool = true;
 

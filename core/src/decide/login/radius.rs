@@ -1,4 +1,4 @@
-//! Logins that come by RADIUS, and what their gateway is told.
+//! RADIUS logins and their responses.
 
 use super::authorize::{LoginDetail, Visitor};
 use super::once::repeatable;
@@ -20,27 +20,27 @@ use crate::secret::SecretText;
 use crate::token::push_wish;
 use crate::user::TransactionId;
 
-/// The action of these logins in the audit trail.
+/// The audit log action for RADIUS logins.
 pub const ACTION: &str = "validate/radius";
-/// Bytes for the attributes of policies; the rest of a packet is left to proxies.
+/// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for proxies.
 const ATTRIBUTES_MAX: usize = PACKET_MAX - 512;
-/// Bytes of a prompt.
+/// Maximum prompt length in bytes.
 const PROMPT_MAX: usize = 1000;
 
-/// An Access-Request of a known gateway.
+/// An Access-Request from a known RADIUS client.
 #[derive(Clone, Debug, Default)]
 pub struct RadiusLogin {
-    /// The gateway's name.
+    /// The name of the RADIUS client.
     pub gateway: String,
     /// User-Name.
     pub user: String,
     /// User-Password; CHAP and EAP send none.
     pub password: Option<SecretText>,
-    /// State: the challenge that is answered.
+    /// State, which identifies the challenge being answered.
     pub state: Option<String>,
     /// Calling-Station-Id.
     pub station: Option<String>,
-    /// The same for all transmissions of one request.
+    /// Identical across retransmissions of a request.
     pub repeat_key: Option<String>,
 }
 
@@ -83,7 +83,7 @@ impl Request for RadiusLogin {
 }
 
 impl RadiusLogin {
-    /// The request that takes the word of the phone, after this one has waited for it.
+    /// Returns the follow-up request that collects the push result once the wait is over.
     #[must_use]
     pub fn after_phone(self, challenge: &TransactionId) -> Self {
         let repeat_key = self.repeat_key.map(|key| format!("{key} {challenge}"));
@@ -91,7 +91,7 @@ impl RadiusLogin {
     }
 
     fn log_in(&self, cx: &mut Context<'_>, check: &Check) -> Result<Verdict, Stop> {
-        // Settings can let requests without a user or a password pass.
+        // Reject these early, because some settings would accept a request without a user or password.
         if self.user.is_empty() || self.password.is_none() {
             Visitor::find(cx, &check.user)?;
             cx.note_failure(FailureReason::RadiusPapRequired);
@@ -103,7 +103,7 @@ impl RadiusLogin {
         }
         match attributes(cx, &visitor)? {
             Ok(attributes) => verdict.attributes = attributes,
-            // They may be what restricts the user, so nobody gets in without them.
+            // The attributes may restrict the user's access, so never accept without them.
             Err(problem) => {
                 cx.audit.success = false;
                 cx.audit.action_detail = FailureReason::RadiusReplyInvalid.sentence_with(&problem).into();
@@ -114,7 +114,7 @@ impl RadiusLogin {
     }
 }
 
-/// What policies add to an Access-Accept, or why it cannot be sent.
+/// Returns the attributes that policies add to an Access-Accept, or the reason they cannot be sent.
 fn attributes(
     cx: &mut Context<'_>,
     visitor: &Visitor,
@@ -132,11 +132,11 @@ fn attributes(
             }
             match attribute.encode(&value) {
                 Ok((_, encoded)) => bytes += 2 + encoded.len(),
-                Err(expected) => return Ok(Err(format!("for {}, {expected} is expected", template.name))),
+                Err(expected) => return Ok(Err(format!("invalid value for {}: expected {expected}", template.name))),
             }
             if bytes > ATTRIBUTES_MAX {
                 return Ok(Err(
-                    "too much for one packet; choose groups by a pattern, as in {groups:vpn-*}".to_owned()
+                    "too large for one packet; filter groups with a pattern such as {groups:vpn-*}".to_owned()
                 ));
             }
             all.push((attribute, template.name.clone(), value));
@@ -145,16 +145,15 @@ fn attributes(
     Ok(Ok(all.into_iter().map(|(_, name, value)| (name, value)).collect()))
 }
 
-/// What a gateway is told.
+/// The response to an Access-Request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RadiusAnswer {
-    /// Access-Accept, with these attributes by name.
+    /// Access-Accept, with attribute names and values.
     Accept(Vec<(String, String)>),
     /// Access-Reject.
     Reject,
     /// Access-Challenge.
     Challenge {
-        /// State.
         state: String,
         /// Reply-Message.
         prompt: String,
@@ -178,7 +177,7 @@ impl From<Verdict> for RadiusAnswer {
     }
 }
 
-/// One line for all tokens; `None` if each of them needs a browser or a picture.
+/// Builds a one-line prompt for all tokens. Returns `None` if they all need a browser or a QR code.
 fn prompt(tokens: &[ChallengedToken]) -> Option<String> {
     let mut ways: Vec<String> = Vec::new();
     for token in tokens {

@@ -1,4 +1,4 @@
-//! Tokens that are only meant for rolling out others.
+//! Rollout tokens, which exist only to enroll other tokens.
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
@@ -10,10 +10,7 @@ use crate::policy::catalogue::enrollment::PURGE_ROLLOUT_TOKEN;
 use crate::record::{IndexKey, InfoValue, Key, TokenV1};
 use crate::user::Serial;
 
-/// Deletes the owner's roll-out tokens after a login with a token that is valid everywhere, if a policy says so.
-///
-/// # Errors
-/// To ask a user store; a refusal if a policy cannot be read.
+/// Deletes the owner's rollout tokens after a login with a regular token, if a policy requires it.
 pub(crate) fn purge(cx: &mut Context<'_>, user: Option<&KnownUser>, used: &TokenV1) -> Result<(), Stop> {
     let Some(owner) = used.owner.as_ref().filter(|_| !is_for_rollout(used)) else { return Ok(()) };
     let mut number = 0_usize;
@@ -43,7 +40,7 @@ pub(crate) fn purge(cx: &mut Context<'_>, user: Option<&KnownUser>, used: &Token
     Ok(())
 }
 
-/// Whether a token is limited to the parts of the interface where others are rolled out. An unreadable scope does not count.
+/// Returns true if the token's scope marks it as a rollout token. An invalid scope does not.
 fn is_for_rollout(token: &TokenV1) -> bool {
     let paths = match token.info.get("scope") {
         Some(InfoValue::Json(json) | InfoValue::Text(json)) if !json.is_empty() => scope_paths(json),

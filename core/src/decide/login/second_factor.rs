@@ -1,5 +1,7 @@
-//! The second factor of administrators who sign in: asked for after their password was right, if a policy wants it and they own
-//! a token. Only their own tokens answer, and no rule for users applies.
+//! The second factor for admin sign-in, required after the password if a policy enables it and the administrator has a
+//! token.
+//!
+//! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
 
 use super::attempt::Login;
 use super::authorize::{Visitor, may_log_in, restrict_token};
@@ -18,37 +20,34 @@ use crate::record::EntryPoint;
 use crate::secret::SecretText;
 use crate::user::Owner;
 
-/// Asks whether an administrator has shown enough. The password must have been right.
+/// Checks an administrator's second factor. The password must already have been verified.
 #[derive(Clone, Debug)]
 pub struct SecondFactor {
-    /// Who signs in.
     pub administrator: Administrator,
-    /// What they typed for their token: the OTP, with the PIN in front of it if the token has one.
+    /// The OTP, preceded by the PIN if the token has one.
     pub otp: Option<SecretText>,
-    /// The challenge that is answered.
+    /// The challenge being answered.
     pub transaction: Option<String>,
 }
 
-/// The answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecondStep {
     /// The password was enough.
     NotNeeded,
-    /// The second factor was right.
     Right,
-    /// It was wrong.
     Wrong,
-    /// It is still missing.
+    /// A second factor is required and has not been provided yet.
     Needed {
-        /// What the administrator is asked, if a challenge was sent.
+        /// The prompt, if a challenge was issued.
         prompt: String,
-        /// That challenge.
+        /// The challenge's transaction id.
         transaction: Option<String>,
     },
 }
 
 impl SecondFactor {
-    /// The administrator in the resolver that checked the password. Another resolver of the realm may have a namesake.
+    /// Looks up the administrator in the resolver that verified the password. Other resolvers may have a different user
+    /// of the same name.
     fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
         let Administrator { login, realm, resolver, .. } = &self.administrator;
         let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
@@ -94,7 +93,7 @@ impl Request for SecondFactor {
             cx.note_failure(FailureReason::UnknownUser);
             return Ok(SecondStep::Wrong);
         };
-        // A policy's condition that could not be evaluated may be the one that applies.
+        // Fail closed: a policy whose condition could not be evaluated might apply.
         if !is_on(cx, &MFA_LOGIN, Who::user(&user))? && !cx.store_is_silent {
             return Ok(enough(cx));
         }
@@ -131,7 +130,7 @@ mod tests {
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
 
-    /// The key of RFC 4226 in hexadecimal, and its first codes.
+    /// The RFC 4226 test key in hex, and its first codes.
     const SEED: &str = "3132333435363738393031323334353637383930";
     const CODES: [&str; 2] = ["755224", "287082"];
 
@@ -161,11 +160,11 @@ mod tests {
         add_policy(&mut state, "p", "authentication", "mfa_login", &root().realm);
         assert_eq!(step(&mut state, None), SecondStep::NotNeeded, "without a token");
         enrol(&mut state, Some(true));
-        assert_eq!(step(&mut state, None), SecondStep::NotNeeded, "its device has shown nothing yet");
+        assert_eq!(step(&mut state, None), SecondStep::NotNeeded, "the token is not confirmed yet");
         state.run(&FirstCode { serial: Some("A1".to_owned()), otp: CODES[0].into() }).unwrap();
         assert_eq!(step(&mut state, None), missing);
         assert_eq!(step(&mut state, Some("")), missing);
-        assert_eq!(step(&mut state, Some(CODES[0])), SecondStep::Wrong, "the code is spent");
+        assert_eq!(step(&mut state, Some(CODES[0])), SecondStep::Wrong, "the code was already used");
         assert_eq!(step(&mut state, Some(CODES[1])), SecondStep::Right);
         assert_eq!(step(&mut state, Some(CODES[1])), SecondStep::Wrong);
         add_policy(&mut state, "p", "authentication", "mfa_login=false", &root().realm);

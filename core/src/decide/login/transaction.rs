@@ -1,7 +1,7 @@
-//! Checks without a user: the request names the challenge or the token.
+//! Checks that identify a challenge or token instead of a user.
 //!
-//! `validate/check_t` and `validate/check_status` answer and watch a challenge, `validate/check_yubikey` finds the token by its
-//! OTP.
+//! `validate/check_t` answers a challenge, `validate/check_status` polls one, and `validate/check_yubikey` finds the
+//! token by its OTP.
 
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account;
@@ -28,35 +28,33 @@ use crate::secret::SecretText;
 use crate::typed::without_blanks;
 use crate::user::{Owner, Serial, TransactionId};
 
-/// `validate/check_t`: is this the answer to a challenge?
+/// `validate/check_t`: verifies the answer to a challenge.
 #[derive(Clone, Debug, Default)]
 pub struct CheckTransaction {
     /// `transactionid` or `state`.
     pub transaction_id: Option<String>,
     /// `pass`: the answer.
     pub pass: Option<SecretText>,
-    /// Only tokens of this type, any case.
+    /// Restricts the check to this token type (case-insensitive).
     pub token_type: Option<String>,
-    /// Whether the reply tells how long PIN and OTP were.
+    /// Whether to report the PIN and OTP lengths.
     pub auth_info: bool,
-    /// Every other parameter, for the token types.
+    /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,
-    /// The caller behind the client.
     pub source: Source,
 }
 
-/// The answer to [`CheckTransaction`].
+/// The reply to [`CheckTransaction`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TransactionVerdict {
-    /// No challenge has this id. Holds what policies let the client know.
+    /// No challenge has this id. Holds the details that policies allow.
     Unknown(Option<LoginDetail>),
-    /// The challenges belong to tokens of other types. Holds what policies let the client know.
+    /// The challenges belong to tokens of other types. Holds the details that policies allow.
     OtherType(Option<LoginDetail>),
     /// The tokens were checked.
     Checked {
-        /// The verdict.
         verdict: Box<Verdict>,
-        /// The token that matched, or else the last one, and its type as clients know it.
+        /// The serial and type name of the token that matched, or else of the last one checked.
         token: (Serial, &'static str),
         /// That token's fail counter afterwards.
         fail_count: u32,
@@ -117,7 +115,7 @@ impl Request for CheckTransaction {
 }
 
 impl CheckTransaction {
-    /// The tokens of the wanted type. Tokens of one transaction are checked as one list.
+    /// Filters by the requested token type. All tokens of a transaction are checked together.
     fn of_type(&self, cx: &mut Context<'_>, challenged: &[Serial]) -> Vec<Serial> {
         let wanted = self.token_type.as_deref().filter(|name| !name.is_empty()).map(TokenType::find);
         let mut serials = challenged.to_vec();
@@ -128,8 +126,8 @@ impl CheckTransaction {
     }
 }
 
-/// The tokens that were challenged in a transaction, newest first, each once. A challenge that has expired or belongs to
-/// another login counts as none: it must not cost its token a failure.
+/// Returns the distinct tokens challenged in a transaction, newest first. Challenges that have expired or belong to
+/// another login are skipped, so that they cause no token failure.
 fn challenged(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: &str) -> Vec<Serial> {
     let mut serials = Vec::new();
     for StoredChallenge { record, .. } in challenge::of_transaction(cx, transaction) {
@@ -147,52 +145,49 @@ fn challenged(cx: &mut Context<'_>, auth: AuthContext<'_>, transaction: &str) ->
     serials
 }
 
-/// `validate/check_status`: how far are the challenges of a transaction?
+/// `validate/check_status`: returns the status of a transaction's challenges.
 #[derive(Clone, Debug, Default)]
 pub struct CheckStatus {
     /// `transactionid` or `state`.
     pub transaction_id: Option<String>,
-    /// `pass`: the PIN, which proves that the caller may know.
+    /// `pass`: the PIN, which authorizes the query.
     pub pass: Option<SecretText>,
     /// Only tokens of this user.
     pub user: UserParams,
     /// Only this token.
     pub serial: Option<String>,
-    /// `use_offline`: whether to hand out data for offline use.
+    /// `use_offline`: whether to return data for offline use.
     pub offline: bool,
 }
 
 /// One challenge in the reply to [`CheckStatus`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChallengeStatus {
-    /// Its id.
     pub transaction_id: TransactionId,
-    /// Answers so far.
+    /// Number of answers received.
     pub received_count: u32,
     /// An answer has arrived.
     pub received: bool,
-    /// The last answer was right.
+    /// The last answer was correct.
     pub valid: bool,
     /// The prompt.
     pub message: String,
     /// Whether it can still be answered.
     pub open: bool,
-    /// Whether it was confirmed or refused, for types that know that.
+    /// Whether the user confirmed or declined, for token types that support this.
     pub confirmed: Option<bool>,
-    /// The token.
     pub serial: Serial,
-    /// Its type as clients know it.
     pub token_type: &'static str,
-    /// What a computer needs to check the token without the cluster, as a JSON object.
+    /// Offline verification data, as a JSON object.
     pub offline: Option<serde_json::Value>,
 }
 
-/// The answer to [`CheckStatus`].
+/// The reply to [`CheckStatus`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionStatus {
-    /// The challenges the caller may know about; if there are none, the answer is no.
+    /// The challenges visible to the caller. If there are none, the result is false.
     pub challenges: Vec<ChallengeStatus>,
-    /// What else policies let the client know, once a challenge was answered correctly or when there is none.
+    /// The details that policies allow. Set only if a challenge was answered correctly or none is visible.
     pub detail: Option<LoginDetail>,
 }
 
@@ -223,7 +218,7 @@ impl Request for CheckStatus {
 }
 
 impl CheckStatus {
-    /// The challenges of the transaction whose PIN the caller knows.
+    /// Returns the transaction's challenges for the tokens whose PIN the caller supplied.
     fn shown(
         &self,
         cx: &mut Context<'_>,
@@ -240,7 +235,7 @@ impl CheckStatus {
         challenges.retain(|found| origin::may_poll(cx, &found.id, auth));
         let serials: Vec<Serial> = challenges.iter().map(|found| found.record.serial.clone()).collect();
         serials.iter().for_each(|serial| cx.note_login_with(serial));
-        // Without a user the token's own PIN is checked, whatever policies say about PINs at login.
+        // Without a user, the token's own PIN is checked regardless of the `otppin` policy.
         let mode = if user.is_some() { otp_pin_mode(cx, auth, &serials)? } else { OtpPinMode::default() };
         let mut pins = PinCheck::new(mode, user);
         let mut shown = Vec::new();
@@ -286,23 +281,22 @@ fn is_owner(owner: Option<&Owner>, user: &Owner) -> bool {
     owner == Some(user)
 }
 
-/// `validate/check_yubikey`: the OTP of a Yubikey names its own token.
+/// `validate/check_yubikey`: verifies a Yubikey OTP, whose prefix identifies the token.
 #[derive(Clone, Debug, Default)]
 pub struct CheckYubikey {
     /// `pass`: PIN and OTP.
     pub pass: Option<SecretText>,
-    /// Every other parameter, for the token types.
+    /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,
 }
 
-/// The answer to [`CheckYubikey`].
+/// The reply to [`CheckYubikey`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct YubikeyVerdict {
-    /// Whether the login is accepted.
     pub accepted: bool,
     /// Login and realm of the token's owner after a success; empty if the token has no owner.
     pub owner: Option<(String, String)>,
-    /// What else policies let the client know.
+    /// The details that policies allow.
     pub detail: Option<LoginDetail>,
 }
 
@@ -340,7 +334,7 @@ impl Request for CheckYubikey {
     }
 }
 
-/// The serials an OTP may belong to: the characters before its last 32 are digits in modhex.
+/// Returns the serials an OTP may belong to. The prefix before the last 32 characters is the number in modhex.
 fn named_serials(submitted: &str) -> Vec<Serial> {
     let submitted = submitted.to_ascii_lowercase();
     let prefix =
@@ -357,7 +351,7 @@ fn named_serials(submitted: &str) -> Vec<Serial> {
     ["", "_0", "_1", "_2"].iter().map(|suffix| Serial::from(format!("{serial}{suffix}"))).collect()
 }
 
-/// At most this many characters before the encrypted part can name the token.
+/// Maximum length of the prefix that identifies the token.
 const PREFIX_MAX: usize = 16;
 
 fn required<'a>(parameter: Option<&'a str>, name: &'static str) -> Result<&'a str, Refusal> {
@@ -368,7 +362,7 @@ fn required<'a>(parameter: Option<&'a str>, name: &'static str) -> Result<&'a st
 mod tests {
     use super::*;
 
-    /// The prefix stands for `01382015`.
+    /// The prefix encodes `01382015`.
     #[test]
     fn yubikeys_name_their_serial() {
         let otp = "c".repeat(32);

@@ -1,7 +1,6 @@
 //! `/validate/check` and `/validate/check_s`.
 //!
-//! This module decides which tokens take part, and the answer if there are none. [`super::attempt`] checks the tokens
-//! themselves.
+//! This module selects the tokens to check and handles the case where there are none. [`super::attempt`] checks them.
 
 mod by_serial;
 
@@ -39,63 +38,58 @@ use crate::token::push_wish;
 use crate::typed::is_garbled;
 use crate::user::{Owner, Serial, TransactionId};
 
-/// `validate/check` and its relatives: is this a valid login of this user?
+/// `validate/check` and related endpoints: authenticates a user.
 #[derive(Clone, Debug, Default)]
 pub struct Check {
-    /// The user; without one only `serial` can lead to a success.
+    /// The user. If absent, `serial` must identify the token.
     pub user: UserParams,
-    /// What the caller sent as `pass`. `None` (parameter missing) is treated like a wrong one.
+    /// The submitted credential. A missing one is treated as wrong.
     pub pass: Option<SecretText>,
-    /// Only this token, which must belong to the user. Without a user `*` matches any text, but only among the tokens of one
-    /// owner.
+    /// Restricts the check to this token, which must belong to the user. Without a user, `*` is a wildcard, but all
+    /// matches must have the same owner.
     pub serial: Option<String>,
-    /// Only tokens of this type, any case.
+    /// Restricts the check to this token type (case-insensitive).
     pub token_type: Option<String>,
     /// The challenge being answered (`state`, or else `transactionid`).
     pub transaction_id: Option<String>,
-    /// Whether the reply tells how long PIN and OTP were (`auth_info` is `true` in any case).
+    /// Whether to report the PIN and OTP lengths (`auth_info=true`, case-insensitive).
     pub auth_info: bool,
-    /// Every other parameter, for the token types.
+    /// All remaining parameters, which are passed to the token type.
     pub options: BTreeMap<String, String>,
-    /// `Idempotency-Key`: under it the client may send the same check again and gets the same answer.
+    /// `Idempotency-Key`: a retry with the same key gets the same reply.
     pub repeat_key: Option<String>,
-    /// The entry point, and the caller behind the client.
     pub source: Source,
 }
 
-/// `validate/samlcheck`: a check for portals that also tells who the user is.
+/// `validate/samlcheck`: a check that also returns the user's attributes.
 #[derive(Clone, Debug, Default)]
 pub struct CheckSaml(pub Check);
 
-/// The answer to [`CheckSaml`].
+/// The reply to [`CheckSaml`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SamlVerdict {
-    /// The verdict, as for any check.
     pub verdict: Verdict,
-    /// What the user store says about a user who is let in, if the configuration allows it. `None` for attributes the store
-    /// does not know, as opposed to empty ones.
+    /// The authenticated user's attributes, if the configuration allows returning them. `None` means missing from the
+    /// resolver, as opposed to empty.
     pub attributes: BTreeMap<&'static str, Option<String>>,
 }
 
-/// What a portal is told.
 const SAML_ATTRIBUTES: [&str; 5] = ["surname", "mobile", "phone", "givenname", "email"];
 
-/// `validate/check_s`: is this a valid login with this token? Without a serial it is the only token of the user, and without `pass`
-/// it is only challenged.
+/// `validate/check_s`: authenticates with a specific token. Without a serial, uses the user's only token. Without
+/// `pass`, only triggers a challenge.
 #[derive(Clone, Debug, Default)]
 pub struct CheckSerial(pub Check);
 
-/// The token that a verdict is about.
+/// The token that a verdict refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UsedToken {
-    /// Its serial.
     pub serial: Serial,
-    /// Its type.
     pub token_type: TokenType,
 }
 
 impl UsedToken {
-    /// The token, which is put into the audit row as well.
+    /// Creates the value and records the token in the audit row.
     pub(crate) fn noted(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType) -> Self {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token_type.stored_name().into();
@@ -103,45 +97,44 @@ impl UsedToken {
     }
 }
 
-/// The answer to a check: `result.value` and what may stand in `detail`.
+/// The result of a check: `result.value` and the contents of `detail`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verdict {
-    /// Whether the login is accepted.
     pub accepted: bool,
     /// `detail.auth_info`: `pin_length` and `otp_length` in characters, in the order they were sent.
     pub auth_info: Option<Vec<(String, u32)>>,
-    /// The challenges that were triggered, if any; `accepted` is false then.
+    /// The challenges that were triggered. If set, `accepted` is false.
     pub challenge: Option<ChallengeReply>,
-    /// Whether somebody has declined it on the phone.
+    /// Whether the user declined on the phone.
     pub declined: bool,
-    /// What the user should know after a success, such as that few recovery codes are left.
+    /// A warning to show after a successful login, for example that few recovery codes are left.
     pub warning: Option<String>,
     /// `detail.offline`, if the client asked for it.
     pub offline: Option<Offline>,
-    /// What a RADIUS client gets with its yes: names and values.
+    /// Attribute names and values for a RADIUS Access-Accept.
     pub attributes: Vec<(String, String)>,
-    /// For how many seconds the client's request waits for the phone.
+    /// How long to hold the request for a push response, in seconds.
     pub wait: Option<u64>,
-    /// What else policies let the client know.
+    /// The details that policies allow.
     pub detail: Option<LoginDetail>,
-    /// The token it is about, if it is one, until the client is told.
+    /// The token involved, if there is exactly one. Cleared when the details are added.
     pub token: Option<UsedToken>,
 }
 
 impl Verdict {
-    /// The challenges the client is told about.
     #[must_use]
     pub fn challenges(&self) -> &[ChallengedToken] {
         self.challenge.as_ref().map_or(&[], ChallengeReply::tokens)
     }
 
-    /// The challenge that the request waits for, and for how many seconds.
+    /// Returns the push challenge to wait for, and the timeout in seconds.
     #[must_use]
     pub fn awaited(&self) -> Option<(&ChallengedToken, u64)> {
         self.tap().zip(self.wait)
     }
 
-    /// A push challenge that a tap confirms. A user who has to read a letter or type a code needs the reply at once.
+    /// Returns a push challenge that only needs a tap. A user who must match a letter or type a code needs the reply
+    /// immediately.
     fn tap(&self) -> Option<&ChallengedToken> {
         let is_tap = |token: &&ChallengedToken| {
             token.answers_as() == Some(TokenType::Push) && push_wish(&token.message) == ("", false)
@@ -149,7 +142,7 @@ impl Verdict {
         self.challenges().iter().find(is_tap)
     }
 
-    /// The verdict without challenges whose message no provider took. The others stay.
+    /// Removes a challenge whose message could not be delivered.
     #[must_use]
     pub(crate) fn without(mut self, challenge: &TransactionId) -> Self {
         self.challenge = match self.challenge {
@@ -167,7 +160,7 @@ impl Verdict {
     }
 }
 
-/// `validate/ok` and `validate/fail`: a constant answer, audited like every call.
+/// `validate/ok` and `validate/fail`: return a fixed result and are audited like any other call.
 #[derive(Clone, Copy, Debug)]
 pub struct Constant(pub bool);
 
@@ -199,13 +192,13 @@ impl Request for Check {
 }
 
 impl Check {
-    /// The verdict, and the user it is about.
+    /// Runs the login and returns the verdict and the user.
     fn log_in(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
         let (verdict, visitor) = self.authorized(cx)?;
         Ok((tell(cx, &visitor, verdict)?, visitor))
     }
 
-    /// The same before the client is told.
+    /// Like [`Self::log_in`], but does not add the details for the client.
     pub(super) fn authorized(&self, cx: &mut Context<'_>) -> Result<(Verdict, Visitor), Stop> {
         let visitor = Visitor::answering(cx, &self.user, &self.source, sent(self.transaction_id.as_deref()))?;
         visitor.note_login(cx);
@@ -230,7 +223,6 @@ impl Check {
         }
     }
 
-    /// What the tokens are asked.
     fn login<'a>(
         &'a self,
         cx: &Context<'a>,
@@ -245,7 +237,8 @@ impl Check {
         }
     }
 
-    /// An empty answer to a transaction with a phone in it means the phone, and is no wrong code for another token.
+    /// Restricts an empty answer to the transaction's push tokens, if any, so that it does not count as a wrong code
+    /// for the others.
     pub(super) fn narrowed_to_phone(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
         let is_empty =
             self.pass.as_ref().is_some_and(|pass| pass.expose().is_empty()) && self.token_type.is_none();
@@ -257,8 +250,8 @@ impl Check {
         }
     }
 
-    /// The verdict with the time for which the request waits for a phone. One that names a transaction, or that only asks for a
-    /// challenge, can ask again.
+    /// Sets the push wait time. Requests that have a transaction id or only trigger a challenge do not wait, since
+    /// their clients can poll.
     pub(super) fn waiting(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
         let is_login = self.pass.is_some() && sent(self.transaction_id.as_deref()).is_none();
         let wait = if is_login { Self::wait(cx, &verdict)? } else { None };
@@ -275,7 +268,7 @@ impl Check {
         Ok(u64::try_from(seconds).ok().filter(|seconds| *seconds > 0))
     }
 
-    /// The verdict of the tokens, without the policies of scope `authorization`.
+    /// Checks the tokens without applying `authorization` policies.
     pub(crate) fn check(&self, cx: &mut Context<'_>, identified: &Identified) -> Result<Verdict, Stop> {
         let user = match identified {
             Identified::NoUser => None,
@@ -306,8 +299,8 @@ impl Check {
         check_readable(cx, login, &serials)
     }
 
-    /// The tokens to check: the user's, or the named one of these. Somebody else's token does not log a user in, although
-    /// LinOTP allows it.
+    /// Returns the user's tokens, filtered by serial and type. Unlike in LinOTP, another user's token is never
+    /// accepted.
     pub(super) fn tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Vec<Serial>, Stop> {
         let named = sent(self.serial.as_deref());
         let mut serials = match (user, named) {
@@ -323,8 +316,8 @@ impl Check {
         Ok(serials)
     }
 
-    /// Only users who own no token at all count as users without tokens. Otherwise a request for a token that does not exist
-    /// would let the owner of others in by `PassOnUserNoToken`.
+    /// Handles a request that matched no token. The fallback rules apply only to users who have no token at all;
+    /// otherwise naming a nonexistent token would trigger `PassOnUserNoToken`.
     fn without_tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Verdict, Stop> {
         if let Some(user) = user {
             let owned = Enrollment::of(cx, user)?.any;
@@ -403,7 +396,7 @@ impl CheckSerial {
             Some(serial) => by_serial(cx, serial),
             None => only_token(cx, identified)?.into_iter().collect(),
         };
-        // A client that names a user takes a yes to be about that user.
+        // A client that names a user assumes that a success applies to that user.
         if let Identified::Known(user) = identified {
             let is_theirs = |owner: &Owner| user.owners().any(|own| own == owner);
             serials.retain(|serial| {
@@ -422,13 +415,13 @@ impl CheckSerial {
         if let Some(token) = serials.first().and_then(|serial| cx.view.token(serial)) {
             note_realms(&mut cx.audit, &token);
         }
-        // No user is passed on: only the token's realms decide.
+        // Omit the user, so that only the token's realms apply.
         let login = self.0.login(cx, None, submitted);
         check_readable(cx, login, &serials)
     }
 }
 
-/// Checks a login against tokens, unless letters of it were lost in transit. Letters of a PIN that nobody checks may be lost.
+/// Checks a login against tokens, unless the input has encoding errors. These are tolerated if the PIN is ignored.
 pub(crate) fn check_readable(
     cx: &mut Context<'_>,
     login: Login<'_>,
@@ -444,7 +437,7 @@ pub(crate) fn check_readable(
     check_tokens(cx, login, serials)
 }
 
-/// The single token of the user. Only the audit log says why there is none, so that the reply does not tell who exists.
+/// Returns the user's only token. The reason for a failure goes only to the audit log, to prevent user enumeration.
 fn only_token(cx: &mut Context<'_>, identified: &Identified) -> Result<Option<Serial>, Stop> {
     let problem = match identified {
         Identified::NoUser => return Err(Refusal::NoSelection.into()),
@@ -460,7 +453,8 @@ fn only_token(cx: &mut Context<'_>, identified: &Identified) -> Result<Option<Se
     Ok(None)
 }
 
-/// The user was not found. A request that leaves out resolvers of the realm has not shown that the user does not exist.
+/// Handles an unknown user. A request that excludes some of the realm's resolvers does not prove that the user does not
+/// exist.
 fn without_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Verdict {
     let is_administrator = user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM);
     let is_certain = !cx.store_is_silent && params.resolver().is_none();
@@ -477,7 +471,6 @@ pub(crate) fn passed(cx: &mut Context<'_>, rule: &str) -> Verdict {
     Verdict { accepted: true, ..Verdict::default() }
 }
 
-/// Keeps the tokens of one type.
 fn keep_type(cx: &mut Context<'_>, serials: &mut Vec<Serial>, wanted: Option<&str>) {
     let Some(wanted) = sent(wanted) else { return };
     let wanted = TokenType::find(wanted);

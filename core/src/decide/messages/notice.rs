@@ -1,4 +1,4 @@
-//! E-mails about somebody's tokens: what was changed, and links for setting one up.
+//! Emails that notify users of token changes or carry an enrollment link.
 
 use super::outbox::{Parcel, When, post};
 use super::wording::{Recipient, providers};
@@ -12,7 +12,7 @@ use crate::record::Channel;
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
-/// What the owner of a token hears of.
+/// A change that the token's owner is notified of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum News {
     Added,
@@ -22,9 +22,9 @@ pub(crate) enum News {
     Pin,
 }
 
-/// Tells a user what was done with a token, if there are a provider and an address. The change stands either way.
+/// Notifies a user of a token change, if a provider and an address are available. The change applies either way.
 ///
-/// The text has nothing that whoever made the change could word.
+/// The message contains no text controlled by the person who made the change.
 pub(crate) fn announce(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -32,11 +32,11 @@ pub(crate) fn announce(
     serial: &Serial,
 ) -> Result<(), Stop> {
     let (english, german) = match news {
-        News::Added => ("A way to log in was added", "Ein Anmeldeweg wurde hinzugefügt"),
-        News::Removed => ("A way to log in was removed", "Ein Anmeldeweg wurde entfernt"),
-        News::Disabled => ("A way to log in was blocked", "Ein Anmeldeweg wurde gesperrt"),
+        News::Added => ("A login method was added", "Ein Anmeldeweg wurde hinzugefügt"),
+        News::Removed => ("A login method was removed", "Ein Anmeldeweg wurde entfernt"),
+        News::Disabled => ("A login method was blocked", "Ein Anmeldeweg wurde gesperrt"),
         News::Enabled => {
-            ("A way to log in was switched on again", "Ein Anmeldeweg wurde wieder eingeschaltet")
+            ("A login method was re-enabled", "Ein Anmeldeweg wurde wieder eingeschaltet")
         }
         News::Pin => ("Your PIN was changed", "Ihre PIN wurde geändert"),
     };
@@ -46,7 +46,7 @@ pub(crate) fn announce(
             "Wenn Sie das nicht waren, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren Helpdesk.";
         (german, format!("{german}.\n\nKonto: {login}@{realm}\nToken: <serial>\nVon: {client}\n\n{help}\n"))
     } else {
-        let help = "If that was not you, change your password and contact your helpdesk at once.";
+        let help = "If this was not you, change your password and contact your helpdesk immediately.";
         (
             english,
             format!("{english}.\n\nAccount: {login}@{realm}\nToken: <serial>\nFrom: {client}\n\n{help}\n"),
@@ -61,7 +61,7 @@ pub(crate) fn announce(
     }
 }
 
-/// The e-mail with a link that is good for so many hours; `None` without a provider or an address.
+/// Builds the email for a link that is valid for `hours`. Returns `None` if there is no provider or address.
 pub(crate) fn with_link(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -79,7 +79,7 @@ pub(crate) fn with_link(
     } else {
         let text = format!(
             "Set up the second factor for {login} here. It takes about a minute.\n\n<otp>\n\n\
-             The link works once, within {hours} hours. Do not pass it on.\n"
+             The link can be used once and expires in {hours} hours. Do not share it.\n"
         );
         ("Set up your login", text)
     };

@@ -1,9 +1,9 @@
-//! Messages to be sent. The transaction that creates the challenge writes them; they are delivered after its commit, and
-//! another transaction removes them.
+//! The outbox. A message is written in the same transaction as its challenge, delivered after the commit, and removed
+//! by a second transaction.
 //!
-//! One node at a time is responsible for a message. The node that took the request delivers it at once. If that node dies, the
-//! leader claims the message when the node's time is up. So no message is sent twice unless nobody can know whether it was, and
-//! then both say the same.
+//! Only one node holds the claim on a message at a time. The node that received the request delivers it immediately. If
+//! that node dies, the leader takes over when the claim expires. A message is sent twice only if the first outcome is
+//! unknown, and both copies are identical.
 
 use crate::record::TokenV1;
 use std::collections::BTreeMap;
@@ -28,11 +28,11 @@ use crate::secret::{Purpose, Sealed, SecretText};
 use crate::token_info;
 use crate::user::{ProviderName, Serial, TransactionId};
 
-/// How long one node may take to deliver a message.
+/// Timeout for delivering a message.
 pub const DELIVERY_SECONDS: u64 = 10;
-/// How long one node is responsible for a message: longer than delivery may take.
+/// Duration of a node's claim on a message. Must exceed the delivery timeout.
 const CLAIM_SECONDS: u64 = DELIVERY_SECONDS + 3;
-/// How long a message is worth sending.
+/// Messages older than this are dropped.
 const USEFUL_SECONDS: u64 = 120;
 
 /// Subject of the message that tells users the PIN of a token enrolled for them.
@@ -43,26 +43,23 @@ const PIN_TEXT: &str = "The token <serial> was enrolled for you. Its PIN is: <ot
 #[derive(Debug)]
 pub(crate) struct Sending<'a> {
     pub(crate) channel: Channel,
-    /// Token, user, and the id of the challenge, or an id of its own.
+    /// The token, the user and the message id, which is the challenge's id if there is one.
     pub(crate) trigger: &'a Trigger<'a>,
     pub(crate) otp: SecretText,
-    /// Where the token keeps its phone number or address.
+    /// The token info key that holds the phone number or address.
     pub(crate) address: &'static str,
 }
 
 /// When a message is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum When {
-    /// Before the client gets its reply; the challenge is removed if no provider takes the message.
+    /// Before the client gets its reply; the challenge is removed if no provider accepts the message.
     WithReply,
-    /// Soon, by the leader.
+    /// In the background, by the leader.
     Later,
 }
 
-/// Puts a message into the outbox.
-///
-/// # Errors
-/// When there is no provider or no address, and as a policy look-up.
+/// Composes an OTP message and queues it. Fails if there is no provider or address.
 pub(crate) fn send(
     cx: &mut Context<'_>,
     sending: Sending<'_>,
@@ -81,7 +78,7 @@ pub(crate) fn send(
         transaction: id.to_string(),
         wording: wording(cx, &recipient)?,
     };
-    // The others follow a successful login, one for each.
+    // Background messages need no quota: each one follows a successful login.
     if when == When::WithReply && channel != Channel::Push {
         Quota::of_token(serial, token).spend(cx, Sent::Message)?;
     }
@@ -90,7 +87,7 @@ pub(crate) fn send(
     post(cx, Parcel { channel, providers: names, content, enrolled }, when)
 }
 
-/// A message that is worded and addressed.
+/// A message that is ready to be queued.
 #[derive(Debug)]
 pub(crate) struct Parcel {
     pub(crate) channel: Channel,
@@ -100,7 +97,7 @@ pub(crate) struct Parcel {
     pub(crate) enrolled: Option<Serial>,
 }
 
-/// Puts it into the outbox.
+/// Adds a message to the outbox.
 pub(crate) fn post(cx: &mut Context<'_>, parcel: Parcel, when: When) -> Result<(), Stop> {
     let Parcel { channel, providers: names, content, enrolled } = parcel;
     let id = &TransactionId::from(content.transaction.as_str());
@@ -126,18 +123,18 @@ pub(crate) fn post(cx: &mut Context<'_>, parcel: Parcel, when: When) -> Result<(
 
 fn seal(cx: &mut Context<'_>, id: &TransactionId, content: &Content) -> Result<Sealed, Stop> {
     let text = serde_json::to_string(content).map(SecretText::new);
-    let text = text.map_err(|_| Refusal::Other("the message cannot be written".to_owned()))?;
+    let text = text.map_err(|_| Refusal::Other("failed to serialize the message".to_owned()))?;
     let nonce = cx.random.bytes();
     Ok(cx.facts.keyring.seal(Purpose::Message, id.as_str(), text.expose().as_bytes(), nonce)?)
 }
 
-/// Tells a user by e-mail about a token that was enrolled for them, and its PIN.
+/// Emails a user the PIN of a token that was enrolled for them.
 ///
-/// The leader sends it once it is known whether the token stays: by then its first OTP has been delivered, or the token is
-/// gone.
+/// The leader sends it after a delay, by which time either the first OTP has been delivered or the token has been
+/// deleted.
 ///
 /// # Errors
-/// When the user store has no address.
+/// Fails if the user has no email address.
 pub(crate) fn tell_pin(
     cx: &mut Context<'_>,
     provider: ProviderName,
@@ -147,7 +144,7 @@ pub(crate) fn tell_pin(
     let to = user.entry.attributes.get("email").map(|text| text.trim()).unwrap_or_default();
     if to.is_empty() {
         return Err(
-            Refusal::Other("the user has no email address for the PIN of the token".to_owned()).into()
+            Refusal::Other("failed to send the token PIN: the user has no email address".to_owned()).into()
         );
     }
     let id = fresh_id(cx, 0)?;
@@ -177,7 +174,6 @@ pub(crate) fn tell_pin(
     Ok(())
 }
 
-/// The providers that still exist.
 fn defined(cx: &mut Context<'_>, channel: Channel, names: &[ProviderName]) -> Vec<ProviderRef> {
     let configuration = cx.view.configuration();
     let known = names.iter().filter_map(|name| {
@@ -187,12 +183,11 @@ fn defined(cx: &mut Context<'_>, channel: Channel, names: &[ProviderName]) -> Ve
     known.collect()
 }
 
-/// Removes a message that was delivered, or that no provider took; in the latter case its challenge goes as well.
+/// Removes a message after a delivery attempt. If delivery failed, also removes its challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settle {
-    /// The message.
     pub id: TransactionId,
-    /// Whether a provider took it.
+    /// Whether a provider accepted the message.
     pub sent: bool,
 }
 
@@ -220,7 +215,7 @@ impl Request for Settle {
     }
 }
 
-/// Undoes what depends on a message that no provider took: its count, and the challenges that wait for the same code.
+/// Refunds the quota for an undelivered message and deletes the challenges that expect the same code.
 fn withdraw(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
     let Some(token) = cx.view.token(&challenge.serial) else { return };
     let sent = if channel == Channel::Push { Sent::Prompt } else { Sent::Message };
@@ -234,11 +229,11 @@ fn withdraw(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
     }
 }
 
-/// The audit row about a message that no provider took: the login has been answered and audited already.
+/// Builds a separate audit row for a failed delivery, since the login itself has already been audited.
 fn not_sent(cx: &mut Context<'_>, serial: &Serial) -> AuditRowV1 {
     let mut row = AuditRowV1 {
         serial: serial.as_str().into(),
-        info: format!("{NOT_SENT}; the log of this node says why").into(),
+        info: format!("{NOT_SENT}; see this node's log for the cause").into(),
         ..AuditRowV1::default()
     };
     if let Some(token) = cx.view.token(serial) {
@@ -248,15 +243,14 @@ fn not_sent(cx: &mut Context<'_>, serial: &Serial) -> AuditRowV1 {
     row
 }
 
-/// The leader takes over a message that no node is responsible for.
+/// Lets the leader take over a message whose claim has expired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// The message.
     pub id: TransactionId,
 }
 
 impl Request for Claim {
-    /// What to deliver; `None` if another node does it, or did.
+    /// The message to deliver, or `None` if another node is handling it or already has.
     type Reply = Option<Box<Outgoing>>;
     const AUDITED: bool = false;
 
@@ -286,7 +280,7 @@ impl Request for Claim {
     }
 }
 
-/// The messages that no node is responsible for: candidates for [`Claim`].
+/// Returns the messages whose claim has expired, as candidates for [`ClaimMessage`].
 #[must_use]
 pub fn unclaimed(state: &dyn crate::state::StateRead, now: crate::time::UnixMillis) -> Vec<TransactionId> {
     if state.index_len(&IndexKey::Outbox) == 0 {
@@ -301,17 +295,14 @@ pub fn unclaimed(state: &dyn crate::state::StateRead, now: crate::time::UnixMill
     free.filter_map(|key| if let Key::Message(id) = key { Some(id) } else { None }).collect()
 }
 
-/// A token to challenge.
+/// The input for issuing a challenge to one token.
 #[derive(Clone, Copy, Debug)]
 pub struct Trigger<'a> {
-    /// The token.
     pub serial: &'a Serial,
-    /// Its definition.
     pub token: &'a TokenV1,
     /// The parameters of the request.
     pub options: &'a BTreeMap<String, String>,
     /// The id of the challenge.
     pub transaction_id: &'a TransactionId,
-    /// The login that it is for.
     pub auth: AuthContext<'a>,
 }

@@ -1,7 +1,6 @@
-//! What policies say about messages with an OTP: the providers, the recipient, the text, and whether the next one follows
-//! automatically.
+//! Policy lookups for OTP messages: providers, recipient, text, and whether the next OTP is sent automatically.
 //!
-//! Each function answers one question; what is sent, and when, is up to the token types.
+//! The token types decide what to send and when.
 
 use std::collections::BTreeMap;
 
@@ -25,20 +24,17 @@ use crate::record::Channel;
 use crate::record::TokenV1;
 use crate::user::{PolicyName, ProviderName, RealmName};
 
-/// The recipient of a message, as policies see them.
+/// The recipient of a message, for policy matching.
 #[derive(Clone, Debug)]
 pub struct Recipient {
     user: Option<KnownUser>,
-    /// The realm of a message without a user.
+    /// The realm to use if there is no user.
     realm: Option<RealmName>,
 }
 
 impl Recipient {
-    /// The user who logs in, or else the owner of the token. A token without an owner goes by its first realm, or else by the
-    /// default realm; conditions on users do not matter then.
-    ///
-    /// # Errors
-    /// To ask the user store.
+    /// Returns the user who is logging in, or else the token's owner. An unassigned token uses its first realm or the
+    /// default realm, and user conditions are ignored.
     pub fn of(cx: &mut Context<'_>, user: Option<&KnownUser>, token: &TokenV1) -> Result<Self, Stop> {
         let user = match user {
             Some(user) => Some(user.clone()),
@@ -59,7 +55,7 @@ impl Recipient {
         }
     }
 
-    /// What the user store says, if it says anything.
+    /// Returns a user attribute unless it is missing or blank.
     pub(super) fn attribute(&self, name: &str) -> Option<&str> {
         let text = self.user.as_ref()?.entry.attributes.get(name)?.trim();
         (!text.is_empty()).then_some(text)
@@ -75,7 +71,7 @@ const fn provider_action(channel: Channel) -> &'static Action<Box<str>> {
     }
 }
 
-/// The names in such an action: a list for SMS, otherwise one.
+/// Parses a provider action: a list of names for SMS, otherwise a single name.
 fn provider_names(channel: Channel, written: &str) -> Vec<&str> {
     match channel {
         Channel::Sms => words(written).collect(),
@@ -83,11 +79,11 @@ fn provider_names(channel: Channel, written: &str) -> Vec<&str> {
     }
 }
 
-/// The providers a message may be handed to, in this order. Only SMS can have several. A name that does not exist is skipped,
-/// but never replaced by the default provider.
+/// Returns the providers to try, in order. Only SMS can have several. Unknown names are skipped, never replaced by the
+/// default provider.
 ///
 /// # Errors
-/// When there is none.
+/// Fails if there is no usable provider.
 pub fn providers(
     cx: &mut Context<'_>,
     channel: Channel,
@@ -119,10 +115,8 @@ pub fn providers(
     Ok(known)
 }
 
-/// Number or address of a message: the token's, or the user store's if a policy says so and the store has one.
-///
-/// # Errors
-/// As a policy look-up, and when there is none.
+/// Returns the destination number or address: the resolver's if a policy selects it and it is set, otherwise the
+/// token's. Fails if there is neither.
 pub fn address(
     cx: &mut Context<'_>,
     channel: Channel,
@@ -146,11 +140,8 @@ pub fn address(
     Ok(found.to_owned())
 }
 
-/// The text of an SMS. The last of these wins: the parameter `challenge`, the policy, the parameter `data` or else `message`
-/// unless a policy forbids it.
-///
-/// # Errors
-/// As a policy look-up.
+/// Returns the SMS text. In order of precedence: the `data` or `message` parameter (unless a policy forbids it), the
+/// policy text, the `challenge` parameter.
 pub fn sms_text(
     cx: &mut Context<'_>,
     recipient: &Recipient,
@@ -167,10 +158,7 @@ pub fn sms_text(
     Ok(SmsText::new(written.as_deref().or(challenge).unwrap_or_default()))
 }
 
-/// The text of an e-mail. Policies are about the owner of a token; a token without an owner gets the standard text.
-///
-/// # Errors
-/// As a policy look-up.
+/// Returns the email text from the owner's policies, or the default text for an unassigned token.
 pub fn mail_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<MailText, Stop> {
     let Some(user) = &recipient.user else { return Ok(MailText::default()) };
     Ok(MailText {
@@ -180,10 +168,7 @@ pub fn mail_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<MailText
     })
 }
 
-/// The text of a call.
-///
-/// # Errors
-/// As a policy look-up.
+/// Returns the text for a voice call.
 pub fn call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText, Stop> {
     let mut given = |action: &Action<Box<str>>| -> Result<Option<Box<str>>, Stop> {
         Ok(value(cx, action, recipient.who())?.filter(|text| !text.trim().is_empty()))
@@ -192,11 +177,8 @@ pub fn call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText
     Ok(CallText { message, language: given(&VOICE_LANGUAGE)? })
 }
 
-/// The e-mail provider that tells users about tokens enrolled for them, if a policy names one: `email::<provider>`, the first
-/// of several.
-///
-/// # Errors
-/// As a policy look-up, and when there is no such provider.
+/// Returns the provider for auto-enrollment notifications: the first `email::<provider>` in the policy. Fails if that
+/// provider does not exist.
 pub fn notifier(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<ProviderName>, Stop> {
     let Some(written) = value(cx, &NOTIFY_AUTOENROLLMENT, Who::user(user))? else { return Ok(None) };
     let Some(name) = words(&written).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
@@ -207,21 +189,15 @@ pub fn notifier(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Provide
     Ok(Some(name))
 }
 
-/// Whether a login with an SMS token triggers the next SMS. The realm is that of the user who logs in, not of the token;
-/// without a user it is the default realm.
-///
-/// # Errors
-/// As a policy look-up.
+/// Returns true if a login with an SMS token triggers the next SMS. Uses the user's realm rather than the token's, or
+/// the default realm if there is no user.
 pub fn sends_next_sms(cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<bool, Stop> {
     let default_realm = cx.view.configuration().settings.default_realm();
     is_set(cx, &AUTOSMS, user.map_or(Who { user: None, realm: default_realm.as_ref() }, Who::user))
 }
 
-/// Whether a request by serial may trigger an SMS without the PIN: if a policy allows it for the owner in any realm of the
-/// token.
-///
-/// # Errors
-/// As a policy look-up.
+/// Returns true if a policy for the owner, in any of the token's realms, allows triggering an SMS by serial without the
+/// PIN.
 pub fn may_trigger_sms(cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
     let owner = known_owner(cx, token)?;
     let default_realm = cx.view.configuration().settings.default_realm();
@@ -235,7 +211,7 @@ pub fn may_trigger_sms(cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, St
     Ok(false)
 }
 
-/// The providers that a policy names, in the order in which they are tried.
+/// Returns the providers that a policy refers to, in the order they are tried.
 #[must_use]
 pub fn named_by(policy: &Policy, channel: Channel) -> Vec<&str> {
     let Ok(items) = policy.items() else { return Vec::new() };
@@ -257,7 +233,7 @@ pub fn named_by(policy: &Policy, channel: Channel) -> Vec<&str> {
     }
 }
 
-/// The active policies that name a provider, which must not be deleted then.
+/// Returns the active policies that refer to a provider, and so prevent its deletion.
 #[must_use]
 pub fn policies_naming(policies: &PolicySet, channel: Channel, provider: &str) -> Vec<PolicyName> {
     let active = policies.iter().filter(|policy| policy.fields.active);
@@ -265,5 +241,5 @@ pub fn policies_naming(policies: &PolicySet, channel: Channel, provider: &str) -
     naming.map(|policy| policy.name.clone()).collect()
 }
 
-/// The reason given when no provider took the message with an OTP.
+/// The failure reason when no provider accepted an OTP message.
 pub(crate) const NOT_SENT: &str = FailureReason::MessageNotSent.sentence();

@@ -1,4 +1,4 @@
-//! What users see of themselves: their tokens, and what they may do.
+//! A user's view of their own tokens and permissions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str;
@@ -29,30 +29,28 @@ use crate::settings::LastAccess;
 use crate::token::Modes;
 use crate::user::Serial;
 
-/// How the keys of the token information begin that would let somebody finish another one's enrolment, or that are about servers.
+/// Prefixes of token info keys to hide, because they describe servers or could be used to hijack an enrollment.
 const UNTOLD: [&str; 7] =
     ["registration_challenge", "challenge", "enrollment_", "sharedSecret", "nonce", "remote.", "radius."];
 
-/// `userservice/context`, and what every page needs. Its caller shows no more than the stage allows.
+/// `userservice/context`: the data that every page needs. The caller must show only what the session's stage allows.
 #[derive(Clone, Copy, Debug)]
 pub struct ShowAccount;
 
-/// A user in a session.
+/// The account of a signed-in user.
 #[derive(Clone, Debug)]
 pub struct Account {
-    /// What everybody is told.
+    /// The public settings, which are also available before sign-in.
     pub entrance: Entrance,
-    /// Who it is.
     pub user: KnownUser,
-    /// How far the session is.
     pub stage: Stage,
     /// The tokens, oldest first.
     pub tokens: Vec<OwnToken>,
-    /// The tokens by which the user can show a second factor. They may be those of another realm.
+    /// The tokens that the user can verify as a second factor. They may be in another realm.
     pub proofs: Vec<OwnToken>,
     /// The actions that are allowed.
     pub actions: BTreeSet<&'static str>,
-    /// Those of them that LinOTP's applications are told.
+    /// The subset of `actions` reported to LinOTP's frontends.
     pub listed: Vec<&'static str>,
     /// The actions that have a value.
     pub values: BTreeMap<&'static str, Value>,
@@ -60,55 +58,53 @@ pub struct Account {
     pub tokens_max: Option<i64>,
     /// `maxtoken<TYPE>`.
     pub types_max: BTreeMap<TokenType, i64>,
-    /// The types that may be enrolled, and activated if they need that.
+    /// The token types that the user may enroll and, where required, activate.
     pub types: Vec<TokenType>,
-    /// What a PIN has to be like; `None` if the user may set none, or logins ask for none.
+    /// The PIN requirements. `None` if the user may not set a PIN or logins do not use one.
     pub pin_rule: Option<PinRule>,
-    /// Whether a second factor has to be shown before ways to log in are changed.
+    /// Whether the user must verify a second factor before changing login methods.
     pub is_stale: bool,
     /// Whether another server checks the user's codes.
     pub is_checked_elsewhere: bool,
-    /// Whether logins are dated.
+    /// Whether login times are recorded.
     pub dates_logins: bool,
 }
 
 /// A token as its owner sees it.
 #[derive(Clone, Debug)]
 pub struct OwnToken {
-    /// What lists say of it.
+    /// The token's row as shown in token lists.
     pub row: TokenRow,
-    /// Its type.
     pub token_type: TokenType,
-    /// The type of the token whose answers count: another one if it forwards.
+    /// The target's type for a forward token, otherwise the token's own type.
     pub answers_as: TokenType,
-    /// How far its device is connected, in LinOTP's word; `None` once it is.
+    /// LinOTP's name for the pairing state, or `None` once pairing is complete.
     pub unfinished: Option<String>,
-    /// Whether it waits for its first right answer.
+    /// Whether the token still needs to be confirmed with a first code.
     pub is_awaited: bool,
-    /// Whether this session has begun it.
+    /// Whether this session is enrolling the token.
     pub is_pending: bool,
-    /// What keeps it out of a sign-in.
+    /// The reason the token cannot be used to sign in, if any.
     pub obstacle: Option<Obstacle>,
-    /// Whether it has a PIN.
     pub has_pin: bool,
     /// How many recovery codes are left.
     pub codes_left: Option<usize>,
 }
 
 impl OwnToken {
-    /// Whether it was set up to the end.
+    /// Returns true if enrollment is complete.
     #[must_use]
     pub const fn is_finished(&self) -> bool {
         self.unfinished.is_none() && !self.is_awaited
     }
 
-    /// Whether its owner can sign in with it.
+    /// Returns true if the owner can sign in with this token.
     #[must_use]
     pub fn works(&self) -> bool {
         self.is_finished() && self.obstacle.is_none() && self.codes_left != Some(0)
     }
 
-    /// Whether it answers only when it is asked.
+    /// Returns true if the token only supports challenge-response.
     #[must_use]
     pub fn needs_challenge(&self) -> bool {
         self.answers_as.rules().profile().modes == Modes::Challenge
@@ -116,13 +112,13 @@ impl OwnToken {
 }
 
 impl Account {
-    /// Whether an action is allowed.
+    /// Returns true if the action is allowed.
     #[must_use]
     pub fn may(&self, action: &Action<bool>) -> bool {
         self.actions.contains(action.name)
     }
 
-    /// Whether one more token of a type is allowed. New recovery codes take the place of the old ones.
+    /// Returns true if the user may add a token of this type. New recovery codes replace the old ones.
     #[must_use]
     pub fn may_add(&self, token_type: TokenType) -> bool {
         let counted = || self.tokens.iter().filter(|token| !token.is_pending);
@@ -135,13 +131,13 @@ impl Account {
         self.types.contains(&token_type) && (fits || (token_type == TokenType::Tan && alike > 0))
     }
 
-    /// Whether a new token of its type may take the place of this one.
+    /// Returns true if the user may replace this token with a new one of the same type.
     #[must_use]
     pub fn may_replace(&self, token: &OwnToken) -> bool {
         token.is_finished() && self.types.contains(&token.token_type) && self.may(&DELETE)
     }
 
-    /// The number or address that the user store has for tokens of a type, and whether another one may be given.
+    /// Returns the resolver's phone number or address for this token type, and whether the user may override it.
     #[must_use]
     pub fn address(&self, token_type: TokenType) -> Option<(&str, bool)> {
         let (action, stored) = super::enroll::stored_address(&self.user, token_type)?;
@@ -205,7 +201,7 @@ impl Errand for ShowAccount {
     }
 }
 
-/// `userservice/usertokenlist`. The choice of a second factor needs it, so the password is enough.
+/// `userservice/usertokenlist`. Available after the password step, because it is needed to choose a second factor.
 #[derive(Clone, Copy, Debug)]
 pub struct ListTokens;
 
@@ -222,7 +218,7 @@ impl Errand for ListTokens {
     }
 }
 
-/// `userservice/history`: whose rows of the audit trail the session may see.
+/// `userservice/history`: returns the user whose audit rows the session may view.
 #[derive(Clone, Copy, Debug)]
 pub struct OpenHistory;
 
@@ -236,7 +232,7 @@ impl Errand for OpenHistory {
     }
 }
 
-/// A device that waits to be connected is hidden until the user has shown a second factor.
+/// Returns the user's tokens. Unpaired devices are hidden until the user has verified a second factor.
 fn own_tokens(cx: &mut Context<'_>, session: &Session) -> Result<Vec<OwnToken>, Stop> {
     let tokens = session.tokens(cx)?;
     let mut all = shown(cx, tokens);
@@ -251,7 +247,7 @@ fn shown(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnTo
     for (serial, token) in tokens {
         let Some(mut row) = bare_row(cx, &serial) else { continue };
         row.info.0.retain(|key, _| !UNTOLD.iter().any(|untold| key.starts_with(untold)));
-        // Administrators see the resolver's file or server here.
+        // Hide the resolver's file or server, which administrators see in this field.
         row.resolver_id =
             token.owner.as_ref().map(|owner| owner.resolver.resolver().to_string()).unwrap_or_default();
         let rules = token.token_type.rules();
@@ -270,7 +266,7 @@ fn shown(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> Vec<OwnTo
     all
 }
 
-/// What keeps a token out of the self-service. One whose limits cannot be read is as good as disabled.
+/// Returns the reason a token cannot be used in self-service. A token with invalid limits is treated as disabled.
 pub(super) fn obstacle(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Option<Obstacle> {
     let occasion = Occasion { now: cx.facts.now, realm: None, entry: EntryPoint::Portal };
     find_obstacle(token, &cx.view.usage(serial), occasion).unwrap_or(Some(Obstacle::Inactive))

@@ -1,4 +1,4 @@
-//! What users change in the tokens they have.
+//! Changes that users make to their own tokens.
 
 use std::collections::BTreeSet;
 
@@ -23,49 +23,45 @@ use crate::record::{Stage, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::user::Serial;
 
-/// Changes one of the user's tokens. The reply is false only if two codes were not found.
+/// Changes one of the user's tokens. Replies false only if a resync did not find the two codes.
 #[derive(Clone, Debug)]
 pub struct ChangeToken {
-    /// The token; not needed for the changes that are about all.
+    /// Not needed for changes that apply to all tokens.
     pub serial: Option<String>,
-    /// What is done.
     pub change: Change,
 }
 
-/// A change. What is `None` was not sent.
+/// A change to a token. `None` means that the parameter was missing.
 #[derive(Clone, Debug)]
 pub enum Change {
-    /// Switches it on.
     Enable,
-    /// Switches it off.
     Disable,
-    /// The same for a device that was lost, which may be signed in: all other sessions end.
+    /// Disables a lost device and ends all other sessions, since the device may be signed in.
     Block,
-    /// Deletes it.
     Delete,
-    /// Sets its fail counter to zero.
+    /// Resets the fail counter.
     Reset,
-    /// Gives it back, with a new PIN or none.
+    /// Unassigns the token, and sets or clears its PIN.
     Unassign(Option<SecretText>),
-    /// Sets its PIN.
+    /// Sets the token's PIN.
     Pin(Option<SecretText>),
     /// Sets the PIN of all tokens.
     PinOfAll(SecretText),
     /// Sets the PIN that is typed into an mOTP app.
     DevicePin(Option<SecretText>),
-    /// Sets its description.
     Describe(Option<String>),
-    /// Puts it in step by two consecutive codes.
+    /// Resynchronizes the token from two consecutive codes.
     Resync(Option<SecretText>, Option<SecretText>),
-    /// The same for whichever token shows them, which is also unlocked if the user may do that. Possible after the password:
-    /// with such a token nobody gets further.
+    /// Resynchronizes whichever token matches, and unlocks it if permitted. Allowed after the password step, because an
+    /// out-of-sync token cannot complete a sign-in.
     Mend(SecretText, SecretText),
 }
 
 impl Change {
-    /// The right that it needs, whether it needs a fresh second factor, and what the owner hears of it.
+    /// Returns the required permission, whether a recent second factor is required, and the notification to send.
     ///
-    /// A lost phone can be blocked without it. An unlock needs one, or the password would buy guesses without end.
+    /// Blocking a lost phone needs no second factor. Unlocking does, or the password alone would allow unlimited
+    /// guesses.
     const fn terms(&self) -> (&'static str, bool, Option<News>) {
         match self {
             Self::Enable => (ENABLE.name, true, Some(News::Enabled)),
@@ -142,7 +138,7 @@ impl ChangeToken {
                 clear_failures(cx, serial);
             }
             Change::Pin(pin) => set_pin(cx, session, serial, given(pin.as_ref(), "userpin")?)?,
-            // Such a PIN is a whole credential: the one that goes with codes must not be enough by itself.
+            // This token's PIN is a complete credential, so it must not be set to the PIN that accompanies OTPs.
             Change::PinOfAll(_) if token.token_type.rules().profile().always_checks_pin => return Ok(false),
             Change::PinOfAll(pin) => set_pin(cx, session, serial, pin)?,
             Change::DevicePin(_) if token.token_type != TokenType::Motp => {
@@ -186,7 +182,7 @@ fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &Toke
     }
     if is_awaited(&token.info) || token.token_type.rules().unfinished(&token.info).is_some() {
         return Err(
-            Refusal::Other(format!("token {serial} counts once it has been set up to the end")).into()
+            Refusal::Other(format!("token {serial} cannot be enabled until its enrollment is complete")).into()
         );
     }
     let place = TokenPlace::of(cx, Some(&session.user), &UserParams::default());

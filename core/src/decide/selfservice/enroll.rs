@@ -1,4 +1,4 @@
-//! New tokens that users set up for themselves.
+//! Self-service token enrollment.
 
 use std::sync::Arc;
 
@@ -28,35 +28,30 @@ use crate::secret::SecretText;
 use crate::token::init::{Init, OcraParams, SeedSource};
 use crate::user::Serial;
 
-/// A step of setting up a token.
 #[derive(Clone, Debug)]
 pub enum SetUp {
-    /// `userservice/enroll`: the token counts at once, unless its type or a policy says otherwise.
+    /// `userservice/enroll`: the token is active immediately, unless its type or a policy says otherwise.
     Enroll(Box<Init>),
-    /// In the portal: the token counts from its first right answer on, and has the PIN that its owner knows.
+    /// Portal enrollment: the token becomes active on its first valid response and inherits the owner's existing PIN.
     Begin {
-        /// The token.
         wish: Box<Init>,
-        /// The one that goes then.
+        /// The token to delete once enrollment completes.
         replaces: Option<String>,
     },
-    /// `userservice/fido2_activate_begin`, and beginning again in the portal: shows anew what the device of this unfinished
-    /// token needs.
+    /// `userservice/fido2_activate_begin`, or a restart in the portal: reissues the setup data for a pending token.
     Renew(Option<String>),
     /// `userservice/fido2_activate_finish`.
     Register {
-        /// The token.
         serial: Option<String>,
-        /// What the browser has returned.
+        /// The browser's attestation response.
         made: Option<String>,
         /// The PIN of a token that is being set up.
         pin: Option<SecretText>,
     },
     /// `userservice/activateocratoken`.
     ActivateOcra {
-        /// The token.
         serial: Option<String>,
-        /// What the app shows.
+        /// The activation code displayed by the app.
         code: Option<SecretText>,
     },
 }
@@ -101,7 +96,7 @@ impl Errand for SetUp {
     }
 }
 
-/// Uses a link up: it becomes a session of the portal that can set up its token and nothing else.
+/// Exchanges a one-time link for a portal session that can only enroll the link's token.
 #[derive(Clone, Copy, Debug)]
 pub struct FollowLink;
 
@@ -115,7 +110,8 @@ impl Errand for FollowLink {
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {
         let waiting = session.tokens(cx)?.pop().filter(|_| session.door == Door::Link);
         let (serial, token) = waiting.ok_or(Refusal::NoSession)?;
-        // The link of a login was sent for a password, which is not enough once there is a second factor.
+        // A link sent during login required only the password, which is no longer enough once the user has a second
+        // factor.
         if Origin::Login.has_begun(&token) && !may_finish(cx, &session.user)? {
             return Err(Refusal::NoSession.into());
         }
@@ -127,7 +123,7 @@ impl Errand for FollowLink {
     }
 }
 
-/// The token that this session sets up, or a passkey that was prepared for the user.
+/// Returns the token that this session is enrolling, or a passkey prepared for the user.
 fn unfinished(
     cx: &mut Context<'_>,
     session: &Session,
@@ -156,7 +152,7 @@ fn enroll(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Enroll
         .into());
     }
     if let Some(serial) = sent(wish.serial.as_deref()) {
-        // Enrolling it again would take a token from somebody, or round the right to delete.
+        // Re-enrolling could take over another user's token or bypass the delete permission.
         if cx.view.token(&crate::serial::parse(serial)?).is_some() {
             return Err(Refusal::Other(format!("the serial {serial} is taken")).into());
         }
@@ -166,7 +162,7 @@ fn enroll(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Enroll
     if let Some(pin) = &wish.pin {
         set_pin(cx, session, &enrolled.serial, pin)?;
     }
-    // The others are announced when they are finished.
+    // For other tokens, the owner is notified when enrollment completes.
     let counts = |token: Arc<TokenV1>| !is_awaited(&token.info) && token.token_type != TokenType::Fido2;
     if cx.view.token(&enrolled.serial).is_some_and(counts) {
         announce(cx, &session.user, News::Added, &enrolled.serial)?;
@@ -195,7 +191,7 @@ fn begin(
         }
         None => None,
     };
-    // The limits are checked as if the old token were gone already.
+    // Check the limits as if the old token had already been deleted.
     if let Some((serial, _)) = &old {
         cx.view.delete(Key::Token(serial.clone()));
     }
@@ -222,7 +218,8 @@ fn begin(
     Ok(enrolled)
 }
 
-/// What a user may have of what they ask for. Owner, realms, scope and state are never theirs to choose.
+/// Checks permissions and keeps only the parameters a user may set. Owner, realms, scope and state are never among
+/// them.
 fn permitted(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Init, Stop> {
     required(wish.token_type.as_deref(), "type")?;
     let (token_type, wish) = (wish.wanted_type()?, wish.clone());
@@ -257,19 +254,20 @@ fn permitted(cx: &mut Context<'_>, session: &Session, wish: &Init) -> Result<Ini
             && value(cx, action, session.who())? == Some(0)
         {
             let text = format!(
-                "The policy settings do not allow you to give another number or address: {}",
+                "The policy settings do not allow you to use a different number or address: {}",
                 action.name
             );
             return Err(Refusal::NotAllowed(text).into());
         }
-        // Whoever knew the seed would not need the phone.
+        // Anyone who knew the seed could compute the codes without the phone.
         init.seed = SeedSource::default();
     }
     shape_codes(cx, session.who(), token_type, &mut init)?;
     Ok(init)
 }
 
-/// What policies say about the codes of apps. As in LinOTP they are a default for HOTP, and the rule for TOTP.
+/// Applies the policies for OTP length, hash and time step. As in LinOTP, they are defaults for HOTP but binding for
+/// TOTP.
 fn shape_codes(
     cx: &mut Context<'_>,
     who: Who<'_>,
@@ -297,7 +295,7 @@ fn shape_codes(
     Ok(())
 }
 
-/// For types whose codes are sent: the action that allows another address, and the one in the user store.
+/// For SMS and email tokens, returns the action that allows overriding the address, and the resolver's address.
 pub(super) fn stored_address(
     user: &KnownUser,
     token_type: TokenType,

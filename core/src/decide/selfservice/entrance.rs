@@ -1,4 +1,4 @@
-//! What the self-service tells before anybody has signed in.
+//! The self-service settings that are available before sign-in.
 
 use std::str;
 
@@ -18,12 +18,11 @@ use crate::user::RealmName;
 #[derive(Clone, Copy, Debug)]
 pub struct ShowEntrance;
 
-/// What is the same for everybody at a client's address.
+/// Settings that depend on the client's address but not on the user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Entrance {
     /// `site_name`, if it is set.
     pub site: Option<String>,
-    /// The realm of logins that name none.
     pub default_realm: Option<RealmName>,
     /// The realms to choose from; `None` unless `selfservice.realmbox` is on.
     pub realms: Option<Vec<RealmName>>,
@@ -33,7 +32,7 @@ pub struct Entrance {
     pub has_code_field: bool,
     /// Whether a login may assign a token.
     pub assigns: bool,
-    /// Whether a login may enrol one.
+    /// Whether a login may enroll a token.
     pub enrolls: bool,
     /// `footer_text`.
     pub footer: Option<Box<str>>,
@@ -43,7 +42,7 @@ pub struct Entrance {
     pub privacy: Option<Box<str>>,
     /// `helpdesk_text`.
     pub helpdesk: Option<Box<str>>,
-    /// A challenge for whoever has a passkey, if the site has any.
+    /// A challenge for usernameless sign-in, if passkeys are configured.
     pub passkey: Option<PasskeyChallenge>,
 }
 
@@ -76,7 +75,7 @@ impl Entrance {
             realms: settings.switch("selfservice.realmbox", false).then(|| realms.cloned().collect()),
             wants_factor: allows(cx, anybody, MFA_LOGIN.name)?,
             has_code_field: allows(cx, anybody, MFA_3_FIELDS.name)?,
-            // LinOTP reads these two in the scope of the self-service, although they work in that of enrolment.
+            // LinOTP reads these two from the `selfservice` scope, although they take effect in `enrollment`.
             assigns: allows(cx, anybody, AUTOASSIGNMENT.name)?,
             enrolls: allows(cx, anybody, AUTOENROLLMENT.name)?,
             footer: value(cx, &FOOTER_TEXT, anybody)?,

@@ -1,4 +1,4 @@
-//! The PINs that users choose: `otp_pin_minlength`, `otp_pin_maxlength`, `otp_pin_contents`.
+//! Rules for user-chosen PINs: `otp_pin_minlength`, `otp_pin_maxlength`, `otp_pin_contents`.
 
 use std::collections::BTreeSet;
 
@@ -22,22 +22,20 @@ use crate::settings::Settings;
 use crate::typed::composed;
 use crate::user::Serial;
 
-/// The groups of characters, in the order in which a character is tried; any other is of group `o`. As in LinOTP, `;-_` is a
-/// range, so the hyphen is not a special character.
+/// Character classes in matching order; anything else is class `o`. As in LinOTP, `;-_` is a range, so the hyphen is
+/// not a special character.
 const GROUPS: [(char, &str); 3] = [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:,;-_<>+*!/()=?$§%&#~^]")];
 
-/// What a PIN has to be like.
+/// The requirements for a PIN.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PinRule {
-    /// The fewest characters.
     pub shortest: usize,
-    /// The most.
     pub longest: Option<usize>,
-    /// The groups of characters that are named: `c` letters, `n` digits, `s` special characters, `o` others.
+    /// The listed character classes: `c` letters, `n` digits, `s` special characters, `o` others.
     pub groups: String,
-    /// Whether each of them has to occur; else any will do.
+    /// Whether every listed class is required, rather than at least one.
     pub needs_each: bool,
-    /// Whether other groups are forbidden.
+    /// Whether unlisted classes are forbidden.
     pub is_closed: bool,
 }
 
@@ -73,7 +71,7 @@ impl PinRule {
         }
         match self.groups.chars().find(|group| !found.contains(group)) {
             Some(missing) if self.needs_each || found.is_empty() => {
-                unfit(format!("the PIN has to contain {}", name(missing)))
+                unfit(format!("the PIN must contain {}", name(missing)))
             }
             Some(_) | None => Ok(()),
         }
@@ -99,17 +97,17 @@ const fn name(group: char) -> &'static str {
         'c' => "letters",
         'n' => "digits",
         's' => "special characters",
-        _ => "characters besides letters, digits and special characters",
+        _ => "characters other than letters, digits and special characters",
     }
 }
 
-/// Whether the user may set PINs, and logins ask for them.
+/// Returns true if the user may set a PIN and logins require it.
 pub(super) fn chooses_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
     Ok(session.may(cx, SET_OTP_PIN.name)?
         && value(cx, &OTPPIN, session.who())?.unwrap_or_default() == OtpPinMode::TokenPin)
 }
 
-/// Gives a token the PIN that its owner has chosen, if they may choose this one.
+/// Sets a user-chosen PIN after checking the permission and the PIN rules.
 pub(super) fn set_pin(
     cx: &mut Context<'_>,
     session: &Session,
@@ -124,7 +122,7 @@ pub(super) fn set_pin(
     Ok(())
 }
 
-/// Sets the PIN of a token that is being set up and has none, where its owner has to choose one.
+/// Sets the initial PIN of a pending token, if it has none and the owner must choose one.
 pub(super) fn set_first_pin(
     cx: &mut Context<'_>,
     session: &Session,
@@ -135,10 +133,10 @@ pub(super) fn set_first_pin(
         return Ok(());
     }
     let pin = pin.filter(|pin| !pin.expose().is_empty());
-    set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::UnfitPin("a PIN is needed".to_owned()))?)
+    set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::UnfitPin("a PIN is required".to_owned()))?)
 }
 
-/// Gives a token the PIN of another one.
+/// Copies the PIN from one token to another.
 pub(super) fn inherit_pin(
     cx: &mut Context<'_>,
     (from, token): (&Serial, &TokenV1),

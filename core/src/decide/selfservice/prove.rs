@@ -1,4 +1,4 @@
-//! Showing a second factor: to sign in, to confirm a change, to try a token out, or to finish a new one.
+//! Verifies a second factor to sign in, confirm a change, test a token or complete an enrollment.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,75 +27,68 @@ use crate::secret::SecretText;
 use crate::token::Modes;
 use crate::user::{Serial, TransactionId};
 
-/// What a client shows for a token that needs no challenge.
+/// The prompt for a token that needs no challenge.
 const PROMPT: &str = "Please enter your otp";
 
-/// Why a token is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Aim {
-    /// The second step of signing in, or a fresh factor later on.
+    /// The second step of sign-in, or a later step-up.
     SignIn,
     /// `verify`.
     Try,
-    /// `activate_init`: a phone that was paired shows that it works.
+    /// `activate_init`: confirms that a newly paired phone works.
     Activate,
     /// `finishocra2token`.
     FinishOcra,
 }
 
-/// A step of showing it.
 #[derive(Clone, Debug)]
 pub enum Move {
-    /// Issues a challenge. The user cannot word it: whoever has the password could put any text on the phone.
+    /// Issues a challenge. Its text is fixed, or anyone with the password could display arbitrary text on the phone.
     Ask,
-    /// What was typed, or what a passkey has signed.
+    /// Submits an OTP or a passkey assertion.
     Answer(SecretText),
-    /// Takes what a phone has answered by itself.
+    /// Collects a response that the phone sent directly to the server.
     Collect,
 }
 
-/// Shows a second factor.
+/// Verifies a second factor.
 #[derive(Clone, Debug)]
 pub struct Prove {
-    /// Why.
     pub aim: Aim,
-    /// The step.
     pub step: Move,
-    /// The token. Without it those of the transaction, or for a sign-in all.
+    /// The token to use. Defaults to the transaction's tokens, or to all tokens for a sign-in.
     pub serial: Option<String>,
-    /// For a sign-in: only the tokens that answer as this type.
+    /// Restricts a sign-in to tokens of this effective type.
     pub answers_as: Option<TokenType>,
-    /// The challenge that is answered.
+    /// The challenge being answered.
     pub transaction: Option<String>,
     /// The PIN of a token that is being set up.
     pub pin: Option<SecretText>,
 }
 
-/// What came of a step.
 #[derive(Clone, Debug, Default)]
 pub struct Proven {
-    /// Whether the factor was right.
     pub accepted: bool,
-    /// What the user is asked now.
+    /// The next prompt for the user.
     pub asked: Option<Asked>,
     /// The session's new secret.
     pub issued: Option<Issued>,
-    /// The fail counter afterwards, if one token took part.
+    /// The resulting fail counter, if exactly one token was checked.
     pub fail_count: u32,
 }
 
-/// What a user is asked.
 #[derive(Clone, Debug)]
 pub struct Asked {
     /// The challenge, unless the token needs none.
     pub challenge: Option<ChallengeReply>,
-    /// The words for a token that needs none.
+    /// The prompt for a token that needs no challenge.
     pub prompt: &'static str,
-    /// The types that answer.
+    /// The token types that can respond.
     pub types: Vec<TokenType>,
 }
 
-/// Whether the devices of a type send their answers to the server themselves.
+/// Returns true if devices of this type send their response directly to the server.
 #[must_use]
 pub const fn answers_online(token_type: TokenType) -> bool {
     matches!(token_type, TokenType::Push | TokenType::Qr)
@@ -121,14 +114,14 @@ impl Errand for Prove {
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Proven, Stop> {
         let is_linotps_login = self.aim == Aim::SignIn && session.door == Door::Userservice;
         if is_linotps_login && session.record.stage == Stage::Complete {
-            return Err(Refusal::Other("the session is signed in already".to_owned()).into());
+            return Err(Refusal::Other("the session is already signed in".to_owned()).into());
         }
         let remembered = session.record.asked.as_ref().map(ToString::to_string);
         let transaction = match self.step {
             Move::Ask => None,
             Move::Answer(_) if self.aim != Aim::SignIn => self.transaction.clone(),
             Move::Answer(_) if !is_linotps_login && self.transaction.is_none() => None,
-            // Only what this session has asked for: anything else was confirmed for somebody else's login.
+            // Use only this session's transaction. Any other was confirmed for a different login.
             Move::Answer(_) | Move::Collect => remembered,
         };
         let transaction = transaction.as_deref();
@@ -169,13 +162,13 @@ impl Errand for Prove {
 }
 
 impl Prove {
-    /// A step that names no transaction.
+    /// Creates a step without a transaction.
     #[must_use]
     pub const fn new(aim: Aim, step: Move, serial: Option<String>) -> Self {
         Self { aim, step, serial, answers_as: None, transaction: None, pin: None }
     }
 
-    /// The tokens that take part, if the session may use them for this.
+    /// Returns the tokens to check, provided that the session may use them for this purpose.
     fn tokens(
         &self,
         cx: &mut Context<'_>,
@@ -197,13 +190,13 @@ impl Prove {
             return Ok(tokens);
         }
         let [(serial, token)] = tokens.as_slice() else {
-            return Err(Refusal::Other("no single open challenge has this transaction id".to_owned()).into());
+            return Err(Refusal::Other("the transaction id does not match exactly one open challenge".to_owned()).into());
         };
         if !session.sets_up(serial, token) {
             self.require_right(cx, session, token)?;
         } else if !matches!(self.step, Move::Ask) || answers_online(token.token_type) {
             session.require_still_first(cx, token)?;
-            // The PIN comes with the last form that is filled in.
+            // The PIN is submitted with the final form.
             set_first_pin(cx, session, (serial, token), self.pin.as_ref())?;
         }
         Ok(cx.view.token(serial).map(|token| (serial.clone(), token)).into_iter().collect())
@@ -217,7 +210,7 @@ impl Prove {
             (Aim::FinishOcra, _) if token.token_type == TokenType::Ocra2 => {
                 session.require(cx, &rights::to_enroll(TokenType::Ocra2))
             }
-            // Anybody who knows the serial can pair LinOTP's app, so this is the step that adds a way to log in.
+            // Anyone who knows the serial can pair LinOTP's app, so activation is the step that adds a login method.
             (Aim::Activate | Aim::Try, Some(right)) if is_unfinished => {
                 session.require(cx, right)?;
                 session.require_fresh(cx)
@@ -239,12 +232,12 @@ impl Prove {
                 cx.note_failure(obstacle.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
             }
-            // Only devices with a display get a text: for an SMS it would replace the one of the policy.
+            // Only devices with a display get a message. For SMS it would override the policy's text.
             if matches!(
                 factor::answering(cx, token).token_type,
                 TokenType::Push | TokenType::Qr | TokenType::Ocra2
             ) {
-                // An OCRA challenge made of this text would be the same every time, and so would its answer.
+                // An OCRA challenge derived from this text would always be the same, and so would its response.
                 options.insert("challenge_type".to_owned(), "random".to_owned());
                 options.entry("data".to_owned()).or_insert_with(|| match self.aim {
                     Aim::SignIn => format!("Selfservice Login Request\nUser: {login}"),
@@ -285,7 +278,7 @@ impl Prove {
         }
         let is_foreign =
             transaction.is_some() && transaction != session.record.asked.as_ref().map(TransactionId::as_str);
-        // A phone's yes lets in whoever names the transaction, whatever they type.
+        // An approved push authenticates anyone who supplies its transaction id, regardless of the input.
         let is_push =
             tokens.iter().any(|(_, token)| factor::answering(cx, token).token_type == TokenType::Push);
         if typed.expose().trim().is_empty() || (is_foreign && is_push) {
@@ -298,7 +291,7 @@ impl Prove {
     }
 }
 
-/// The challenges of a token that were opened for this user at this entry point.
+/// Returns the challenges of a token that were opened for this user at this entry point.
 fn challenges(
     cx: &mut Context<'_>,
     session: &Session,
@@ -309,7 +302,7 @@ fn challenges(
     origin::answerable(cx, (auth, Responder::Client), token, transaction)
 }
 
-/// Whether a phone has answered the transaction.
+/// Accepts if a phone has confirmed the transaction.
 fn collect(
     cx: &mut Context<'_>,
     session: &Session,
@@ -324,7 +317,7 @@ fn collect(
             continue;
         }
         if answers_as == TokenType::Push {
-            // This uses the confirmation up.
+            // This consumes the confirmation.
             let auth = session.auth(cx);
             return factor::check(
                 cx,
@@ -344,23 +337,24 @@ fn collect(
     Ok(Verdict::default())
 }
 
-/// How far the challenges of a transaction are. Clients ask every other second, so nothing is written.
+/// Polls the status of a transaction's challenges. Clients poll every two seconds, so nothing is written.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
-    /// The transaction; the one that the session waits for if absent.
+    /// Defaults to the session's pending transaction.
     pub transaction: Option<String>,
     /// `use_offline`.
     pub offline: bool,
-    /// Whether this is part of signing in: then the password is enough, and only the session's own transaction is told.
+    /// Whether this is part of a sign-in. If so, the password suffices, and only the session's own transaction is
+    /// visible.
     pub signs_in: bool,
 }
 
-/// The reply to [`Watch`].
+/// The reply to [`PollChallenges`].
 #[derive(Clone, Debug, Default)]
 pub struct Watched {
-    /// Those that have not expired; one that was answered comes first.
+    /// The unexpired challenges, answered ones first.
     pub challenges: Vec<ChallengeStatus>,
-    /// Whether a phone has answered for this session, so that [`Move::Collect`] is due.
+    /// Whether a phone has responded for this session, so that [`VerifyStep::Collect`] should follow.
     pub is_due: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The session of a request: whose it is, and what it may do.
+//! Self-service sessions and their permissions.
 
 use std::sync::Arc;
 
@@ -22,53 +22,48 @@ use crate::record::{Key, Record, SessionV1, Stage, TokenV1};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
-/// For how many seconds a second factor counts as fresh, unless a policy says otherwise.
+/// How long a verified second factor stays fresh, unless a policy overrides it.
 const FRESH_SECONDS: u64 = 300;
 
-/// The secret that a request comes with.
+/// The session secret sent with a request.
 #[derive(Clone, Debug)]
 pub struct Presented {
-    /// Where it has come in.
     pub door: Door,
     /// The value of the cookie, or the key in the link.
     pub secret: SecretText,
 }
 
-/// Something that a user does in a session.
+/// An action that a user performs within a session.
 pub trait Errand: Send + Sync {
-    /// What the user gets.
     type Reply: Send;
 
-    /// Whether it is written to the audit trail.
+    /// Whether the action is written to the audit log.
     const AUDITED: bool = true;
 
-    /// Whether a session that is not complete may do it.
+    /// Returns true if the action is allowed at this stage of an incomplete sign-in.
     fn admits(&self, stage: Stage) -> bool {
         let _ = stage;
         false
     }
 
-    /// As [`Request::undelivered`].
+    /// See [`Request::undelivered`].
     fn undelivered(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
         let _ = challenge;
         reply
     }
 
-    /// Decides it.
-    ///
-    /// # Errors
-    /// As [`Request::decide`].
+    /// Runs the action. See [`Request::decide`].
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop>;
 }
 
-/// An errand with its session.
+/// A self-service action together with its session credential.
 #[derive(Clone, Debug)]
 pub struct InSession<E>(pub Presented, pub E);
 
 impl<E: Errand> Request for InSession<E> {
     type Reply = E::Reply;
     const AUDITED: bool = E::AUDITED;
-    /// The session may have begun at another node a moment ago.
+    /// The session may have just been created on another node.
     const LISTS: bool = true;
 
     fn undelivered(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
@@ -87,12 +82,12 @@ impl<E: Errand> Request for InSession<E> {
     }
 }
 
-/// A session that was found good.
+/// A validated session.
 #[derive(Debug)]
 pub struct Session {
     pub(super) user: KnownUser,
     pub(super) door: Door,
-    /// Stored after the errand, if that has changed it.
+    /// Saved after the action if it has changed.
     pub(super) record: SessionV1,
     key: Key,
 }
@@ -101,7 +96,8 @@ impl Session {
     fn resume(cx: &mut Context<'_>, Presented { door, secret }: &Presented) -> Result<Self, Stop> {
         let key = door.key(secret);
         let record = Arc::unwrap_or_clone(sessions::live(cx, &key).ok_or(Refusal::NoSession)?);
-        // Scripts can read LinOTP's cookie, and it travels in addresses. Ours does neither, and phones change networks.
+        // LinOTP's cookie is readable by scripts and appears in URLs, so it is bound to the client address. The
+        // portal's cookie has neither weakness, and phones change networks.
         if *door == Door::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
@@ -112,7 +108,7 @@ impl Session {
         };
         let is_same = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
         let Some(user) = identify(cx, &params)?.known().ok().flatten().filter(is_same) else {
-            let silent = Refusal::Other("the user store does not answer".to_owned());
+            let silent = Refusal::Other("the resolver is unavailable".to_owned());
             return Err(if cx.store_is_silent { silent } else { Refusal::NoSession }.into());
         };
         if !account::allows(cx, &user)? {
@@ -133,7 +129,7 @@ impl Session {
         cx.view.delete(self.key.clone());
     }
 
-    /// Signs the user out everywhere else. Links stay: the helpdesk may just have sent one.
+    /// Ends the user's other sessions. Enrollment links stay valid, because the helpdesk may have just sent one.
     pub(super) fn end_others(&self, cx: &mut Context<'_>) {
         for (key, other) in sessions::of_owner(cx, &self.record.owner) {
             if key != self.key && other.stage != Stage::Invited {
@@ -142,7 +138,7 @@ impl Session {
         }
     }
 
-    /// Goes on under a new secret; the former one is void.
+    /// Rotates the session secret, invalidating the old one.
     pub(super) fn reissue(&self, cx: &mut Context<'_>) -> Result<Issued, Refusal> {
         self.end(cx);
         let seconds = cx.view.configuration().settings.selfservice_seconds();
@@ -172,12 +168,13 @@ impl Session {
         .into())
     }
 
-    /// Whether this very session has begun a token that is not finished.
+    /// Returns true if this session started the token's pending enrollment.
     pub(super) fn sets_up(&self, serial: &Serial, token: &TokenV1) -> bool {
         self.record.setting_up.as_ref() == Some(serial) && is_pending(token)
     }
 
-    /// The tokens within reach, oldest first. What another session has begun is not: it may have shown more than this one.
+    /// Returns the tokens this session can access, oldest first. Excludes enrollments started by other sessions, which
+    /// may be more strongly authenticated.
     pub(super) fn tokens(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
         if self.record.stage == Stage::Password {
             return self.proofs(cx);
@@ -193,7 +190,7 @@ impl Session {
         Ok(tokens)
     }
 
-    /// The finished tokens by which the user can show a second factor, oldest first.
+    /// Returns the fully enrolled tokens that can serve as a second factor, oldest first.
     pub(super) fn proofs(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
         if self.record.stage == Stage::Invited {
             return Ok(Vec::new());
@@ -201,7 +198,7 @@ impl Session {
         proofs(cx, &self.user, self.record.stage)
     }
 
-    /// One of them, which the audit row then names. Tokens of others look like those that do not exist.
+    /// Returns one accessible token and records it in the audit row. Other users' tokens are reported as nonexistent.
     pub(super) fn token(
         &self,
         cx: &mut Context<'_>,
@@ -211,7 +208,7 @@ impl Session {
         pick(cx, tokens, wanted)
     }
 
-    /// Notes that a second factor was right. A link has done its job then.
+    /// Records a verified second factor. This ends a session created from a link.
     pub(super) fn confirm(&mut self, cx: &mut Context<'_>) {
         (self.record.confirmed_at, self.record.asked) = (Some(cx.facts.now), None);
         if self.record.stage == Stage::Invited {
@@ -219,7 +216,7 @@ impl Session {
         }
     }
 
-    /// Whether a second factor has to be shown before ways to log in are changed.
+    /// Returns true if the user must verify a second factor before changing login methods.
     pub(super) fn is_stale(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let seconds = match value(cx, &FRESH_FACTOR, self.who())? {
             None if self.door == Door::Userservice
@@ -239,7 +236,7 @@ impl Session {
         Ok(has_factor(cx, &self.user)? || is_checked_elsewhere(cx, &self.user)?)
     }
 
-    /// Refuses to finish a token that was begun with the password alone, if the user has got a second factor since.
+    /// Fails if the enrollment was started with only a password and the user has since gained a second factor.
     pub(super) fn require_still_first(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<(), Stop> {
         if self.record.confirmed_at.is_some() || Origin::Administrator.has_begun(token) {
             return Ok(());
@@ -255,7 +252,7 @@ impl Session {
     }
 }
 
-/// The requested one of these tokens, which the audit row then names.
+/// Selects the requested token and records it in the audit row.
 pub(super) fn pick(
     cx: &mut Context<'_>,
     tokens: Vec<(Serial, Arc<TokenV1>)>,
@@ -269,13 +266,14 @@ pub(super) fn pick(
     Ok((serial, token))
 }
 
-/// Whether a user has a finished token in any realm, or may have one.
+/// Returns true if the user has, or might have, a fully enrolled token in any realm.
 pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Ok(Enrollment::of(cx, user)?.finished != Owned::Nothing)
 }
 
-/// The finished tokens by which a user at this stage can show a second factor, oldest first. The token of another realm signs
-/// in only where a user without any token could sign in too.
+/// Returns the fully enrolled tokens that can serve as a second factor at this stage, oldest first.
+///
+/// A token from another realm is accepted for sign-in only where users without a token could also sign in.
 pub(super) fn proofs(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -295,7 +293,7 @@ pub(super) fn proofs(
     Ok(tokens)
 }
 
-/// Whether another server knows the user's second factor.
+/// Returns true if another server verifies the user's second factor.
 pub(super) fn is_checked_elsewhere(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     let has_server = value(cx, &FORWARD_SERVER, Who::user(user))?.is_some();
     Ok(has_server
@@ -303,7 +301,7 @@ pub(super) fn is_checked_elsewhere(cx: &mut Context<'_>, user: &KnownUser) -> Re
             || Enrollment::of(cx, user)?.finished.permits(cx, user, &FORWARD_SERVER)?))
 }
 
-/// `userservice/logout`: ends a session, if there is one. No user store has to answer for that.
+/// `userservice/logout`: ends a session, if there is one. Works even if the resolver is down.
 #[derive(Clone, Debug)]
 pub struct SignOut(pub Presented);
 

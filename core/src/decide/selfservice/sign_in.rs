@@ -23,41 +23,36 @@ use crate::record::{EntryPoint, SessionV1, Stage};
 use crate::secret::SecretText;
 use crate::user::{RealmName, Serial};
 
-/// Begins a session.
+/// Starts a session.
 #[derive(Clone, Debug)]
 pub struct SignIn {
-    /// Where.
     pub door: Door,
-    /// With what.
     pub credentials: Credentials,
 }
 
-/// What somebody signs in with.
 #[derive(Clone, Debug)]
 pub enum Credentials {
     /// `userservice/login`: the second factor may follow in another step.
     Password(Typed),
-    /// `userservice/auth`: everything at once, and the OTP with its PIN.
+    /// `userservice/auth`: password, PIN and OTP in a single request.
     AtOnce(Typed),
     /// A passkey that has verified its user.
     Passkey(CheckPasskey),
 }
 
-/// The fields of a sign-in.
 #[derive(Clone, Debug, Default)]
 pub struct Typed {
     /// The login, possibly with its realm.
     pub login: String,
-    /// The realm that was chosen.
     pub realm: Option<String>,
-    /// The password in the user store.
+    /// The user's resolver password.
     pub password: SecretText,
     /// The OTP; may be empty.
     pub otp: SecretText,
 }
 
 impl Request for SignIn {
-    /// The session and how far it is; `None` whatever was wrong.
+    /// The session and its stage, or `None` on any authentication failure.
     type Reply = Option<(Issued, Stage)>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
@@ -80,16 +75,17 @@ impl Request for SignIn {
     }
 }
 
-/// How much somebody has shown.
+/// How far a sign-in has been authenticated.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shown {
     Half,
-    /// All that is asked of them, without a second factor.
+    /// The password is correct and no second factor is required.
     Enough,
     Factor,
 }
 
-/// Administrators have no self-service: a policy for all realms must not let a password replace their second factor.
+/// Excludes administrators from self-service, so that a wildcard-realm policy cannot let a password replace their
+/// second factor.
 fn is_user(user: &KnownUser) -> bool {
     !user.is_administrator()
 }
@@ -108,13 +104,13 @@ impl Typed {
         if !account::allows(cx, &user)? {
             return Ok(None);
         }
-        // Guesses are counted by the name that is typed and not in `cx.about`: that would tell which names exist, and let
-        // anybody who reaches the portal hold up the user's other logins.
+        // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
+        // which names exist, and anyone who can reach the portal could block the user's other logins.
         if !is_password(cx, &user, Some(&self.password))? {
             cx.note_failure(FailureReason::WrongPassword);
             return Ok(None);
         }
-        // The page has to know this before anybody is known, so it is the same for all users.
+        // The login page needs this before the user is known, so it cannot vary by user.
         let wants_factor = allows(cx, Who::default(), MFA_LOGIN.name)?;
         let owned = Enrollment::of(cx, &user)?.finished;
         let has_factor = owned != Owned::Nothing;
@@ -133,7 +129,7 @@ impl Typed {
             let auth = AuthContext::direct(cx, entry, Some(&user));
             factor::check(cx, auth, &serials, &self.otp, None)?
         } else {
-            // Without a token the password counts too: it may get one assigned or enrolled.
+            // Without a token, include the password: it may trigger auto-assignment or auto-enrollment.
             let has_own_pin = if is_elsewhere { at_once } else { owned == Owned::Here };
             let password = if has_own_pin { "" } else { self.password.expose() };
             let pass = Some(SecretText::new(format!("{password}{}", self.otp.expose())));
@@ -143,7 +139,8 @@ impl Typed {
         Ok(verdict.accepted.then_some((user, Shown::Factor)))
     }
 
-    /// The whole text is tried before it is split, for those whose login is an e-mail address.
+    /// Looks up the user. The full input is tried before splitting off a realm, because a login name may be an email
+    /// address.
     fn user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
         let configuration = cx.view.configuration();
         let known =

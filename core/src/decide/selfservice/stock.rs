@@ -1,4 +1,4 @@
-//! Tokens without an owner, which users may take: those that were handed out with a note to register them.
+//! Lets users claim an unassigned token, such as a device they were given to register themselves.
 
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
@@ -17,18 +17,15 @@ use crate::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
 use crate::secret::SecretText;
 use crate::user::Serial;
 
-/// LinOTP's application compares these texts, with both blanks.
+/// LinOTP's frontend matches these strings exactly, including the double space.
 const ELSEWHERE: &str = "The token you want to assign is  not contained in your realm!";
 const TAKEN: &str = "The token is already assigned to another user.";
 
 /// `userservice/assign`.
 #[derive(Clone, Debug, Default)]
 pub struct TakeToken {
-    /// The token.
     pub serial: Option<String>,
-    /// Its new description.
     pub description: Option<String>,
-    /// Its new PIN.
     pub pin: Option<SecretText>,
 }
 
@@ -68,10 +65,10 @@ impl Errand for TakeToken {
     }
 }
 
-/// `userservice/getSerialByOtp`: the token without an owner in the user's realm that shows this code. Nothing is used up.
+/// `userservice/getSerialByOtp`: finds the unassigned token in the user's realm that matches an OTP, without consuming
+/// the OTP.
 #[derive(Clone, Debug, Default)]
 pub struct FindInStock {
-    /// The code.
     pub otp: Option<SecretText>,
     /// Only tokens of this type.
     pub token_type: Option<String>,

@@ -1,4 +1,4 @@
-//! Limits on what is sent to one user. The counters are replicated, so they apply to all nodes together.
+//! Per-user rate limits on messages and push prompts. The counters are replicated, so the limits are cluster-wide.
 
 use std::sync::Arc;
 
@@ -8,23 +8,22 @@ use crate::record::{Key, QuotaV1, Record, TokenV1};
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
-/// For how many seconds a push prompt counts.
+/// Rate limit window for push prompts.
 const PROMPT_SECONDS: u64 = 15 * 60;
 
-/// For how many seconds a message or a notice counts.
+/// Rate limit window for messages and notices.
 const MESSAGE_SECONDS: u64 = 3600;
 
-/// Notices per user in that time. A user who has received this many is warned already.
+/// Maximum notices per user and window. A user who has received this many has been warned enough.
 const NOTICES_MAX: usize = 30;
 
-/// What is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sent {
-    /// A request to a phone.
+    /// A push prompt.
     Prompt,
-    /// An SMS, an e-mail or a call with an OTP or a link.
+    /// An SMS, an email or a call with an OTP or a link.
     Message,
-    /// An e-mail about a change of the user's tokens.
+    /// An email about a change to the user's tokens.
     Notice,
 }
 
@@ -37,12 +36,12 @@ impl Quota {
         Self(Key::Quota(owner.key_text()))
     }
 
-    /// The counters of a token's owner, or of the token if it has no owner.
+    /// Returns the counters of a token's owner, or of the token if it has no owner.
     pub(crate) fn of_token(serial: &Serial, token: &TokenV1) -> Self {
         token.owner.as_ref().map_or_else(|| Self(Key::Quota(format!(" {serial}").into())), Self::of_owner)
     }
 
-    /// Counts one more item, unless the limit is reached.
+    /// Counts one item, or fails if the limit has been reached.
     pub(crate) fn spend(self, cx: &mut Context<'_>, sent: Sent) -> Result<(), Refusal> {
         if format_level(cx) < GUARDS_LEVEL {
             return Ok(());
@@ -65,8 +64,8 @@ impl Quota {
         Ok(())
     }
 
-    /// The user has answered a challenge. That makes up for one message only: otherwise one code sent to an attacker's own
-    /// number would pay for many to other numbers.
+    /// Records an answered challenge. Only one message is refunded; otherwise one code sent to an attacker's own number
+    /// would pay for many to other numbers.
     pub(crate) fn answered(self, cx: &mut Context<'_>) {
         self.change(cx, |quota| {
             quota.prompts.clear();
@@ -74,7 +73,7 @@ impl Quota {
         });
     }
 
-    /// No provider has taken an item, so it does not count.
+    /// Refunds an item that could not be delivered.
     pub(crate) fn refund(self, cx: &mut Context<'_>, sent: Sent) {
         self.change(cx, |quota| {
             match sent {
@@ -85,13 +84,13 @@ impl Quota {
         });
     }
 
-    /// An administrator lifts the limits.
+    /// Clears all counters, at an administrator's request.
     pub(crate) fn reset(self, cx: &mut Context<'_>) {
         self.change(cx, |quota| *quota = QuotaV1::default());
     }
 
     fn read(&self, cx: &mut Context<'_>) -> Option<QuotaV1> {
-        // What a transaction has read travels in the log, so older members would meet the key.
+        // A transaction's read set is written to the log, and older members cannot decode this key.
         if format_level(cx) < GUARDS_LEVEL {
             return None;
         }

@@ -1,4 +1,4 @@
-//! Secrets of the cluster itself.
+//! Cluster-wide secrets.
 
 use std::sync::Arc;
 
@@ -9,10 +9,7 @@ use crate::decision::Stop;
 use crate::record::{ClusterSecretV1, Key, Record};
 use crate::secret::Purpose;
 
-/// A secret by its name.
-///
-/// # Errors
-/// When the node's keyring does not open it.
+/// Returns the named secret. Fails if the node's keyring cannot decrypt it.
 pub(crate) fn cluster_secret(cx: &mut Context<'_>, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, Stop> {
     let Some(Record::ClusterSecret(secret)) = cx.view.get(&Key::ClusterSecret(name.into())) else {
         return Ok(None);

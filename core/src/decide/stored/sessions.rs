@@ -1,4 +1,4 @@
-//! Stores and finds the sessions of users.
+//! Storage for self-service sessions.
 
 use std::sync::Arc;
 
@@ -13,23 +13,22 @@ use crate::secret::SecretText;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
-/// How many sessions of one stage a user has; the oldest gives way. Stages are counted apart, so that somebody who knows only
-/// the password cannot push out those who have signed in.
+/// Maximum sessions per user and stage; the oldest is evicted. Stages are counted separately, so that an attacker with
+/// only the password cannot evict signed-in sessions.
 const SESSIONS_MAX: usize = 16;
 
-/// Where a secret is good. The rules differ, so that of one door opens no other.
+/// The kind of a session. Each kind has its own rules, so a secret is valid only for the kind it was issued for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Door {
-    /// `/userservice`, for LinOTP's applications.
+    /// `/userservice`, for LinOTP's frontends.
     Userservice,
-    /// Our own pages.
+    /// The built-in portal.
     Portal,
-    /// A link that was sent to somebody.
+    /// A one-time enrollment link.
     Link,
 }
 
 impl Door {
-    /// The entry point of its sessions.
     pub(crate) const fn entry(self) -> EntryPoint {
         match self {
             Self::Userservice => EntryPoint::Userservice,
@@ -37,7 +36,7 @@ impl Door {
         }
     }
 
-    /// Where the session with this secret is kept.
+    /// Returns the storage key of the session with this secret.
     pub(crate) fn key(self, secret: &SecretText) -> Key {
         let prefix = match self {
             Self::Userservice => "calls ",
@@ -54,11 +53,10 @@ impl Door {
 pub struct Issued {
     /// 64 hexadecimal digits.
     pub secret: SecretText,
-    /// When the session ends.
     pub expires_at: UnixMillis,
 }
 
-/// A session that begins now, with nothing shown and nothing asked.
+/// Creates a session record with no verified factor and no pending challenge.
 pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: Stage, seconds: u64) -> SessionV1 {
     SessionV1 {
         owner: user.owner.clone(),
@@ -73,10 +71,10 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: Stage, seconds: u64
     }
 }
 
-/// Refuses what would store a session while some member could not read it.
+/// Fails unless every cluster member can read session records.
 pub(crate) fn require_level(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if format_level(cx) < SESSIONS_LEVEL {
-        return Err(Refusal::Other("the self-service opens once all nodes run this version".to_owned()));
+        return Err(Refusal::Other("self-service will be available once all nodes run this version".to_owned()));
     }
     Ok(())
 }
@@ -96,13 +94,13 @@ pub(crate) fn issue(cx: &mut Context<'_>, door: Door, session: SessionV1) -> Res
     Ok(Issued { secret, expires_at })
 }
 
-/// A session that has not ended.
+/// Returns the session unless it has expired.
 pub(crate) fn live(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {
     let Some(Record::Session(session)) = cx.view.get(key) else { return None };
     (cx.facts.now < session.expires_at).then_some(session)
 }
 
-/// The sessions and links of a user that have not ended.
+/// Returns a user's unexpired sessions and links.
 pub(crate) fn of_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
     let keys = cx.view.index(&IndexKey::SessionsOfOwner(owner.clone()));
     keys.into_iter().filter_map(|key| live(cx, &key).map(|session| (key, session))).collect()

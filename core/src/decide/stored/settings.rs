@@ -8,7 +8,7 @@ use crate::time::UnixMillis;
 use crate::user::SettingKey;
 use std::sync::Arc;
 
-/// The change stamp of the configuration.
+/// The key of the configuration's last-modified timestamp.
 pub(crate) const STAMP: &str = "Config";
 
 /// Stores a plain setting.
@@ -21,7 +21,7 @@ pub(crate) fn set_plain(cx: &mut Context<'_>, key: &str, value: &str) {
     cx.view.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
 }
 
-/// Stores a sealed setting.
+/// Stores an encrypted setting.
 pub(crate) fn set_secret(cx: &mut Context<'_>, key: &str, value: &str) -> Result<(), Stop> {
     let nonce = cx.random.bytes();
     let sealed = cx.facts.keyring.seal(Purpose::Setting, key, value.as_bytes(), nonce)?;
@@ -42,13 +42,13 @@ pub(crate) fn remove_setting(cx: &mut Context<'_>, key: &str) {
     }
 }
 
-/// Marks the configuration as changed now: monitoring shows the stamp.
+/// Updates the configuration's last-modified timestamp, which monitoring reports.
 pub(crate) fn stamp(cx: &mut Context<'_>) {
     let text = date_and_time(cx.facts.now);
     set_plain(cx, STAMP, &text);
 }
 
-/// `YYYY-MM-DD HH:MM:SS.mmm000` in UTC.
+/// Formats as `YYYY-MM-DD HH:MM:SS.mmm000` in UTC.
 fn date_and_time(at: UnixMillis) -> String {
     at.format("%F %T%.6f")
 }

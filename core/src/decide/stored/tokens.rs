@@ -16,7 +16,7 @@ pub(crate) fn remove_token(cx: &mut Context<'_>, serial: &Serial) {
     cx.view.delete(Key::Token(serial.clone()));
 }
 
-/// Rewrites a token's definition if that changes it.
+/// Applies `change` to a token and writes it back if it differs.
 pub(crate) fn change_token(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut TokenV1)) {
     let Some(stored) = cx.view.token(serial) else { return };
     let mut token = TokenV1::clone(&stored);
@@ -26,7 +26,7 @@ pub(crate) fn change_token(cx: &mut Context<'_>, serial: &Serial, change: impl F
     }
 }
 
-/// Sets a token's fail counter to 0 and forgets its locks.
+/// Resets a token's fail counter and lockout history.
 pub(crate) fn clear_failures(cx: &mut Context<'_>, serial: &Serial) {
     let stored = cx.view.usage(serial);
     if lock::has_failed(&stored) {

@@ -1,4 +1,4 @@
-//! Ids of challenges.
+//! Generates transaction ids.
 
 use crate::context::Context;
 use crate::decision::Refusal;
@@ -9,14 +9,14 @@ use crate::user::TransactionId;
 /// How many ids are tried before giving up on finding an unused one.
 const TRIES_MAX: u32 = 100;
 
-/// An unused id: digits that do not start with 0, `shorter` digits fewer than configured.
+/// Returns an unused numeric id with no leading zero, `suffix_len` digits shorter than the configured length.
 ///
 /// # Errors
-/// When the configured length is not between 12 and 17.
+/// Fails if the configured length is not between 12 and 17.
 pub(crate) fn fresh_id(cx: &mut Context<'_>, shorter: u32) -> Result<TransactionId, Refusal> {
     let configured = cx.view.configuration().settings.transaction_id_length();
     if !(12..=17).contains(&configured) {
-        let text = format!("TransactionIdLength is {configured}, it has to be between 12 and 17");
+        let text = format!("TransactionIdLength is {configured}, but must be between 12 and 17");
         return Err(Refusal::Other(text));
     }
     for _ in 0..TRIES_MAX {
@@ -27,7 +27,7 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, shorter: u32) -> Result<Transaction
             return Ok(id);
         }
     }
-    Err(Refusal::Other("no unused transaction id was found".to_owned()))
+    Err(Refusal::Other("failed to find an unused transaction id".to_owned()))
 }
 
 fn digits(random: &mut Random, length: u32) -> TransactionId {

@@ -1,12 +1,12 @@
-//! When a token was last used: setting `token.last_access`.
+//! The `token.last_access` setting, which records when a token was last used.
 
 use crate::settings::{LastAccess, Settings};
 use crate::time::{DateTime, UnixMillis};
 
-/// The time to record for a use now; `None` if none is to be recorded.
+/// Returns the access time to record, if any.
 ///
-/// The setting is a switch, or a strftime format that makes the time coarser: what the format does not show is lost, as if the
-/// time had been written and read again with it. An invalid format, or one without the year, records nothing.
+/// The setting is a boolean or a strftime format. A format truncates the time, as if it had been formatted and parsed
+/// back. An invalid format, or one without the year, records nothing.
 #[must_use]
 pub(crate) fn stamp(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> {
     match settings.last_access() {
@@ -16,7 +16,7 @@ pub(crate) fn stamp(settings: &Settings, now: UnixMillis) -> Option<UnixMillis> 
     }
 }
 
-/// The parts of a time that a format shows.
+/// The time fields that a format includes.
 #[derive(Clone, Copy, Default)]
 struct Shown {
     year: bool,
@@ -30,7 +30,7 @@ struct Shown {
 }
 
 impl Shown {
-    /// `None` if the format contains something that cannot be read again.
+    /// Returns `None` if the format contains an unsupported directive.
     fn by(format: &str) -> Option<Self> {
         let mut shown = Self::default();
         let mut rest = format.chars();
@@ -59,7 +59,7 @@ impl Shown {
                 self.add_date();
                 self.add_time();
             }
-            // Shown, but without effect when the time is read again.
+            // Valid, but these do not affect the parsed time.
             'a' | 'A' | 'w' | 'f' | 'U' | 'W' | 'Z' | 'z' | '%' => {}
             _ => return None,
         }

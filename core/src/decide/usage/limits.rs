@@ -1,4 +1,4 @@
-//! What keeps a token out of a login, and how often it may be used.
+//! Checks whether a token is usable, and enforces its usage limits.
 
 use super::lock::Lock;
 use crate::audit::reason::FailureReason;
@@ -8,7 +8,7 @@ use crate::token_info::{self, InfoFault};
 use crate::user::RealmName;
 use crate::validity::parse_validity;
 
-/// Why a token takes no part in a login.
+/// The reason a token cannot be used for a login.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Obstacle {
     /// The user's realm is not one of the token's.
@@ -17,20 +17,18 @@ pub enum Obstacle {
     Inactive,
     /// Too many failures.
     Locked,
-    /// Its scope excludes this part of the interface.
+    /// The token's scope excludes this entry point.
     OutOfScope,
-    /// Its validity period has not begun.
     NotYetValid,
-    /// Used as often as allowed.
+    /// The limit on attempts has been reached.
     CountExceeded,
-    /// Used successfully as often as allowed.
+    /// The limit on successful logins has been reached.
     SuccessCountExceeded,
-    /// Its validity period is over.
     Expired,
 }
 
 impl Obstacle {
-    /// The reason that a login fails with; `None` for a token out of scope, which counts as absent.
+    /// Returns the login's failure reason, or `None` for an out-of-scope token, which is treated as absent.
     #[must_use]
     pub const fn reason(self) -> Option<FailureReason> {
         match self {
@@ -45,7 +43,7 @@ impl Obstacle {
         }
     }
 
-    /// Whether the attempt still counts as a failure of the token.
+    /// Returns true if the attempt still increments the token's fail counter.
     #[must_use]
     pub const fn counts_as_failure(self) -> bool {
         match self {
@@ -70,10 +68,10 @@ pub struct Occasion<'a> {
     pub entry: EntryPoint,
 }
 
-/// The first obstacle.
+/// Returns the first reason the token cannot be used, if any.
 ///
 /// # Errors
-/// When the token information contains an unreadable limit; the token must not be used then.
+/// Fails if the token info contains an invalid limit. The token must then be treated as unusable.
 pub fn find_obstacle(
     token: &TokenV1,
     usage: &UsageV1,
@@ -112,7 +110,7 @@ fn exceeded(token: &TokenV1, usage: &UsageV1, now: UnixMillis) -> Result<Option<
     Ok(expired.then_some(Obstacle::Expired))
 }
 
-/// How often a token may be used.
+/// How many times a token may be used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UsageLimits {
     /// `count_auth_max`.
@@ -122,10 +120,7 @@ pub struct UsageLimits {
 }
 
 impl UsageLimits {
-    /// The limits in a token's information.
-    ///
-    /// # Errors
-    /// When one is not a number.
+    /// Reads the limits from the token info. Fails if one is not a number.
     pub fn of(info: &TokenInfo) -> Result<Self, InfoFault> {
         Ok(Self {
             attempts: token_info::limit(info, "count_auth_max")?,
@@ -165,20 +160,20 @@ fn date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InfoF
     }
 }
 
-/// What `scope` may contain.
+/// The JSON structure of a token's `scope`.
 #[derive(serde::Deserialize)]
 struct Scope {
     path: Option<Vec<String>>,
 }
 
-/// The first path segments a scope is limited to; empty means everywhere.
+/// Returns the top-level path segments that a scope allows. An empty list allows all.
 ///
 /// # Errors
-/// When the text is not a JSON object, or `path` not a list of texts.
+/// Fails if `json` is not an object or `path` is not a list of strings.
 pub fn scope_paths(json: &str) -> Result<Vec<String>, InfoFault> {
     serde_json::from_str::<Scope>(json)
         .map(|scope| scope.path.unwrap_or_default())
-        .map_err(|_| InfoFault { key: "scope", expected: "a JSON object whose 'path' is a list of texts" })
+        .map_err(|_| InfoFault { key: "scope", expected: "a JSON object whose 'path' is a list of strings" })
 }
 
 fn is_in_scope(info: &TokenInfo, area: &str) -> Result<bool, InfoFault> {

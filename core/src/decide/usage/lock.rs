@@ -1,12 +1,11 @@
-//! Locks of tokens that failed too often, and how they end.
+//! Token lockout after too many failures.
 //!
-//! A token is locked while its fail counter is at its limit. By itself, such a lock lasts until a person resets the counter. If
-//! a policy lets locks end, the failure that locks the token also stores the end of the lock. From then on the counter counts
-//! as if it were a few tries below its limit, without anything being written. So everything that reads a fail counter must use
-//! [`failures`].
+//! A token is locked while its fail counter is at the limit. By default, the lock lasts until the counter is reset. If
+//! a policy makes locks temporary, the failure that locks the token also stores an expiry time. After that time the
+//! counter is treated as a few attempts below the limit, without any write. All code that reads a fail counter must
+//! therefore use [`effective_fail_count`].
 //!
-//! The memory of a lock is in the information that logins learn. A node that does not know these entries keeps them, and keeps
-//! the token locked.
+//! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
 
 use crate::policy::value::LockEnds;
 use std::sync::Arc;
@@ -22,32 +21,30 @@ use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::user::{RealmName, Serial};
 
-/// When a lock ends, in milliseconds of cluster time.
+/// Info key for the lock's expiry, in milliseconds of cluster time.
 const UNTIL: &str = "lock.until";
-/// How many locks with an end there have been since the last success or reset.
+/// Info key for the number of temporary locks since the last success or reset.
 const COUNT: &str = "lock.count";
 
-/// This many wrong tries lock a token again after its lock has ended. Users who mistype an OTP, or type one that has just
-/// vanished from the display, need a second try and sometimes a third.
+/// Attempts allowed after a lock expires. Users who mistype an OTP, or enter one that has just expired, need a second
+/// attempt and sometimes a third.
 pub const TRIES: u32 = 3;
 
-/// The longest lock in seconds, unless a policy already makes the first one longer: a user who was attacked at night can log in
-/// the next day.
+/// Maximum lock duration, unless a policy sets a longer initial one. A user attacked overnight can log in the next day.
 pub const LONGEST: u64 = 86_400;
 
 /// Whether a token is locked, and until when.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lock {
-    /// It may be used.
     Open,
-    /// Its lock ends by itself, at this time.
+    /// Locked until this time.
     Until(UnixMillis),
-    /// Its lock lasts until a person resets the fail counter, or until the next login finds a policy that gives it an end.
+    /// Locked until the fail counter is reset, or until a later login applies a policy that sets an expiry.
     UntilReset,
 }
 
 impl Lock {
-    /// The lock of a token that may fail `limit` times.
+    /// Returns the lock state of a token whose failure limit is `limit`.
     #[must_use]
     pub fn of(limit: u32, usage: &UsageV1, now: UnixMillis) -> Self {
         if failures(limit, usage, now) < limit {
@@ -59,7 +56,7 @@ impl Lock {
         }
     }
 
-    /// When the lock ends by itself.
+    /// Returns the expiry time of a temporary lock.
     #[must_use]
     pub const fn end(self) -> Option<UnixMillis> {
         match self {
@@ -69,14 +66,14 @@ impl Lock {
     }
 }
 
-/// The fail counter as it counts now: after the end of a lock a few tries are left.
+/// Returns the effective fail counter. Once a lock has expired, it is a few attempts below the limit.
 #[must_use]
 pub fn failures(limit: u32, usage: &UsageV1, now: UnixMillis) -> u32 {
     let has_ended = usage.fail_count >= limit && end(limit, usage).is_some_and(|end| end <= now);
     if has_ended { limit.saturating_sub(TRIES) } else { usage.fail_count }
 }
 
-/// A token that may not fail at all is locked for good, whatever was stored before it got this limit.
+/// Returns the stored expiry. A limit of zero locks the token permanently, regardless of any earlier expiry.
 fn end(limit: u32, usage: &UsageV1) -> Option<UnixMillis> {
     if limit == 0 { None } else { number(&usage.info, UNTIL).map(UnixMillis) }
 }
@@ -92,13 +89,13 @@ fn put_number(info: &mut TokenInfo, key: &str, number: u64) {
     info.insert(key.into(), InfoValue::Integer(i64::try_from(number).unwrap_or(i64::MAX)));
 }
 
-/// Whether an entry of the information that logins learn is the memory of a lock, which lists show in another way.
+/// Returns true if a usage info key holds lock state, which token lists display separately.
 #[must_use]
 pub fn is_memory(key: &str) -> bool {
     matches!(key, UNTIL | COUNT)
 }
 
-/// The usage of a token, with the fail counter as it counts now. Every change starts from this.
+/// Returns the usage record with its effective fail counter. Every update must start from this.
 #[must_use]
 pub(crate) fn current(token: &TokenV1, mut usage: Arc<UsageV1>, now: UnixMillis) -> Arc<UsageV1> {
     let failures = failures(token.fail_count_max, &usage, now);
@@ -110,24 +107,21 @@ pub(crate) fn current(token: &TokenV1, mut usage: Arc<UsageV1>, now: UnixMillis)
     usage
 }
 
-/// Whether there is anything that [`clear`] would forget.
+/// Returns true if [`clear`] would change anything.
 #[must_use]
 pub(crate) fn has_failed(usage: &UsageV1) -> bool {
     usage.fail_count != 0 || usage.info.keys().any(|key| is_memory(key))
 }
 
-/// Forgets all failures and locks: after a success, a reset by a person, and for a new seed.
+/// Clears all failures and locks. Called after a success, a manual reset or a new seed.
 pub(crate) fn clear(usage: &mut UsageV1) {
     usage.fail_count = 0;
     usage.info.remove(UNTIL);
     usage.info.remove(COUNT);
 }
 
-/// Counts a failure of a token. `user` is its owner, if the request knows them. The policies are asked only if this failure
-/// locks the token, or it was locked without an end.
-///
-/// # Errors
-/// To ask a user store for the owner.
+/// Records a failed attempt. `user` is the token's owner, if known. Policies are consulted only if this failure locks
+/// the token or its lock has no expiry.
 pub(crate) fn fail(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
@@ -138,7 +132,7 @@ pub(crate) fn fail(
     *usage = current(token, usage.clone(), cx.facts.now);
     let failed = Arc::make_mut(usage);
     if failed.fail_count < limit {
-        // What is left of a lock that a higher limit has opened.
+        // Remove the stale expiry of a lock that was lifted by raising the limit.
         failed.info.remove(UNTIL);
     }
     failed.fail_count = failed.fail_count.saturating_add(1);
@@ -157,13 +151,13 @@ pub(crate) fn fail(
     Ok(())
 }
 
-/// The length of a lock in seconds after `before` others in a row: each is twice as long as the previous one.
+/// Returns the lock duration in seconds, doubled for each of the `before` consecutive earlier locks.
 fn length(first: u64, before: u64) -> u64 {
     let factor = 2_u64.saturating_pow(u32::try_from(before).unwrap_or(u32::MAX));
     first.saturating_mul(factor).min(LONGEST.max(first))
 }
 
-/// After how many seconds a token's first lock ends: what policies say, else the configuration.
+/// Returns the duration of a token's first lock, from policies or else from the settings.
 fn first_lock(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
@@ -176,7 +170,7 @@ fn first_lock(
     }
     match by_policy(cx, user, token) {
         Ok(found) => Ok(found.map_or(usual, |LockEnds(seconds)| seconds)),
-        // If the request were refused, the failure would not count, and guesses would be free.
+        // Failing the request would discard the recorded failure and allow unlimited guesses.
         Err(Stop::Refuse(refusal)) => {
             cx.note(&refusal.to_string());
             Ok(None)
@@ -185,8 +179,10 @@ fn first_lock(
     }
 }
 
-/// What the policies say for the owner, or for the realms of a token without an owner. If the user store does not answer, the
-/// owner might be one for whom locks do not end: the next login asks again.
+/// Returns the policy value for the owner, or for the realms of an unassigned token.
+///
+/// If the resolver is unavailable, no expiry is set, since the owner's locks might be permanent. The next login
+/// retries.
 fn by_policy(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
@@ -213,7 +209,7 @@ fn by_policy(
     Ok(None)
 }
 
-/// A time as the audit trail shows it.
+/// Formats a time for the audit log.
 fn shown(at: UnixMillis) -> String {
     at.format("%F %T UTC")
 }

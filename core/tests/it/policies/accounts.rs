@@ -35,7 +35,7 @@ fn directory() -> ResolverSpec {
 }
 
 impl Site {
-    /// The realm r1 and the administrators are in Active Directory: carl with the token C1, and dora without a token.
+    /// Backs realm r1 and the admin realm with Active Directory. User carl has token C1; dora has none.
     fn with_directory() -> Self {
         let mut site = Self::new();
         let resolver = definition(ResolverKind::Ldap, "LOGINNAMEATTRIBUTE", "sAMAccountName");

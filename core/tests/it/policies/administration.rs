@@ -43,7 +43,7 @@ fn import(site: &mut Site, file: &str) -> Result<usize, Refusal> {
     site.state.run(&request).map(|imported| imported.count())
 }
 
-/// Names of the policies `checkPolicy` finds.
+/// Returns the names of the policies `checkPolicy` finds.
 fn check(site: &mut Site, [user, realm, scope, action, client]: [&str; 5]) -> Vec<String> {
     let some = |text: &str| Some(text.to_owned());
     let request = CheckPolicy {
@@ -110,7 +110,7 @@ cases! {
         }
     }
 
-    /// For new policies; the unit tests of the policy set cover how stored ones are read.
+    /// Covers new policies only. Stored ones are covered by the policy set's unit tests.
     words_say_whether_a_policy_is_active(site) {
         let request = |active: &str| SetPolicy { active: Some(active.to_owned()), ..p("otppin=2").request() };
         let words = [("1", "755224", true), ("off", "287082", false), ("Yes", "287082", true), ("0", "359152", false)];
@@ -135,7 +135,7 @@ cases! {
         refused(import(&mut site, file), "there is no day of the month 32");
     }
 
-    /// The first versions stored such windows. An upgrade must not bring them into force.
+    /// Early versions stored windows like this. An upgrade must not activate them.
     a_stored_window_that_never_holds_is_explained(site) {
         site.policy(p("otppin=2"));
         let key = Key::Policy(PolicyName::from("P"));
@@ -255,7 +255,6 @@ cases! {
         }
     }
 
-    /// The first missing parameter is named, in this order.
     missing_parameters_are_named_in_order(site) {
         let full = p("autosms").request();
         for (request, missing) in [
@@ -273,7 +272,7 @@ cases! {
         assert!(delete(&mut site, "", false).is_err());
     }
 
-    /// What cannot be parsed is not stored, whether or not actions are validated.
+    /// Unparsable policies are rejected even if action validation is off.
     unparsable_columns_are_refused(site) {
         for validation in ["True", "False"] {
             site.state.set("policy_action_validation", validation);
@@ -300,7 +299,7 @@ cases! {
         }
     }
 
-    /// Two deletions decided on the same state do not both commit if together they would lock everybody out.
+    /// Two concurrent deletions must not both commit if together they would lock out all administrators.
     two_halves_of_a_lockout_do_not_meet(site) {
         site.policy(WRITER).policy(WRITER.named("W2")).policy(READER);
         let one = site.state.decide(&DelPolicy { name: Some("W".to_owned()), enforce: false });
@@ -349,7 +348,7 @@ cases! {
     a_policy_is_checked_for_an_administrator_whose_login_is_an_address(site) {
         site.policy(WRITER).policy(WRITER.named("M").user("root")).policy(WRITER.named("N").user("root@adomain"));
         let both = check(&mut site, ["root@adomain", "", "system", "write", ""]);
-        assert_eq!(both, ["M", "N"], "there is none of this name: it is root of a realm");
+        assert_eq!(both, ["M", "N"], "no local administrator has this name, so it is split");
         site.as_admin("root@adomain").as_admin("superadmin").policy(WRITER.named("N").user("eva"));
         assert!(check(&mut site, ["root@adomain", "", "system", "write", ""]).is_empty());
         assert_eq!(check(&mut site, ["root", "", "system", "write", ""]), ["M"]);

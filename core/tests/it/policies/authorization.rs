@@ -1,4 +1,4 @@
-//! Policies of scope authorization.
+//! Policies in the `authorization` scope.
 
 use tessera_core::decide::login::authorize::LoginDetail;
 use tessera_core::decide::login::transaction::{
@@ -51,7 +51,6 @@ cases! {
         site.policy(a("authorize").user("nobody").inactive()).check("hans", &pin(O[0]), true);
     }
 
-    /// A policy whose action is false does not count.
     authorize_that_is_false_restricts_nobody(site) {
         for (n, action) in ["authorize=0", "!authorize", "authorize=false"].into_iter().enumerate() {
             site.policy(a(action).user("nobody")).check("hans", &pin(O[n]), true);
@@ -136,7 +135,7 @@ cases! {
         let unknown = site.state.run(&answer("12345678901234567", O[0])).unwrap();
         let text = "No challenge for transaction '12345678901234567' found";
         assert_eq!(unknown, TransactionVerdict::Unknown(failed(text)));
-        assert_eq!(site.state.run(&status("1234")).unwrap().detail, None, "neither right nor wrong yet");
+        assert_eq!(site.state.run(&status("1234")).unwrap().detail, None, "not answered yet");
         assert!(site.state.run(&status("9999")).unwrap().detail.is_some());
         for (pass, expected) in [("000000", None), (O[0], Some("H1"))] {
             let TransactionVerdict::Checked { verdict, .. } = site.state.run(&answer(&id, pass)).unwrap() else {
@@ -174,7 +173,7 @@ cases! {
 }
 
 impl super::site::Site {
-    /// A check that neither accepts nor says no.
+    /// Asserts that a check returns an error rather than a verdict.
     #[track_caller]
     fn check_fails(&mut self, user: &str, pass: &str) {
         let outcome = self.state.run(&request(user, pass));

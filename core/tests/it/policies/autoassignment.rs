@@ -1,4 +1,4 @@
-//! Tokens that a login assigns to its user, and roll-out tokens that a login removes.
+//! Auto-assignment of tokens, and purging of rollout tokens, at login.
 
 use tessera_core::decide::login::validate::Check;
 use tessera_core::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
@@ -16,14 +16,14 @@ const fn e(action: &str) -> P<'_> {
     p(action).named("E").scope("enrollment")
 }
 
-/// An unassigned token in a realm, with the seed `SEED`.
+/// Adds an unassigned token with seed `SEED` to a realm.
 fn stock(site: &mut Site, serial: &str, realm: &str) {
     let mut request = init_request(serial, "", "", realm);
     request.seed.given = Some(SEED.into());
     site.init(&request).unwrap();
 }
 
-/// The login of a token's owner.
+/// Returns the user id of a token's owner.
 fn owner(site: &Site, serial: &str) -> Option<String> {
     site.state.token(serial).owner.as_ref().map(|owner| owner.user_id.to_string())
 }
@@ -79,8 +79,8 @@ cases! {
         assert!(!site.state.asked.contains(&question("one", "pw-eva123456")), "there is no policy");
         site.policy(e("autoassignment, autoassignment_forward"));
         site.check("eva", "pw-eva654321", false).check("eva", "wrong123456", false);
-        assert!(!site.state.asked.contains(&question("one", "wrong123456")), "who does not know the password");
-        assert_eq!(site.state.asked_at_once, 2, "two servers that are down take no longer than one");
+        assert!(!site.state.asked.contains(&question("one", "wrong123456")), "a wrong password is not forwarded");
+        assert_eq!(site.state.asked_at_once, 2, "servers are queried concurrently");
         site.check("eva", "pw-eva123456", true);
         assert_eq!((owner(&site, "R1").as_deref(), owner(&site, "R2")), (Some("id-eva"), None));
         assert_eq!(site.state.asked.iter().filter(|asked| **asked == question("one", "pw-eva123456")).count(), 1);
@@ -112,7 +112,7 @@ cases! {
         assert_eq!(owner(&site, "S1"), None);
         site.state.change_token("H1", |token| token.active = false);
         site.check("hans", OTPS[0], false);
-        assert_eq!(owner(&site, "S1"), None, "a disabled token is a token");
+        assert_eq!(owner(&site, "S1"), None, "a disabled token still counts");
     }
 
     the_otp_alone_assigns_the_token(site) {
@@ -121,8 +121,8 @@ cases! {
         let of_type = |name: &str, otp: &str| Check { token_type: Some(name.to_owned()), ..request("eva", otp) };
         assert!(!site.state.run(&of_type("totp", OTPS[0])).unwrap().accepted);
         let by_serial = Check { serial: Some("S1".to_owned()), ..request("eva", OTPS[0]) };
-        assert!(!site.state.run(&by_serial).unwrap().accepted, "it is not hers");
-        assert_eq!(owner(&site, "S1"), None, "a token that is named is not given away");
+        assert!(!site.state.run(&by_serial).unwrap().accepted, "eva does not own the token");
+        assert_eq!(owner(&site, "S1"), None, "a check by serial assigns nothing");
         assert!(site.state.run(&of_type("hmac", OTPS[1])).unwrap().accepted);
         assert_eq!((owner(&site, "S1").as_deref(), &site.state.token("S1").pin), (Some("id-eva"), &Pin::Unset));
         assert_eq!(site.password_questions(), 0);
@@ -143,7 +143,7 @@ cases! {
         site.policy(e("autoassignment_without_password")).check("eva", OTPS[0], false);
         assert!(site.state.last_audit().info.contains("several tokens"));
         assert_eq!((owner(&site, "S1"), owner(&site, "S2")), (None, None));
-        assert_eq!(site.state.usage("S1").next_counter, 0, "nothing is used up");
+        assert_eq!(site.state.usage("S1").next_counter, 0, "no OTP is consumed");
         site.state.change_token("S2", |token| token.active = false);
         site.check("eva", OTPS[0], true);
     }
@@ -172,7 +172,7 @@ cases! {
         let rollout = |serial: &str| Init { rollout: true, ..init_request(serial, "good", "hans", "") };
         site.init(&Init { token_type: Some("spass".to_owned()), ..rollout("R1") }).unwrap();
         site.check("hans", &format!("1234{}", O[0]), true);
-        assert!(exists(&site, "R1"), "no policy says so");
+        assert!(exists(&site, "R1"), "not purged without a policy");
         site.policy(e("purge_rollout_token").user("eva")).check("hans", &format!("1234{}", O[1]), true);
         assert!(exists(&site, "R1"));
         site.policy(e("purge_rollout_token")).check("hans", "1234000000", false);

@@ -13,13 +13,13 @@ use super::site::{Site, init_request, p};
 
 const U1: &str = "https://s.example/validate/check_t";
 
-/// An OCRA2 token of hans, who is in r1.
+/// Enrolls an OCRA2 token for hans in r1.
 fn ocra(site: &mut Site) {
     let request = init_request("O1", "1234", "hans", "");
     site.init(&Init { token_type: Some("ocra2".to_owned()), ..request }).unwrap();
 }
 
-/// An unassigned OCRA2 token in these realms.
+/// Enrolls an unassigned OCRA2 token in these realms.
 fn unowned(site: &mut Site, realms: &[&str]) {
     let request = init_request("O1", "1234", "", "r1");
     site.init(&Init { token_type: Some("ocra2".to_owned()), ..request }).unwrap();
@@ -35,7 +35,7 @@ fn trigger(site: &mut Site, options: &[(&str, &str)]) -> Result<Verdict, Refusal
     site.state.run(&CheckSerial(Check { serial: Some("O1".to_owned()), options, ..Check::default() }))
 }
 
-/// Transaction, app URL and call-back URL of a challenge.
+/// Triggers a challenge and returns its transaction id, app URL and callback URL.
 #[track_caller]
 fn challenge(site: &mut Site, options: &[(&str, &str)]) -> (String, String, String) {
     let Some(ChallengeReply::One(token)) = trigger(site, options).unwrap().challenge else {

@@ -1,4 +1,4 @@
-//! `challenge_response`: which tokens are challenged, and by what.
+//! `challenge_response`: which tokens are challenged, and what triggers a challenge.
 
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
@@ -9,7 +9,7 @@ use tessera_core::token::init::{Init, SeedSource};
 use super::cases;
 use super::site::{O, Site, answer, init_request, p, request, with_option};
 
-/// Enrols a token of another type.
+/// Enrolls a token of another type.
 fn enroll(site: &mut Site, token_type: &str, serial: &str, seed: &str) {
     let seed = SeedSource { given: Some(seed.into()), generate: false };
     let token_type = Some(token_type.to_owned());
@@ -39,7 +39,6 @@ cases! {
         assert!(!site.state.run(&answer).unwrap().accepted, "closed");
     }
 
-    /// The web interface accepts `state` for `transactionid`; it is one parameter here.
     a_challenge_survives_a_wrong_answer_until_it_expires(site) {
         site.policy(p("challenge_response=*"));
         let id = site.challenge(&request("hans", "1234"));
@@ -82,7 +81,6 @@ cases! {
         site.no_challenge(&request("hans", "1234"));
     }
 
-    /// An OCRA2 challenge has to say what it is about.
     an_ocra2_token_is_challenged_by_its_pin_without_a_policy_cr_11(site) {
         without_h1(&mut site);
         enroll(&mut site, "ocra2", "O1", crate::tokens::RFC_SEED);
@@ -118,7 +116,7 @@ cases! {
         assert_eq!(ids, [("H1", &*first), ("T1", &*second)]);
         site.no_challenge(&answer("hans", "000000", transaction_id.as_str()));
         assert_eq!((site.failures("H1"), site.failures("T1")), (1, 1));
-        // The clock of the fixture shows 2026-11-21T20:30:00Z; `oathtool --totp -N`.
+        // The fixture's clock is set to 2026-11-21T20:30:00Z; `oathtool --totp -N`.
         assert!(site.state.run(&answer("hans", "744417", transaction_id.as_str())).unwrap().accepted);
         assert_eq!(&*site.state.last_audit().serial, "T1");
         site.no_challenge(&answer("hans", O[0], transaction_id.as_str()));
@@ -139,7 +137,7 @@ cases! {
         site.policy(p("challenge_response=*, otppin=3"));
         let id = site.challenge(&request("hans", "anything"));
         assert_eq!(site.failures("H1"), 0);
-        // An answer never triggers another challenge: wrong ones count.
+        // An answer never triggers another challenge, so a wrong one counts as a failure.
         site.no_challenge(&answer("hans", "000000", &id));
         assert_eq!(site.failures("H1"), 1);
     }
@@ -163,7 +161,7 @@ cases! {
         assert_eq!(site.failures("H1"), 11);
     }
 
-    /// Without a user, the token's realms decide, by serial and by transaction.
+    /// Without a user, the policies of the token's realms apply.
     tokens_are_challenged_by_serial_as_their_realm_says(site) {
         let check = |pass: &str, transaction: Option<&str>| CheckSerial(Check {
             serial: Some("H1".to_owned()),
@@ -204,8 +202,8 @@ cases! {
         assert_eq!((closed.challenges[0].open, closed.challenges[0].valid), (false, true));
     }
 
-    /// Forward tokens are challenged by their own type or that of their target, and leave the target's fail counter alone
-    /// where a policy says so.
+    /// A forward token is challenged if its own type or its target's is listed. A policy can exempt the target's fail
+    /// counter.
     forward_tokens_follow_the_policies(site) {
         let forward = Init { forward_serial: Some("H1".to_owned()), ..init_request("F1", "5678", "eva", "") };
         site.init(&Init { token_type: Some("forward".to_owned()), ..forward }).unwrap();

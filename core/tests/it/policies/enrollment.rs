@@ -1,4 +1,4 @@
-//! Policies of scope enrollment.
+//! Policies in the `enrollment` scope.
 
 use std::sync::Arc;
 
@@ -42,10 +42,9 @@ fn not_allowed<T>(outcome: &Result<T, Refusal>) -> bool {
     matches!(outcome, Err(Refusal::NotAllowed(_)))
 }
 
-/// Whether a character belongs to a group.
 type Belongs = fn(char) -> bool;
 
-/// The PIN of a token that is stored encrypted.
+/// Decrypts a token's reversible PIN.
 fn pin(site: &Site, serial: &str) -> String {
     let Pin::Reversible(sealed) = &site.state.token(serial).pin else {
         panic!("{serial} has no encrypted PIN")
@@ -63,7 +62,7 @@ cases! {
         site.policy(e("tokencount=4").realm("r1"));
         assert!(not_allowed(&site.init(&init_request("H5", "", "eva", ""))));
         assert!(not_allowed(&assign(&mut site, &["X1"], "eva")));
-        assert_eq!(set_active(&mut site, "H4", true), Ok(1), "it is counted already");
+        assert_eq!(set_active(&mut site, "H4", true), Ok(1), "already counted");
         site.state.run(&Unassign { serial: Some("H4".to_owned()), pin: None }).unwrap();
         assert!(not_allowed(&site.init(&init_request("H5", "", "eva", ""))), "unassigning frees nothing");
         set_active(&mut site, "H4", false).unwrap();
@@ -84,7 +83,7 @@ cases! {
         assert_eq!(set_active(&mut site, "X1", true), Ok(1));
     }
 
-    /// An import fills a realm up to its limit and names what does not fit. Tokens that are there already take no room.
+    /// An import fills a realm up to its limit and reports the excess rows. Existing tokens are not counted twice.
     an_import_stops_at_the_limit_of_its_realm(site) {
         site.enroll("X1", "1234", "", "r2");
         site.policy(e("tokencount=3").realm("r2"));
@@ -119,7 +118,7 @@ cases! {
         assert_eq!((text.as_str(), added), ("uuuf", 0));
     }
 
-    /// As if the user got the tokens one by one, even in a dry run of many batches.
+    /// The limit applies as if tokens were assigned one by one, even in a multi-batch dry run.
     an_import_gives_nobody_more_tokens_than_they_may_have(site) {
         // hans has one already.
         site.policy(e("maxtoken=3"));
@@ -163,7 +162,7 @@ cases! {
         let BatchReport { rows, .. } = site.state.run(&all).unwrap();
         assert!(matches!(&rows[0].fate, Fate::Failed(why) if why.contains("'import' for token H1")), "{rows:?}");
         assert_eq!((&rows[1].fate, site.state.token("H1")), (&Fate::Created, before), "hans keeps his seed");
-        assert_eq!(site.state.token("N1").realms, ["r2".into()], "without a realm it is one of the administrator's");
+        assert_eq!(site.state.token("N1").realms, ["r2".into()], "defaults to one of the administrator's realms");
         assert!(site.state.last_audit().action_detail.starts_with("tokennum = "));
         let elsewhere = ImportBatch { realm: Some("r1".into()), ..all.clone() };
         assert!(matches!(site.state.run(&elsewhere), Err(Refusal::Other(_))));
@@ -175,12 +174,12 @@ cases! {
         site.enroll("X1", "1234", "", "r1");
         site.enroll("X2", "1234", "", "r1");
         site.policy(e("maxtoken=2"));
-        assert!(too_many(&assign(&mut site, &["X1", "X2"], "hans")), "together they are too many");
+        assert!(too_many(&assign(&mut site, &["X1", "X2"], "hans")), "together they exceed the limit");
         assert_eq!(assign(&mut site, &["X1"], "hans"), Ok(1));
         assert!(too_many(&assign(&mut site, &["X2"], "hans")));
         assert!(too_many(&site.init(&init_request("H3", "", "hans", ""))));
         set_active(&mut site, "X1", false).unwrap();
-        assert!(too_many(&site.init(&init_request("H3", "", "hans", ""))), "in any state");
+        assert!(too_many(&site.init(&init_request("H3", "", "hans", ""))), "disabled tokens count");
         assert_eq!(site.init(&init_request("H1", "", "hans", "")).as_deref(), Ok("H1"), "enrolled again");
         assert_eq!(site.init(&init_request("E1", "", "eva", "")).as_deref(), Ok("E1"));
         site.policy(e("maxtoken=-1"));
@@ -197,7 +196,7 @@ cases! {
         assert_eq!(site.init(&init_request("H2", "", "hans", "")).as_deref(), Ok("H2"));
     }
 
-    /// Two nodes fill the last free place at once: the second decision does not commit.
+    /// Two nodes take the last free slot concurrently. The second transaction must not commit.
     limits_hold_for_concurrent_requests(site) {
         site.policy(e("maxtoken=2"));
         let one = site.state.decide(&init_request("A1", "", "hans", ""));
@@ -217,7 +216,7 @@ cases! {
         assert_ne!(first, second);
         let change = Change::Pin(SecretText::from("mine"));
         site.state.run(&Set { selection: Selection::serial("R1"), changes: vec![change] }).unwrap();
-        assert_eq!(pin(&site, "R1"), "mine", "whoever sets a PIN knows it");
+        assert_eq!(pin(&site, "R1"), "mine", "an explicitly set PIN is not randomized");
         site.check("hans", "mine755224", true);
     }
 

@@ -25,7 +25,7 @@ fn pin(otp: &str) -> String {
     format!("1234{otp}")
 }
 
-/// Uses H1 up with two successful logins.
+/// Exhausts H1 with two successful logins.
 fn use_up(site: &mut Site) {
     limit(site, "count_auth_success_max", "2");
     site.check("hans", &pin(O[0]), true).check("hans", &pin(O[1]), true);
@@ -96,7 +96,7 @@ cases! {
         assert!(!site.state.token("H1").active);
     }
 
-    /// The clock of the fixture shows 2026-11-21 20:30.
+    /// The fixture's clock is set to 2026-11-21 20:30.
     an_expired_token_is_disabled(site) {
         site.policy(DISABLE);
         limit(&mut site, "validity_period_end", "21/11/26 20:31");

@@ -1,4 +1,4 @@
-//! The fail-over of SMS providers.
+//! SMS provider failover.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use tessera_core::user::ProviderName;
 
 const AT: fn(u64) -> UnixMillis = UnixMillis::from_seconds;
 
-/// A node and its providers, some of them out of reach.
+/// A node and its providers, some of them unreachable.
 #[derive(Default)]
 struct Node {
     backoff: Backoff,
@@ -103,14 +103,14 @@ fn each_list_of_providers_has_its_own_order() {
     assert_eq!(node.send("pB pA", 1), ("pB".to_owned(), Next::Sent));
 }
 
-/// Each node remembers for itself what it cannot reach, so the next leader tries pA again.
+/// Backoff state is per node, so the next leader tries pA again.
 #[test]
 fn another_node_tries_the_provider_itself() {
     Node::without(&["pA"]).sends(0, "pA pB");
     Node::without(&["pA"]).sends(10, "pA pB");
 }
 
-/// Twenty messages find pA out of reach at the same time: it is left alone for 60 seconds, and 90 the next time.
+/// Twenty concurrent failures count as one: pA is skipped for 60 seconds, then for 90.
 #[test]
 fn failures_at_the_same_time_count_once() {
     let mut backoff = Backoff::default();

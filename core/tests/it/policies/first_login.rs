@@ -18,7 +18,7 @@ use super::cases;
 use super::site::{Site, answer, p, request};
 use crate::authenticator::Authenticator;
 
-/// A site where hans has no token yet.
+/// Prepares a site where hans has no token yet.
 fn prepare(site: &mut Site, action: &str) {
     site.allow("history, enrollTOTP");
     site.state.delete(Key::Token("H1".into()));

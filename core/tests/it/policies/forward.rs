@@ -1,4 +1,4 @@
-//! `forward_server` and `forward_on_no_token`. Tests of the connectors and the web interface cover real replies.
+//! `forward_server` and `forward_on_no_token`. The connector and API tests cover real replies.
 
 use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::login::authorize::LoginDetail;
@@ -13,7 +13,7 @@ use tessera_core::user::PolicyName;
 use super::cases;
 use super::site::{Site, p, request, with_option};
 
-/// The forwarded login of a user in realm r1.
+/// Builds the forwarded login of a user in realm r1.
 fn login(user: &str, pass: &str) -> ForwardedLogin {
     let parameters = vec![("realm".to_owned(), "r1".to_owned())];
     ForwardedLogin { user: user.to_owned(), pass: pass.into(), transaction: None, parameters }
@@ -39,19 +39,19 @@ fn http_reply(body: &str) -> Answer {
     Answer::Remote(RemoteReply::Http(body.to_owned()))
 }
 
-/// Prepares the answer to a question, replacing the previous one.
+/// Mocks the answer to a question, replacing any previous one.
 fn answer(site: &mut Site, question: &Question, answer: Answer) {
     site.state.answers.retain(|(prepared, _)| prepared != question);
     site.state.answers.push((question.clone(), answer));
 }
 
-/// The action of a policy as administrators see it.
+/// Returns the action of a policy as administrators see it.
 fn shown(site: &mut Site, name: &str) -> String {
     let request = GetPolicy { name: Some(name.to_owned()), ..GetPolicy::default() };
     site.state.run(&request).unwrap()[0].fields.action.to_string()
 }
 
-/// Everything that is stored, shown, exported or audited.
+/// Returns everything that is stored, shown, exported or audited.
 fn everything(site: &mut Site) -> String {
     let policies = site.state.run(&GetPolicy::default()).unwrap();
     let file = export(policies.iter().map(AsRef::as_ref));
@@ -98,12 +98,12 @@ cases! {
         assert_eq!(shown(&mut site, "P"), before);
     }
 
-    /// Only the policy knows the web server's password, and keeps it sealed.
+    /// The upstream password is stored only in the policy, encrypted.
     the_password_in_a_url_is_sealed_and_sent(site) {
         site.state.set_level(1);
         site.policy(p("forward_server=https://me:old@one/").realm("r1"));
         let before = shown(&mut site, "P");
-        assert_eq!(before, "forward_server=https://me:old@one/", "members of version 0.1.0 have to read it");
+        assert_eq!(before, "forward_server=https://me:old@one/", "nodes on version 0.1.0 must be able to read it");
         site.state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
         site.policy(p("forward_server=https://me:geheim%40@one/check?x=1").realm("r1"));
         let all = everything(&mut site);
@@ -115,7 +115,7 @@ cases! {
         assert!(refusal.contains("%2C") && !refusal.contains("geheim2"), "{refusal}");
     }
 
-    /// The setting does so for all servers, a URL for its own.
+    /// The setting applies to all servers, the URL parameter only to its own.
     a_reply_without_message_authenticator_can_be_ruled_out(site) {
         for (setting, parameter, expected) in
             [("auto", "", false), ("yes", "", true), ("auto", "&require_message_authenticator=yes", true)]
@@ -142,7 +142,7 @@ cases! {
         assert!(!refusal.contains("geheim3"), "{refusal}");
     }
 
-    /// Asks exactly one question and leaves the local token untouched.
+    /// Sends exactly one upstream request and leaves the local token untouched.
     a_forwarded_login_leaves_the_local_token_alone(site) {
         site.policy(p("forward_server=https://remote.example/validate/check").realm("r1"));
         let question = http("https://remote.example/validate/check", login("hans", "1234755224"));
@@ -282,7 +282,7 @@ cases! {
         site.policy(p(&action)).check("hans", "x", false);
         assert_eq!(site.state.asked.last(), Some(&http("https://three/", login("hans", "x"))));
         let info = &site.state.last_audit().info;
-        assert!(info.contains("server one cannot") && info.contains("server two has no secret"), "{info}");
+        assert!(info.contains("decrypt the secret of RADIUS server one") && info.contains("server two has no secret"), "{info}");
     }
 
     unknown_users_are_not_forwarded(site) {

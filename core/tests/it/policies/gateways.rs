@@ -1,4 +1,4 @@
-//! RADIUS clients, what they are told, and credentials that they send again.
+//! RADIUS clients, reply attributes and `auth_cache`.
 
 use std::sync::Arc;
 
@@ -60,7 +60,7 @@ cases! {
         assert_eq!(stored.addresses(), ["192.0.2.0/24"]);
         assert_eq!(*stored.secret(&site.state.keyring).unwrap(), secret.expose().as_bytes());
         assert!(Record::Gateway(stored.record).has_sealed(&Key::Gateway(stored.name)));
-        assert_eq!(site.radius(&login("hans@r1", &pin(0))), RadiusAnswer::Reject, "its users are those of r2");
+        assert_eq!(site.radius(&login("hans@r1", &pin(0))), RadiusAnswer::Reject, "the client is bound to realm r2");
     }
 
     unusable_clients_are_refused_with_the_cause(site) {

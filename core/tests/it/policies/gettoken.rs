@@ -31,18 +31,18 @@ fn counters(values: &[(u64, &str)]) -> Foretold {
 
 cases! {
     nothing_is_told_without_switch_policy_and_right(site) {
-        let Err(Refusal::Other(text)) = one(&mut site, "H1") else { panic!("told") };
+        let Err(Refusal::Other(text)) = one(&mut site, "H1") else { panic!("expected an error") };
         assert!(text.contains("linotpGetotp.active"), "{text}");
         assert!(many(&mut site, "H1", 1).is_err());
         site.state.set("linotpGetotp.active", "True");
         assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed));
         assert_eq!(many(&mut site, "H1", 5), Ok(counters(&[])));
         site.policy(g("max_count_totp=5, max_count_dpw=5"));
-        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "of another type");
+        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "policy for another type");
         site.policy(g("max_count_hotp=5").realm("r2"));
-        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "of another realm");
+        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "policy for another realm");
         site.policy(g("max_count_hotp=5").user("somebody"));
-        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "of another administrator");
+        assert_eq!(one(&mut site, "H1"), Ok(OneOtp::NoneAllowed), "policy for another administrator");
         site.policy(g("max_count_hotp=5").user("superadmin"));
         assert!(matches!(one(&mut site, "H1"), Ok(OneOtp::Told { .. })));
         site.policy(p("enable").named("A").scope("admin"));
@@ -76,7 +76,7 @@ cases! {
         let told = |otp: &str, pin: Option<&str>, pass: &str| {
             Ok(OneOtp::Told { otp: otp.into(), pin: pin.map(SecretText::from), pass: pass.into() })
         };
-        assert_eq!(one(&mut site, "H1"), told(O[0], None, O[0]), "only its hash is");
+        assert_eq!(one(&mut site, "H1"), told(O[0], None, O[0]), "only the PIN's hash is stored");
         let mut request = init_request("E1", "geheim", "eva", "");
         request.encrypt_pin = true;
         site.init(&request).unwrap();
@@ -106,7 +106,7 @@ cases! {
         site.check("eva", "123407081804", true);
     }
 
-    /// `types/dpw.rs` says where the values come from.
+    /// See `types/dpw.rs` for the source of these values.
     days_have_their_passwords(site) {
         site.state.set("linotpGetotp.active", "True");
         site.policy(g("max_count_dpw=3"));

@@ -1,4 +1,5 @@
-//! A password alone gets no one in. The thief in these tests has the password and the PIN of hans, and none of his devices.
+//! A password alone must never grant access. The attacker in these tests has hans's password and PIN, but none of the
+//! devices.
 
 mod administrators;
 mod challenges;
@@ -41,7 +42,7 @@ const LOGINS: [EntryPoint; 3] = [EntryPoint::Validate, EntryPoint::Radius, Entry
 const GOOD_START: &str =
     "mfa_login, mfa_passOnNoToken, enrollTOTP, enrollTAN, enrollSMS, verify, disable, delete";
 
-/// A site with the settings of a new cluster, two RADIUS clients, and no administrator signed in.
+/// Creates a site with the settings of a new cluster, two RADIUS clients, and no administrator signed in.
 fn site() -> Site {
     let mut site = Site::new();
     for switch in [security::USERSERVICE_FACTOR, security::ADMIN_TOKEN_PIN] {
@@ -61,18 +62,18 @@ fn site() -> Site {
     site
 }
 
-/// The same check from a caller behind the client.
+/// Sets the calling station of a check.
 fn at_station(check: Check, station: &str) -> Check {
     Check { source: Source { station: Station::new(station), ..Source::default() }, ..check }
 }
 
-/// The transaction that a verdict has opened.
+/// Returns the id of the transaction that a check opened.
 #[track_caller]
 fn transaction(verdict: &Verdict) -> String {
     verdict.challenge.as_ref().expect("a challenge").transaction_id().to_string()
 }
 
-/// An enrollment for hans, of a type whose seed is not given.
+/// Builds an enrollment request for hans, without a seed.
 fn device(token_type: &str, serial: &str, realm: &str) -> Init {
     Init {
         token_type: Some(token_type.to_owned()),
@@ -84,7 +85,7 @@ fn device(token_type: &str, serial: &str, realm: &str) -> Init {
 }
 
 impl Site {
-    /// Sends a check to one of the entry points for logins. A refusal is a no, as it is for clients.
+    /// Sends a check to a login entry point. Errors are treated as rejections, as clients do.
     fn log_in_at(&mut self, entry: EntryPoint, check: Check) -> Verdict {
         let verdict = match entry {
             EntryPoint::Validate => self.state.run(&check),
@@ -101,13 +102,13 @@ impl Site {
                 repeat_key: check.repeat_key,
             }),
             EntryPoint::Portal | EntryPoint::Userservice | EntryPoint::Admin => {
-                panic!("{entry:?} takes no checks")
+                panic!("{entry:?} is not a login entry point")
             }
         };
         verdict.unwrap_or_default()
     }
 
-    /// The first step of the self-service, with the password of hans.
+    /// Runs the first self-service sign-in step with hans's password.
     fn enter(&mut self, door: Door, login: &str, otp: &str, at_once: bool) -> Option<(Presented, Stage)> {
         let typed =
             Typed { login: login.to_owned(), realm: None, password: PASSWORD.into(), otp: otp.into() };
@@ -116,7 +117,7 @@ impl Site {
         Some((Presented { door, secret: issued.secret }, stage))
     }
 
-    /// A step of signing in, after which the session may have a new secret.
+    /// Runs one sign-in step, and updates the session secret if it was rotated.
     fn step(
         &mut self,
         session: &mut Presented,
@@ -134,14 +135,14 @@ impl Site {
         proven
     }
 
-    /// Asks for a challenge of one token in a session, and returns its transaction.
+    /// Requests a challenge for one token in a session and returns its transaction id.
     #[track_caller]
     fn ask(&mut self, session: &mut Presented, serial: &str) -> String {
         let asked = self.step(session, Move::Ask, Some(serial), None).asked.unwrap();
         asked.challenge.unwrap().transaction_id().to_string()
     }
 
-    /// The second step of an administrator whose password a resolver has accepted.
+    /// Runs the second step of an admin sign-in, after `resolver` has accepted the password.
     fn administer(&mut self, resolver: &str, otp: &str) -> SecondStep {
         self.try_administer(resolver, otp).unwrap()
     }
@@ -156,7 +157,7 @@ impl Site {
         self.state.run(&SecondFactor { administrator, otp: Some(otp.into()), transaction: None })
     }
 
-    /// Gives hans the push token `P1` with the privacyIDEA Authenticator, on which a tap confirms.
+    /// Enrolls push token `P1` for hans, using the privacyIDEA Authenticator with tap-to-confirm.
     fn add_phone(&mut self, realm: &str) {
         let action =
             "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push, push_confirmation=plain";
@@ -181,7 +182,7 @@ impl Site {
         assert!(self.tap(verdict.challenges()));
     }
 
-    /// What the phone shows for one of these challenges: its nonce and its text.
+    /// Returns the nonce and text of the open push prompt among these challenges.
     fn prompt(&self, challenges: &[ChallengedToken]) -> Option<(String, String)> {
         let asked = challenges.iter().find(|asked| asked.token_type == "push")?;
         let Record::Challenge(stored) =
@@ -194,7 +195,7 @@ impl Site {
         stored.open.then(|| (member("nonce"), member("question")))
     }
 
-    /// Hans confirms the prompt of this login; false if there is none.
+    /// Confirms this login's push prompt. Returns false if there is none.
     fn tap(&mut self, challenges: &[ChallengedToken]) -> bool {
         let Some((nonce, _)) = self.prompt(challenges) else { return false };
         let signature = signed(&format!("{nonce}|P1"));
@@ -202,7 +203,7 @@ impl Site {
         self.state.run(&decision).unwrap().is_taken
     }
 
-    /// The code in the newest message.
+    /// Returns the code in the newest message.
     fn received_code(&self) -> String {
         self.state.messages.last().unwrap().content.otp.expose().to_owned()
     }

@@ -1,5 +1,4 @@
-//! Replacements of lost tokens: `lostTokenPWLen`, `lostTokenPWContents`, `lostTokenValid` and the right
-//! `losttoken`.
+//! Lost token replacement: `lostTokenPWLen`, `lostTokenPWContents`, `lostTokenValid` and the `losttoken` permission.
 
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
 use tessera_core::decision::Refusal;
@@ -36,7 +35,7 @@ cases! {
         assert_eq!(password(&mut site).len(), 10);
     }
 
-    /// The clock of the fixture shows 2026-11-21T20:30:00Z.
+    /// The fixture's clock is set to 2026-11-21T20:30:00Z.
     replacements_end_when_the_policy_says(site) {
         for (action, end) in [
             ("lostTokenValid=0", "21/11/26 23:59"),

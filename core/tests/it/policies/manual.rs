@@ -47,10 +47,10 @@ fn table() -> String {
 fn the_manual_lists_every_action_of_the_catalogue() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/policies.md");
     let manual = std::fs::read_to_string(&path).unwrap();
-    let (before, rest) = manual.split_once(BEGIN).expect("the manual has no place for the actions");
-    let (listed, after) = rest.split_once(END).expect("the list of actions has no end");
+    let (before, rest) = manual.split_once(BEGIN).expect("the manual lacks the start marker for the actions");
+    let (listed, after) = rest.split_once(END).expect("the list of actions has no end marker");
     let expected = table();
-    #[expect(clippy::disallowed_methods, reason = "a developer asks for the rewriting")]
+    #[expect(clippy::disallowed_methods, reason = "lets a developer regenerate the table")]
     if std::env::var("UPDATE_DOCS").is_ok() {
         std::fs::write(&path, format!("{before}{BEGIN}{expected}{END}{after}")).unwrap();
         return;

@@ -82,7 +82,7 @@ impl Site {
         self.state.run(&Message { options, ..Message::new(channel, user, &serial) }).unwrap()
     }
 
-    /// The providers that get an SMS to this user.
+    /// Returns the SMS providers selected for this user.
     #[track_caller]
     fn by(&mut self, user: &str) -> String {
         self.message(Channel::Sms, user, &[])
@@ -90,7 +90,7 @@ impl Site {
             .map_or_else(|_| String::new(), |names| names.join(" "))
     }
 
-    /// The provider that gets an e-mail to hans.
+    /// Returns the email provider selected for hans.
     #[track_caller]
     fn mailed_by(&mut self) -> String {
         let message = self.message(Channel::Email, "hans", &[]);
@@ -255,7 +255,7 @@ cases! {
         assert_eq!(site.sms(&[]), "Hello, your otp is 287082");
     }
 
-    /// Another test covers the refusal.
+    /// Rejection by action validation is tested elsewhere.
     an_unquoted_text_ends_at_the_comma(site) {
         site.state.set("policy_action_validation", "False");
         site.phones().policy(p("smstext=Hello, your otp is <otp>"));
@@ -444,7 +444,6 @@ cases! {
         assert_eq!(site.mail("hans").0, "S");
     }
 
-    /// Without an owner the mail has the standard text.
     mail_to_nobody_does_not_follow_policies(site) {
         site.enroll("S1", "1234", "", "r1");
         site.policy(p("emailtext=T <otp>, emailsubject=S"));

@@ -1,4 +1,4 @@
-//! A token without a realm is valid in all realms, so leaving one without takes the right for all.
+//! A token without a realm is valid in all realms, so removing its last realm requires permission for all of them.
 
 use tessera_core::context::Request;
 use tessera_core::decide::tokens::lifecycle::Assign;

@@ -1,4 +1,4 @@
-//! What precedes the OTP: the variants of `otppin`.
+//! The `otppin` modes, which determine what precedes the OTP.
 
 use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::token::init::Init;
@@ -145,7 +145,7 @@ cases! {
     of_contradicting_policies_the_first_by_name_counts(site) {
         site.policy(p("otppin=2").named("B_pol")).policy(p("otppin=1").named("A_pol"));
         site.check("hans", "pw-hans755224", true);
-        let warning = "policies A_pol and B_pol contradict each other in otppin, A_pol counts";
+        let warning = "policies A_pol and B_pol conflict on otppin; using A_pol";
         assert_eq!(&*site.state.last_audit().info, warning);
         site.check("hans", "287082", false);
     }
@@ -210,13 +210,13 @@ cases! {
         site.check("hans", "7552241234", true);
     }
 
-    /// The clock of the fixture shows 20:30.
+    /// The fixture's clock is set to 20:30.
     a_policy_holds_only_in_its_hours(site) {
         site.policy(p("otppin=2").time("* 19 * * * *;")).check("hans", "755224", false);
         site.policy(p("otppin=2").time("* 20 * * * *;")).check("hans", "755224", true);
     }
 
-    /// In Berlin it is an hour later.
+    /// Berlin is one hour ahead of the fixture's clock.
     times_are_those_of_the_zone_in_the_configuration(site) {
         site.state.set("policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3");
         site.policy(p("otppin=2").time("* 21 * * 6 *;")).check("hans", "755224", true);

@@ -1,4 +1,4 @@
-//! `qrtoken_*`, `pushtoken_*` and `support_offline`: where phones send their answers, and who may use a token without a network.
+//! `qrtoken_*`, `pushtoken_*` and `support_offline`: callback URLs and offline use.
 
 use data_encoding::BASE64URL_NOPAD;
 use tessera_core::context::GUARDS_LEVEL;
@@ -20,12 +20,12 @@ fn of_type(token_type: &str, serial: &str, user: &str, realm: &str) -> Init {
     Init { token_type, seed: SeedSource::default(), ..init_request(serial, "1234", user, realm) }
 }
 
-/// Sets one URL of a token type, for everybody.
+/// Sets one callback URL for all users.
 fn url(site: &mut Site, name: &str, url: &str) {
     site.policy(p(&format!("{name}_callback_url={url}")).named(name));
 }
 
-/// Makes a token and returns the code that its phone scans.
+/// Enrolls a token and returns its pairing URL.
 #[track_caller]
 fn scanned(site: &mut Site, request: &Init) -> String {
     site.state.set_level(GUARDS_LEVEL);
@@ -36,7 +36,7 @@ fn scanned(site: &mut Site, request: &Init) -> String {
     }
 }
 
-/// Whether the phone is told to send its key there.
+/// Returns true if the pairing data contains this callback URL.
 #[track_caller]
 fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
     let code = scanned(site, request);
@@ -44,7 +44,7 @@ fn is_paired_at(site: &mut Site, request: &Init, url: &str) -> bool {
     String::from_utf8_lossy(&data).contains(url)
 }
 
-/// Gives somebody, or nobody, a token whose phone reads QR codes.
+/// Enrolls and pairs a QR token. An empty `user` leaves it unassigned.
 #[track_caller]
 fn pair(site: &mut Site, serial: &str, user: &str) {
     url(site, "qrtoken_pairing", HERE);
@@ -59,7 +59,7 @@ fn pair(site: &mut Site, serial: &str, user: &str) {
     assert!(site.state.run(&CheckSerial(check)).unwrap().accepted);
 }
 
-/// Whether hans gets the data for offline use.
+/// Returns true if hans receives offline data at login.
 #[track_caller]
 fn gets_data(site: &mut Site) -> bool {
     let verdict = site.verdict("hans", "1234");
@@ -98,7 +98,7 @@ cases! {
         }
     }
 
-    /// Its codes are taken by the token of somebody else.
+    /// The unassigned QR token is used through hans's forward token.
     a_token_in_two_realms_needs_one_url_qr_07_08(site) {
         pair(&mut site, "Q1", "");
         site.state.delete(Key::Token("H1".into()));
@@ -153,7 +153,7 @@ cases! {
             site.policy(policy);
             assert_eq!(gets_data(&mut site), expected, "{policy:?}");
         }
-        // LinOTP refuses `hmac` too; here it is for the laptops of privacyIDEA's plug-ins.
+        // LinOTP also rejects `hmac`, which Tessera allows for privacyIDEA's offline clients.
         site.set(p("support_offline=totp")).unwrap_err();
     }
 }

@@ -38,7 +38,7 @@ impl Site {
         }
     }
 
-    /// The helpdesk's link for a user, and its token.
+    /// Creates a helpdesk enrollment link. Returns it with the token's serial.
     pub(super) fn link(&mut self, login: &str) -> (Presented, String) {
         let token = Init { user: UserParams::login(login), ..Init::default() };
         let made = self.state.run(&Invite { token, sends: false }).unwrap();
@@ -69,7 +69,7 @@ impl Site {
             .unwrap();
     }
 
-    /// A session of hans with a fresh second factor.
+    /// Returns a session for hans with a fresh second factor.
     fn fresh_session(&mut self) -> Presented {
         let session = self.sign_in(Door::Portal, "hans");
         let proof = Prove::new(Aim::SignIn, Move::Answer(O[0].into()), Some("H1".to_owned()));
@@ -86,12 +86,12 @@ impl Site {
     }
 }
 
-/// What happens to the token of hans, and whether his sessions survive it.
+/// A change to hans's token, and whether the sessions survive it.
 type Case = (&'static str, fn(&mut Site), bool);
 
 const CHANGES: [Case; 16] = [
     ("disabled", |site| site.set_active("H1", false), false),
-    ("disabled by a wild card", |site| site.set_active("H*", false), false),
+    ("disabled by a wildcard", |site| site.set_active("H*", false), false),
     ("removed", |site| site.remove("H1"), false),
     ("lost", |site| site.lose("H1"), false),
     (

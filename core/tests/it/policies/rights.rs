@@ -34,7 +34,7 @@ impl Site {
         match self.state.run(request) {
             Err(Refusal::NotAllowed(text)) => assert!(!allowed, "{text}"),
             Err(other) => assert!(allowed, "{other}"),
-            Ok(_) => assert!(allowed, "it was allowed"),
+            Ok(_) => assert!(allowed, "expected the request to be denied"),
         }
         self
     }
@@ -57,7 +57,7 @@ fn of_user(user: &str, realm: &str) -> Selection {
     Selection { user, ..Selection::default() }
 }
 
-/// H1 belongs to hans (r1, r12), M1 to max (r2, r12), U1 to nobody and no realm.
+/// H1 belongs to hans (r1, r12), M1 to max (r2, r12), and U1 has no owner or realm.
 fn tokens(site: &mut Site) {
     site.enroll("M1", "1234", "max", "r2");
     site.enroll("U1", "1234", "", "");
@@ -83,7 +83,7 @@ cases! {
         site.allowed(&set_config(), false);
     }
 
-    /// Some clients send only what they must, and a missing column must not lock anybody out.
+    /// Some clients omit optional fields, which must not lock out administrators.
     a_system_policy_without_client_holds_from_everywhere(site) {
         site.policy(p("*").named("S").scope("system").user("superadmin").client(""));
         site.from("10.1.2.3").policy(p("otppin=1")).policy(p("otppin=2"));
@@ -138,7 +138,6 @@ cases! {
         assert_eq!(shown(&mut site), ["H1", "M1", "U1"]);
     }
 
-    /// Every form of user condition works for administrators.
     rights_are_given_to_administrators_by_any_condition(site) {
         for user in ["admin", "admin@linotp_admins", "LinOTP_local_admins:", "*", "*, !bob", "adm*"] {
             site.state.caller.administrator = None;
@@ -154,7 +153,7 @@ cases! {
         }
     }
 
-    /// A token is judged by its own realms, a user by theirs.
+    /// Access to a token depends on the token's realms, and access to a user on the user's.
     rights_hold_in_the_realms_of_the_policy(site) {
         tokens(&mut site);
         site.policy(admin("*").realm("r2").user("admin"));
@@ -224,7 +223,7 @@ cases! {
         guarded("initHMAC", &mut |site, ok| { site.allowed(&init_request("N1", "", "eva", ""), ok); });
     }
 
-    /// Each type with a device PIN has a right of its own.
+    /// Each type with a device PIN has its own permission.
     device_pins_need_the_right_of_their_type(site) {
         for (serial, token_type) in [("M2", "motp"), ("O2", "ocra2")] {
             let mut request = init_request(serial, "1234", "hans", "");
@@ -257,7 +256,7 @@ cases! {
         }
     }
 
-    /// Rights in one of a token's realms do not suffice to take it from the administrators of another.
+    /// Permission in one of a token's realms is not enough to remove it from another.
     a_token_stays_in_the_realms_of_others(site) {
         site.enroll("R1", "1234", "", "r1");
         site.state.change_token("R1", |token| token.realms.push(RealmName::from("r2")));

@@ -1,4 +1,4 @@
-//! Scope `selfservice`: what a password alone cannot do, what owners are told, and the rules for PINs.
+//! The `selfservice` scope: step-up authentication, owner notifications and PIN rules.
 
 use data_encoding::BASE32_NOPAD;
 use ring::hmac;
@@ -32,7 +32,7 @@ impl Site {
         self.policy(p(action).named("self").scope("selfservice"));
     }
 
-    /// Runs a request as nobody's administrator.
+    /// Runs a request without an administrator identity.
     fn as_user<T>(&mut self, run: impl FnOnce(&mut TestState) -> T) -> T {
         let caller = self.state.caller.clone();
         self.state.caller.administrator = None;
@@ -64,7 +64,7 @@ impl Site {
         self.errand(session, Prove::new(Aim::SignIn, step, Some(serial.to_owned()))).unwrap()
     }
 
-    /// Hans, with password and second factor.
+    /// Signs hans in with password and second factor.
     fn confirmed(&mut self) -> Presented {
         let session = self.sign_in(Door::Portal, "hans");
         assert!(self.prove(&session, Move::Answer(O[0].into()), "H1").accepted);
@@ -93,7 +93,7 @@ impl Site {
         Ok(self.errand(session, Prove { pin: pin.map(Into::into), ..errand })?.accepted)
     }
 
-    /// What an app shows half a minute later (RFC 6238).
+    /// Advances the clock by 30 seconds and returns the TOTP code (RFC 6238).
     pub(super) fn code(&mut self, url: &str) -> String {
         self.wait(30);
         let secret = url.split(['?', '&']).find_map(|pair| pair.strip_prefix("secret=")).unwrap();
@@ -115,7 +115,7 @@ impl Site {
         self.state.record(&Key::Token(serial.into())).is_some()
     }
 
-    /// The subjects of the notices that went out since the last look.
+    /// Returns the subjects of the notices sent since the last call.
     fn notices(&mut self) -> Vec<String> {
         self.state.deliver_later();
         let subject = |message: tessera_core::message::Outgoing| {
@@ -185,7 +185,7 @@ cases! {
         assert!(is_over(&mut site, &session));
         let session = site.sign_in(Door::Portal, "hans");
         site.state.unavailable.insert(TestState::spec("res1"));
-        assert!(!is_over(&mut site, &session), "a silent user store signs nobody out");
+        assert!(!is_over(&mut site, &session), "a resolver outage does not end the session");
         site.state.unavailable.clear();
         site.state.directory.clear();
         site.state.add_user("res1", "hans", "a-namesake");
@@ -225,7 +225,7 @@ cases! {
         assert_eq!(site.errand(&session, ShowAccount).unwrap().tokens.len(), 1);
         let code = site.code(new.otpauth_url.unwrap().expose());
         site.check("hans", &format!("4711{code}"), true);
-        assert_eq!(site.notices(), ["A way to log in was added", "A way to log in was removed"]);
+        assert_eq!(site.notices(), ["A login method was added", "A login method was removed"]);
     }
 
     the_first_phone_needs_a_pin_where_logins_ask_for_one(site) {
@@ -257,9 +257,9 @@ cases! {
         site.provider("email", "mail");
         let session = site.confirmed();
         for (change, subjects) in [
-            (Change::Block, &["A way to log in was blocked"][..]),
+            (Change::Block, &["A login method was blocked"][..]),
             (Change::Block, &[]),
-            (Change::Enable, &["A way to log in was switched on again"]),
+            (Change::Enable, &["A login method was re-enabled"]),
             (Change::PinOfAll("9".into()), &["Your PIN was changed"]),
         ] {
             site.change(&session, change).unwrap();
@@ -283,7 +283,7 @@ cases! {
         assert!(site.prove(&session, Move::Answer(O[3].into()), "H1").issued.is_some());
     }
 
-    /// A second request joins the challenge of an SMS.
+    /// The second request shares the SMS code of the first.
     the_answer_to_somebody_elses_login_signs_nobody_in(site) {
         site.allow("mfa_login");
         site.provider("sms", "gateway");

@@ -15,7 +15,7 @@ use super::cases;
 use super::site::{O, Site, answer, init_request, p, request, with_option};
 
 impl Site {
-    /// Replaces hans's H1 with a token that has the same seed and whose OTPs are sent.
+    /// Replaces hans's H1 with an SMS, email or voice token.
     pub(super) fn sent(&mut self, token_type: &str) -> &mut Self {
         self.provider(if token_type == "sms" { "sms" } else { token_type }, "A");
         self.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
@@ -29,7 +29,7 @@ impl Site {
         self
     }
 
-    /// The texts of all SMS so far.
+    /// Returns the text of every SMS sent so far.
     pub(super) fn texts(&self) -> Vec<String> {
         let all = self.state.messages.iter().map(|message| match &message.content.wording {
             Wording::Sms(text) => text.fill(message.content.carried()).expose().to_owned(),
@@ -40,7 +40,7 @@ impl Site {
         all.collect()
     }
 
-    /// The OTP in the last message.
+    /// Returns the OTP in the last message.
     fn last_otp(&self) -> String {
         self.state.messages.last().unwrap().content.otp.expose().to_owned()
     }
@@ -128,7 +128,7 @@ cases! {
         let otp = site.last_otp();
         assert!(site.state.run(&answer("hans", &otp, &id)).unwrap().accepted);
         site.state.deliver_later();
-        assert_eq!(site.state.messages.len(), 1, "it waits until the fate of the token is known");
+        assert_eq!(site.state.messages.len(), 1, "the PIN email is delayed until the token is known to persist");
         site.state.now = site.state.now.plus_seconds(13);
         site.state.deliver_later();
         let mail = site.state.messages.last().unwrap();
@@ -141,7 +141,6 @@ cases! {
         site.no_challenge(&request("hans", "pw-hans")).challenge(&request("hans", &pin));
     }
 
-    /// A message about a token that is gone is not sent.
     the_pin_of_a_token_that_did_not_stay_is_nobodys_business(site) {
         site.provider("sms", "A");
         site.provider("email", "post");
@@ -262,7 +261,7 @@ cases! {
     a_message_nobody_takes_leaves_no_challenge(site) {
         site.sent("sms").state.silent.insert("A");
         site.no_challenge(&request("hans", "1234"));
-        assert_eq!(site.state.usage("S1").next_counter, 1, "the OTP is used up all the same");
+        assert_eq!(site.state.usage("S1").next_counter, 1, "the OTP is still consumed");
         let row = site.state.last_audit();
         assert!(!row.success && row.info.contains("could not be sent") && &*row.serial == "S1", "{row:?}");
         site.state.silent.clear();
@@ -286,7 +285,7 @@ cases! {
         assert_eq!(site.state.run(&request).unwrap().detail, told);
     }
 
-    /// A check repeated under its `Idempotency-Key` tells what has become of the message since.
+    /// A retry with the same `Idempotency-Key` reflects the current delivery status.
     a_repeated_check_knows_what_became_of_the_message(site) {
         site.sent("sms").state.set("SMSBlockingTimeout", "0");
         let once = |key: &str| Check { repeat_key: Some(key.to_owned()), ..request("hans", "1234") };
@@ -324,13 +323,13 @@ cases! {
         assert!(run(&mut site, &answer("hans", O[1], &ids[0])) && run(&mut site, &answer("hans", O[2], &ids[1])));
     }
 
-    /// The leader delivers what a node left behind, once.
+    /// The leader delivers an orphaned message exactly once.
     a_message_of_a_dead_node_is_delivered_by_the_leader(site) {
         site.sent("sms");
         let decision = site.state.decide(&request("hans", "1234"));
         site.state.apply(decision.txn);
         site.state.deliver_later();
-        assert!(site.texts().is_empty(), "it may still be on its way");
+        assert!(site.texts().is_empty(), "the claim has not expired yet");
         site.state.now = site.state.now.plus_seconds(13);
         site.state.deliver_later();
         site.state.deliver_later();

@@ -44,7 +44,7 @@ cases! {
         site.with_administrators();
         let (hans, eva) = (site.admin_session("hans", "1"), site.admin_session("eva", "2"));
         site.set_active("H1", false);
-        // The node that takes the next sign-in has a slower clock.
+        // The next sign-in goes to a node whose clock is behind.
         site.state.now = UnixMillis(site.state.now.0 - 2000);
         let later = site.admin_session("hans", "3");
         assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, false]);
@@ -62,7 +62,7 @@ cases! {
         let eva = site.admin_session("eva", "3");
         site.end_as(Some(&eva), "hans");
         assert_eq!(site.signed_out([&own, &eva]), [true, false]);
-        // A request that was admitted just before.
+        // Simulate a request that was authenticated just before the sign-out.
         site.end_as(Some(&own), "hans");
         assert_eq!(site.signed_out([&own]), [true]);
     }

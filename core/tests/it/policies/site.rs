@@ -24,7 +24,7 @@ pub(super) const O: [&str; 12] = [
     "403154", "481090",
 ];
 
-/// A policy of a case.
+/// A builder for test policies.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct P<'a> {
     name: &'a str,
@@ -37,7 +37,7 @@ pub(super) struct P<'a> {
     active: &'a str,
 }
 
-/// `P: action`: active, scope authentication, for everybody.
+/// Returns an active `authentication` policy named `P` that applies to all users.
 pub(super) const fn p(action: &str) -> P<'_> {
     P {
         name: "P",
@@ -148,7 +148,7 @@ impl Site {
         }
     }
 
-    /// Enrols an event-based token with the seed of H1.
+    /// Enrolls an event-based token with the seed of H1.
     #[track_caller]
     pub(super) fn enroll(&mut self, serial: &str, pin: &str, user: &str, realm: &str) {
         self.init(&init_request(serial, pin, user, realm)).unwrap();
@@ -196,7 +196,7 @@ impl Site {
         self.state.run(&request(user, pass)).unwrap()
     }
 
-    /// Expects this result of `check(user, pass)`, and the same in the audit trail.
+    /// Expects this result of `check(user, pass)`, and the same in the audit log.
     #[track_caller]
     pub(super) fn check(&mut self, user: &str, pass: &str, accepted: bool) -> &mut Self {
         let verdict = self.verdict(user, pass);
@@ -234,17 +234,17 @@ impl Site {
         self.state.run(&request).map(|verdict| verdict.accepted)
     }
 
-    /// The fail counter of a token.
+    /// Returns the fail counter of a token.
     pub(super) fn failures(&self, serial: &str) -> u32 {
         self.state.usage(serial).fail_count
     }
 
-    /// The reason in the audit trail.
+    /// Returns the `action_detail` of the last audit row.
     pub(super) fn reason(&self) -> &str {
         &self.state.last_audit().action_detail
     }
 
-    /// How often the user store was asked for a password.
+    /// Returns the number of password checks sent to resolvers.
     pub(super) fn password_questions(&self) -> usize {
         let is_password = |question: &&Question| matches!(question, Question::CheckPassword { .. });
         self.state.asked.iter().filter(is_password).count()
@@ -255,12 +255,12 @@ pub(super) fn request(user: &str, pass: &str) -> Check {
     Check { user: UserParams::login(user), pass: Some(SecretText::from(pass)), ..Check::default() }
 }
 
-/// The same with an answer to a transaction.
+/// Builds a check that answers a transaction.
 pub(super) fn answer(user: &str, pass: &str, transaction: &str) -> Check {
     Check { transaction_id: Some(transaction.to_owned()), ..request(user, pass) }
 }
 
-/// The same with a further parameter.
+/// Adds a parameter to a check.
 pub(super) fn with_option(check: Check, name: &str, value: &str) -> Check {
     let mut options = check.options.clone();
     options.insert(name.to_owned(), value.to_owned());

@@ -1,4 +1,4 @@
-//! A user store may find one person by several spellings of a login: policies and rights apply to the person.
+//! A resolver may match several spellings of a login name. Policies and permissions must apply to all of them.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::cases;
 use super::site::{O, Site, p};
 use crate::state::TestState;
 
-/// HANS, whom the directory also finds by `hans`, `HANS ` and `hmeyer`.
+/// Names that all resolve to the user `HANS`.
 const SPELLINGS: [&str; 5] = ["HANS", "hans", "Hans ", "hmeyer", "HMEYER"];
 
 fn in_a_directory(site: &mut Site) {
@@ -24,7 +24,7 @@ fn in_a_directory(site: &mut Site) {
     let entry = Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry);
     entry.ignores_case = true;
     entry.several.insert("username".to_owned(), vec!["HANS".to_owned(), "hmeyer".to_owned()]);
-    // Otherwise the user of the same name in another case would be found first.
+    // Otherwise the user of the same name in lowercase would be found first.
     site.state.directory.retain(|user| user.entry.login != "hans");
     site.enroll("W1", "1234", "HANS", "");
 }
@@ -38,7 +38,7 @@ cases! {
                 site.check(login, &format!("1234{}", O[0]), false);
             }
         }
-        assert_eq!(site.failures("W1"), 0, "the OTP was never looked at");
+        assert_eq!(site.failures("W1"), 0, "the OTP was never checked");
         site.policy(p("authorize").named("A").scope("authorization").user("hans"));
         for (login, otp) in SPELLINGS.iter().zip(O) {
             site.check(login, &format!("1234{otp}"), true);
@@ -98,6 +98,6 @@ cases! {
         site.policy(p("authorize").named("A").scope("authorization").user("*, !HANS"));
         site.check("hans", &format!("1234{}", O[0]), true);
         let by_serial = CheckSerial(Check { user: UserParams::login("Hans"), ..Check::default() });
-        assert!(site.state.run(&by_serial).is_err(), "nobody is called so");
+        assert!(site.state.run(&by_serial).is_err(), "no user has that name");
     }
 }

@@ -1,6 +1,8 @@
-//! Passwords of the day. Expected values come from `printf '%s%s' SEED DDMMYY | md5sum`: the last six hex digits, written in
-//! decimal, of which the last six digits count. LinOTP pads shorter numbers in its own way: 84466 becomes 000006. The clock
-//! comes from `date -u -d`.
+//! Daily passwords.
+//!
+//! Expected values come from `printf '%s%s' SEED DDMMYY | md5sum`: convert the last six hex digits to decimal and keep
+//! the last six digits. LinOTP pads shorter numbers in its own way: 84466 becomes 000006. Timestamps come from
+//! `date -u -d`.
 
 use tessera_core::decision::Refusal;
 use tessera_core::record::TokenType;

@@ -1,4 +1,4 @@
-//! `fido2`: two steps to register, a challenge for each login, and what a copied key looks like.
+//! `fido2`: two-step registration, login challenges and clone detection.
 
 use serde_json::Value;
 use tessera_core::context::GUARDS_LEVEL;
@@ -14,7 +14,7 @@ use crate::authenticator::Authenticator;
 use crate::state::TestState;
 use crate::tokens::{add_policy, check_request, init, run};
 
-/// The usual users, and a domain for passkeys.
+/// Returns the standard test state with a relying party id configured.
 pub(super) fn state() -> TestState {
     let mut state = TestState::with_users();
     state.set_level(GUARDS_LEVEL);
@@ -27,7 +27,7 @@ pub(super) fn request(serial: &str, answer: Option<String>) -> Init {
     Init { token_type: Some("fido2".to_owned()), seed: Default::default(), attestation: answer, ..plain }
 }
 
-/// What the browser is asked for.
+/// Starts a registration and returns the options for the browser.
 #[track_caller]
 pub(super) fn wished(state: &mut TestState, serial: &str) -> Value {
     let enrolled = state.run(&request(serial, None)).unwrap();
@@ -43,7 +43,7 @@ fn register(state: &mut TestState, serial: &str, device: &mut Authenticator) {
     state.run(&request(serial, Some(device.create(&wished)))).unwrap();
 }
 
-/// The transaction and the request for the browser.
+/// Triggers a challenge and returns its transaction id and request options.
 #[track_caller]
 fn challenge(state: &mut TestState) -> (String, Value) {
     let verdict = run(state, &check_request("alice", "pin"));
@@ -54,7 +54,7 @@ fn challenge(state: &mut TestState) -> (String, Value) {
     (token.transaction_id.to_string(), serde_json::from_str(text).unwrap())
 }
 
-/// Whether the answer is accepted.
+/// Returns true if the answer is accepted.
 #[track_caller]
 fn answer(state: &mut TestState, transaction: &str, answer: &str) -> bool {
     let request = CheckTransaction {
@@ -81,19 +81,19 @@ fn a_passkey_is_registered_and_used() {
     let wished = wished(&mut state, "F1");
     assert_eq!(wished["rp"], serde_json::json!({ "id": "example.org", "name": "LinOTP" }));
     assert_eq!((&wished["user"]["name"], &wished["timeout"]), (&"alice".into(), &120_000.into()));
-    assert!(!state.token("F1").active, "until it has its key");
+    assert!(!state.token("F1").active, "inactive until registered");
     state.run(&request("F1", Some(device.create(&wished)))).unwrap();
     assert!(state.token("F1").active);
 
     let (transaction, wished) = challenge(&mut state);
     let signed = device.get(&wished);
     assert!(answer(&mut state, &transaction, &signed));
-    assert!(!answer(&mut state, &transaction, &signed), "answered before");
+    assert!(!answer(&mut state, &transaction, &signed), "already answered");
     assert!(log_in(&mut state, &mut device));
     assert_eq!(state.usage("F1").next_counter, 4, "one more than the last counter");
 }
 
-/// LinOTP's self-service sends both as one text when it tries a token out.
+/// LinOTP's self-service concatenates the PIN and the assertion when testing a token.
 #[test]
 fn a_pin_in_front_of_the_answer_has_to_be_right() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
@@ -117,7 +117,7 @@ fn answers_of_others_are_refused_and_the_audit_row_says_why() {
     device.origin = "https://example.net".to_owned();
     expect(&mut state, &mut device, "the answer comes from another site");
     add_policy(&mut state, "more", "enrollment", "fido2_origins=https://a.example https://example.net", "*");
-    assert!(log_in(&mut state, &mut device), "a policy knows the origin");
+    assert!(log_in(&mut state, &mut device), "a policy allows the origin");
     device.verifies = false;
     assert!(log_in(&mut state, &mut device));
     add_policy(&mut state, "uv", "authentication", "fido2_user_verification_requirement=required", "*");
@@ -140,7 +140,7 @@ fn a_copied_key_disables_the_token_and_an_overtaken_answer_does_not() {
     state.now = state.now.plus_seconds(5);
     assert!(!log_in(&mut state, &mut device));
     assert!(state.token("F1").active);
-    // Its copy counts from where it was.
+    // A clone continues from an earlier counter value.
     device.counter = counted - 1;
     assert!(!log_in(&mut state, &mut device));
     assert!(!state.token("F1").active);
@@ -155,7 +155,7 @@ fn a_device_without_counter_stays_usable() {
     assert!(log_in(&mut state, &mut device) && log_in(&mut state, &mut device));
 }
 
-/// Else the second passkey would silently take the place of the first on the same device.
+/// Otherwise a second passkey would silently overwrite the first on the same device.
 #[test]
 fn the_browser_learns_which_passkeys_there_are() {
     let (mut state, mut device) = (state(), Authenticator::new(1));
@@ -204,7 +204,7 @@ fn what_is_missing_is_named() {
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=https://Example.org:8443/login", "*");
     let nobody = Init { user: Default::default(), ..request("F1", None) };
     assert_eq!(refused(&mut state, &nobody), Refusal::MissingParameter("user"));
-    assert_eq!(wished(&mut state, "F1")["rp"]["id"], "example.org", "people paste whole addresses");
+    assert_eq!(wished(&mut state, "F1")["rp"]["id"], "example.org", "a full URL is reduced to its domain");
     let wrong = refused(&mut state, &request("F1", Some("{}".to_owned())));
     assert!(wrong.to_string().contains("expected what the browser has returned"), "{wrong}");
     let early = refused(&mut state, &request("F2", Some("{}".to_owned())));
@@ -227,12 +227,12 @@ fn models_can_be_limited() {
     assert!(refused.to_string().contains(model), "{refused}");
     add_policy(&mut state, "b", "enrollment", &format!("fido2_allowed_authenticators={model}"), "corp");
     state.run(&request("F1", Some(device.create(&asked)))).unwrap();
-    assert!(log_in(&mut state, &mut device), "lists of several policies add up");
+    assert!(log_in(&mut state, &mut device), "lists from several policies are merged");
     add_policy(&mut state, "c", "authorization", "fido2_allowed_authenticators=x", "*");
-    assert!(state.run(&check_request("alice", "pin")).is_err(), "no challenge that cannot be answered");
+    assert!(state.run(&check_request("alice", "pin")).is_err(), "a disallowed model is not challenged");
 }
 
-/// Without a name, and without a PIN.
+/// Logs in without a user name or PIN.
 pub(super) fn with_passkey_alone(
     state: &mut TestState,
     device: &mut Authenticator,
@@ -256,7 +256,7 @@ fn a_passkey_says_whose_it_is() {
     assert_eq!((user.login.as_str(), user.realm.as_str(), user.serial.as_str()), ("alice", "corp", "F1"));
     assert_eq!(reason, "the challenge was answered before");
     device.verifies = false;
-    assert_eq!(with_passkey_alone(&mut state, &mut device).1.user, None, "it is the only factor");
+    assert_eq!(with_passkey_alone(&mut state, &mut device).1.user, None, "user verification is required");
     device.verifies = true;
     assert_eq!(with_passkey_alone(&mut state, &mut Authenticator::new(2)).1.user, None);
 }

@@ -18,7 +18,7 @@ fn name_origins(state: &mut TestState, origins: &str) {
     add_policy(state, "origins", "enrollment", &format!("fido2_origins={origins}"), "*");
 }
 
-/// The device, if its registration at this origin is accepted.
+/// Registers a device at this origin. Returns `None` if the registration is rejected.
 fn register(state: &mut TestState, origin: &str) -> Option<Authenticator> {
     let mut device = Authenticator::new(1);
     origin.clone_into(&mut device.origin);

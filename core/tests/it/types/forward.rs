@@ -1,4 +1,4 @@
-//! Tokens that take the OTPs of another token.
+//! Tokens that accept the OTPs of another token.
 
 use tessera_core::algo::ocra::{Input, Suite, code};
 use tessera_core::decide::challenge::ChallengeReply;
@@ -17,7 +17,7 @@ fn forward(target: &str) -> Init {
     Init { seed: SeedSource::default(), forward_serial: Some(target.to_owned()), ..of_type("forward", "") }
 }
 
-/// Alice's token `A` takes the OTPs of bob's token `B`.
+/// Alice's token `A` forwards to bob's token `B`.
 fn state() -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, &Init { otplen: Some(6), ..init("B", SEED, "bob-pin", "bob") });
@@ -37,7 +37,7 @@ fn otp_of_the_target_counts_for_both() {
     login(&mut state, &otp(2), true);
     assert_eq!((state.usage("A").next_counter, state.usage("B").next_counter), (3, 3));
     login(&mut state, &otp(2), false);
-    assert!(!check(&mut state, "bob", &format!("bob-pin{}", OTPS[2])), "used up there as well");
+    assert!(!check(&mut state, "bob", &format!("bob-pin{}", OTPS[2])), "also consumed on the target");
     assert!(check(&mut state, "bob", &format!("bob-pin{}", OTPS[3])));
     login(&mut state, &otp(3), false);
     login(&mut state, &otp(4), true);
@@ -52,7 +52,7 @@ fn pin_is_its_own() {
     }
 }
 
-/// What blocks the target does not block this token; failures are shared.
+/// A disabled or locked target does not block the forward token, but failures count against both.
 #[test]
 fn failures_are_forwarded_and_cleared() {
     let mut state = state();

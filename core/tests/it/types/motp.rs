@@ -19,7 +19,7 @@ fn motp() -> Init {
     Init { device_pin: Some(SecretText::from("6666")), ..of_type("motp", SEED) }
 }
 
-/// The clock stands at slot 129612120, moved back by some slots.
+/// Returns a state whose clock is `offset` slots from slot 129612120.
 fn state_at(moved: i64) -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, &motp());
@@ -83,7 +83,7 @@ fn generated_seed_is_upper_case_and_wins() {
     assert_eq!(state.token("A").info.get("hashlib"), Some(&InfoValue::Text("sha1".into())));
 }
 
-/// The URI encodes the hex text itself, not the bytes it stands for.
+/// The URI encodes the hex text itself, not the bytes it represents.
 #[test]
 fn uri_carries_the_text_of_the_seed() {
     let mut state = TestState::with_users();

@@ -1,5 +1,5 @@
-//! OCRA tokens: challenges, answers, roll-out. The device is [`tessera_core::algo::ocra`], which
-//! has the tables of RFC 6287 beside it.
+//! OCRA tokens: challenges, responses and rollout. The device is simulated with [`tessera_core::algo::ocra`], which is
+//! tested against the RFC 6287 vectors.
 
 use std::collections::BTreeMap;
 
@@ -54,7 +54,7 @@ fn trigger(state: &mut TestState, pairs: &[(&str, &str)]) -> ChallengedToken {
     }
 }
 
-/// The challenge `Q`.
+/// Returns the challenge `Q`.
 fn question(token: &ChallengedToken) -> &str {
     match token.attributes.iter().find(|(name, _)| name == "challenge") {
         Some((_, Attribute::Text(question))) => question,
@@ -62,7 +62,7 @@ fn question(token: &ChallengedToken) -> &str {
     }
 }
 
-/// What the device answers.
+/// Computes the device's response.
 fn otp(suite: &str, input: Input<'_>) -> String {
     code(&Suite::parse(suite).unwrap(), KEY, &input).unwrap().as_str().to_owned()
 }
@@ -168,7 +168,7 @@ fn challenge_expires() {
     state.set("Ocra2ChallengeValidityTime", "61");
     assert!(
         answer(&mut state, token.transaction_id.as_str(), &right),
-        "the configuration counts when it is read"
+        "expiry uses the current setting"
     );
 }
 
@@ -183,7 +183,7 @@ fn answering_the_newest_closes_older_ones() {
     assert!(answer(&mut state, third.transaction_id.as_str(), "740991"));
 }
 
-/// `Ocra2MaxChallengeRequests`, 3 unless configured: the fourth wrong answer is the last.
+/// `Ocra2MaxChallengeRequests` defaults to 3, so the fourth wrong answer invalidates the challenge.
 #[test]
 fn challenge_is_burnt_by_wrong_answers() {
     let mut state = state(QN08);
@@ -193,7 +193,7 @@ fn challenge_is_burnt_by_wrong_answers() {
         assert!(!answer(&mut state, token.transaction_id.as_str(), "000000"));
     }
     assert!(!answer(&mut state, token.transaction_id.as_str(), &answer_to(QN08, "12345678", 0)));
-    assert!(answer(&mut state, other.transaction_id.as_str(), "243178"), "bound to their transaction");
+    assert!(answer(&mut state, other.transaction_id.as_str(), "243178"), "wrong answers count per transaction");
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn counter_moves_on_and_answers_below_it_are_refused() {
     assert_eq!(state.usage("A").next_counter, 14);
 }
 
-/// A challenge made up by the client is accepted only where a counter or the time rules out a replay.
+/// A challenge supplied by the client is accepted only where a counter or the time rules out a replay.
 #[test]
 fn challenge_of_the_client_cannot_be_replayed() {
     let direct = |state: &mut TestState, otp: &str| {
@@ -244,7 +244,7 @@ fn time_step_of_the_device_counts() {
     trigger(&mut state, &[("data", "SIG1000000")]);
     let used = otp_at(step(&state, 2), "SIG1000000");
     state.now = state.now.plus_seconds(120);
-    assert!(run(&mut state, &check_request("alice", &format!("pin{used}"))).accepted, "later second of it");
+    assert!(run(&mut state, &check_request("alice", &format!("pin{used}"))).accepted, "a later second within the same step");
     trigger(&mut state, &[("data", "SIG1000000")]);
     let older = otp_at(step(&state, -1), "SIG1000000");
     assert!(!run(&mut state, &check_request("alice", &format!("pin{older}"))).accepted);
@@ -287,7 +287,7 @@ fn manual_resync_needs_two_challenges() {
     let named = Some(("11111111", "22222222"));
     assert_eq!(state.run(&request(otps(500, 501), None)), Ok(false), "no challenge");
     assert_eq!(state.run(&request(otps(500, 502), named)), Ok(false));
-    assert_eq!(state.run(&request(otps(1000, 1001), named)), Ok(false), "behind the window");
+    assert_eq!(state.run(&request(otps(1000, 1001), named)), Ok(false), "beyond the window");
     assert_eq!(state.run(&request(otps(500, 501), named)), Ok(true));
     assert_eq!(state.usage("A").next_counter, 502);
     trigger(&mut state, &[("data", "11111111")]);
@@ -336,7 +336,7 @@ fn members(state: &mut TestState, request: &Init) -> BTreeMap<&'static str, Stri
     enrolled.detail.into_iter().map(|(name, shown)| (name, text(shown))).collect()
 }
 
-/// How the app derives its key: PBKDF2 over the shared secret, the activation code's content and the nonce.
+/// Derives the key as the app does: PBKDF2 over the shared secret, the activation code's content and the nonce.
 fn app_key(secret: &str, nonce: &str) -> Vec<u8> {
     let bytes = |hex: &str| data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap();
     let nonce = bytes(nonce);
@@ -375,7 +375,7 @@ fn roll_out_ends_with_the_answer_to_its_challenge() {
     assert!(answer(&mut state, transaction, &otp));
     let info = &state.token("A").info;
     assert!(["rollout", "sharedSecret", "nonce"].iter().all(|key| !info.contains_key(*key)), "{info:?}");
-    assert!(state.run(&Init { serial: Some("A".to_owned()), ..activation(CODE) }).is_err(), "it is over");
+    assert!(state.run(&Init { serial: Some("A".to_owned()), ..activation(CODE) }).is_err(), "the rollout is already complete");
 }
 
 #[test]
@@ -410,7 +410,7 @@ fn activation_falls_back_after_wrong_answers() {
         let input = Input { question: &active["challenge"], ..Input::default() };
         code(&suite, &app_key(&secret, &active["nonce"]), &input).unwrap().as_str().to_owned()
     };
-    assert!(!answer(&mut state, &first["transactionid"], &otp(&first)), "to be activated again");
+    assert!(!answer(&mut state, &first["transactionid"], &otp(&first)), "the token must be activated again");
     let second = members(&mut state, &activation(CODE));
     assert!(answer(&mut state, &second["transactionid"], &otp(&second)));
 }
@@ -457,5 +457,5 @@ fn suites_seeds_and_digits_are_checked() {
     let suite = state.token("A").info.get("ocrasuite").cloned();
     assert_eq!(suite, Some(InfoValue::Text("OCRA-1:HOTP-SHA256-8:C-QN08".into())));
     enroll(&mut state, &ocra2(QN08));
-    assert_eq!(state.token("A").info.get("ocrasuite").cloned(), suite, "the one it has wins");
+    assert_eq!(state.token("A").info.get("ocrasuite").cloned(), suite, "the existing suite is kept");
 }

@@ -1,4 +1,4 @@
-//! `qr` and `push`: pairing, questions, answers, and what policies say about them.
+//! `qr` and `push`: pairing, challenges, responses and the related policies.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::tokens::{add_policy, check_request, init, run};
 
 const URL: &str = "https://otp.example.com/validate/pair";
 
-/// The usual users, and the URLs that phones need.
+/// Returns the standard test state with callback URLs configured.
 fn state() -> TestState {
     let mut state = TestState::with_users();
     state.set_level(GUARDS_LEVEL);
@@ -45,7 +45,7 @@ fn of_type(token_type: &str, serial: &str) -> Init {
     }
 }
 
-/// What the phone reads.
+/// Enrolls token P1 and returns its pairing URL.
 #[track_caller]
 fn pairing_url(state: &mut TestState, token_type: &str) -> String {
     let enrolled = state.run(&of_type(token_type, "P1")).unwrap();
@@ -86,7 +86,7 @@ fn status(state: &mut TestState, transaction: &str, offline: bool) -> ChallengeS
     state.run(&request).unwrap().challenges.remove(0)
 }
 
-/// A paired `qr` token.
+/// Sets up a paired `qr` token.
 fn with_qr_phone() -> (TestState, QrPhone) {
     let (mut state, phone) = (state(), QrPhone([1; 32]));
     let url = pairing_url(&mut state, "qr");
@@ -114,10 +114,10 @@ fn a_qr_token_counts_once_its_phone_has_answered_qr_12() {
     assert!(pair(&mut state, phone.pair(&url)).unwrap_err().contains("has its phone already"));
     let (transaction, message) = asked(&mut state, &[]);
     let (shown, signature, code) = phone.read(&message, 8);
-    assert_eq!(shown, "P1", "the first question shows the serial number");
+    assert_eq!(shown, "P1", "the first challenge shows the serial number");
     assert!(!answer(&mut state, &transaction, "00000000").accepted);
     assert!(answer(&mut state, &transaction, &signature).accepted);
-    assert!(!answer(&mut state, &transaction, &code).accepted, "answered before");
+    assert!(!answer(&mut state, &transaction, &code).accepted, "already answered");
     assert!(state.token("P1").active);
 }
 
@@ -129,10 +129,10 @@ fn a_qr_token_answers_only_what_it_was_asked() {
     let (shown, _, code) = phone.read(&one, 8);
     assert_eq!(shown, "Transfer 10 EUR");
     assert_eq!(phone.read(&other, 8).0, "Login request\nalice");
-    assert!(!answer(&mut state, &second, &code).accepted, "that of another transaction");
+    assert!(!answer(&mut state, &second, &code).accepted, "the code belongs to another transaction");
     let grouped = format!("{} {}", &code[..4], &code[4..]);
-    assert!(answer(&mut state, &first, &grouped).accepted, "as people type it");
-    // Four wrong answers end a challenge; the setting names three.
+    assert!(answer(&mut state, &first, &grouped).accepted, "typed in groups");
+    // With the limit set to three, the fourth wrong answer invalidates the challenge.
     for _ in 0..3 {
         assert!(!answer(&mut state, &second, "1").accepted);
     }
@@ -179,7 +179,7 @@ fn policies_say_where_phones_send_their_answers_qr_01_to_03_11_pu_01() {
     assert!(refused(&mut state, "qr").contains("qrtoken_challenge_callback_url"));
     add_policy(&mut state, "b", "authentication", "qrtoken_challenge_callback_sms=+49170111", "*");
     pairing_url(&mut state, "qr");
-    // The closest one counts.
+    // The most specific policy wins.
     add_policy(
         &mut state,
         "c",
@@ -241,7 +241,7 @@ fn data_for_offline_use_is_handed_out_if_a_policy_says_so_and_the_client_asks_of
     assert_eq!(log_in(&mut state, Some("true")).1, None, "another realm");
 }
 
-/// Bob has no phone of his own; his token takes the codes of alice's.
+/// Bob has no phone, so his token forwards to alice's.
 #[test]
 fn a_token_that_forwards_hands_out_the_data_of_its_target_of_07_08() {
     let (mut state, phone) = with_qr_phone();
@@ -271,7 +271,7 @@ fn a_token_that_forwards_hands_out_the_data_of_its_target_of_07_08() {
     }
 }
 
-/// A paired `push` token of LinOTP's app, with a provider.
+/// Sets up a provider and a `push` token paired with LinOTP's app.
 fn with_push_phone() -> (TestState, PushPhone) {
     let (mut state, phone) = (state(), PushPhone([3; 32]));
     let some = |text: &str| Some(text.to_owned());
@@ -285,7 +285,7 @@ fn with_push_phone() -> (TestState, PushPhone) {
     (state, phone)
 }
 
-/// The phone gets the last request and answers.
+/// Answers the latest push request from the phone.
 fn decide(state: &mut TestState, phone: &PushPhone, transaction: &str, accepts: bool) -> bool {
     let message = state.messages.last().unwrap().content.clone();
     assert_eq!((message.to.as_str(), message.transaction.as_str()), ("DEADBEEF", transaction));
@@ -301,7 +301,7 @@ fn a_login_goes_on_once_when_the_phone_has_accepted() {
     let (transaction, message) = asked(&mut state, &[]);
     assert_eq!(message, "Please confirm on your phone");
     let early = answer(&mut state, &transaction, "");
-    assert!(!early.accepted && early.challenge.is_some(), "it can ask again");
+    assert!(!early.accepted && early.challenge.is_some(), "the client can poll again");
     assert_eq!(state.usage("P1").fail_count, 0);
     assert!(decide(&mut state, &phone, &transaction, true));
     assert!(!decide(&mut state, &phone, &transaction, true), "closed");
@@ -322,14 +322,14 @@ fn a_declined_login_is_refused_and_nobody_has_failed() {
         Decide { transaction_id: Some(transaction.clone()), signature: Some(foreign), accepts: true };
     assert!(!state.run(&forged).unwrap());
     assert_eq!(state.usage("P1").fail_count, 1);
-    assert!(decide(&mut state, &phone, &transaction, false), "the phone was understood");
+    assert!(decide(&mut state, &phone, &transaction, false), "the decline is valid");
     let seen = status(&mut state, &transaction, false);
     assert_eq!((seen.open, seen.valid, seen.confirmed), (false, false, Some(false)));
     assert!(!answer(&mut state, &transaction, "").accepted);
     assert_eq!(state.usage("P1").fail_count, 1);
 }
 
-/// A client that loses its answer repeats its key. Without one, nothing shows that two requests are one login.
+/// A client that misses the reply retries with the same key. Without a key, two requests are separate logins.
 #[test]
 fn only_a_repeated_request_asks_the_phone_once() {
     let (mut state, phone) = with_push_phone();
@@ -356,7 +356,7 @@ fn a_declined_pairing_does_not_enable_the_token() {
     assert!(!state.token("P1").active);
 }
 
-/// A token paired with the privacyIDEA Authenticator, and how logins are confirmed.
+/// Sets up a token paired with the privacyIDEA Authenticator, using this confirmation mode.
 fn with_free_phone(mode: &str) -> TestState {
     let mut state = state();
     add_policy(&mut state, "app", "enrollment", "push_app=privacyidea", "*");
@@ -371,7 +371,7 @@ fn with_free_phone(mode: &str) -> TestState {
     };
     assert!(state.run(&phone("00")).is_err());
     assert!(state.run(&phone(credential)).unwrap().starts_with("MIIB"));
-    assert!(state.run(&phone(credential)).is_err(), "the code is spent");
+    assert!(state.run(&phone(credential)).is_err(), "the credential was already used");
     state
 }
 
@@ -405,7 +405,7 @@ fn the_right_button_confirms_a_login() {
     let buttons: Vec<&str> = request["require_presence"].split(',').collect();
     assert_eq!(buttons.len(), 3);
     assert!(freely(&mut state, &request["nonce"], Some(&right)).is_taken);
-    assert!(freely(&mut state, &request["nonce"], Some(&right)).is_taken, "the phone may say it again");
+    assert!(freely(&mut state, &request["nonce"], Some(&right)).is_taken, "the phone may retry");
     assert!(polled(&mut state).is_empty());
     assert!(state.token("P1").active);
     assert!(answer(&mut state, &transaction, "").accepted);
@@ -507,7 +507,7 @@ fn a_new_phone_takes_over_when_it_has_sent_its_key() {
     pairing_url(&mut state, "push");
     state.now = state.now.plus_seconds(1);
     asked(&mut state, &[("data", "x")]);
-    assert_eq!(polled(&mut state).len(), 1, "the old one goes on working");
+    assert_eq!(polled(&mut state).len(), 1, "the old phone keeps working");
 }
 
 #[test]
@@ -520,7 +520,7 @@ fn polls_of_others_are_refused_with_one_text() {
     };
     let now = "2001-01-01T00:00:00Z";
     assert!(
-        state.run(&poll("P1", now, signed(&format!("P1|{now}")))).unwrap_err().to_string().contains("time")
+        state.run(&poll("P1", now, signed(&format!("P1|{now}")))).unwrap_err().to_string().contains("clock")
     );
     let time = tessera_core::time::DateTime::of(state.now);
     let now = format!(

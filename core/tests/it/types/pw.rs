@@ -1,4 +1,4 @@
-//! Fixed passwords.
+//! Static passwords.
 
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};

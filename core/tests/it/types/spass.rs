@@ -16,7 +16,7 @@ fn spass() -> Init {
 fn pin_alone_logs_in_again_and_again() {
     let mut state = TestState::with_users();
     let enrolled = enroll(&mut state, &spass());
-    assert_eq!(enrolled.seed_text.unwrap().expose().len(), 40, "a seed nobody uses");
+    assert_eq!(enrolled.seed_text.unwrap().expose().len(), 40, "an unused seed is generated");
     for _ in 0..2 {
         login(&mut state, "pin", true);
     }
@@ -43,8 +43,8 @@ fn spass_once_is_good_for_one_login() {
     login(&mut state, "pin", false);
 }
 
-/// Modes in which other types ignore the PIN do not open this one. Where the user store's password replaces the PIN, that
-/// password does.
+/// The PIN is required even in modes where other types ignore it. With `otppin=password`, the resolver password
+/// replaces it.
 #[test]
 fn pin_is_checked_in_every_mode() {
     let mut state = TestState::with_users();
@@ -64,7 +64,7 @@ fn spass_stands_beside_other_tokens() {
     enroll(&mut state, &spass());
     enroll(&mut state, &init("B", SEED, "pin", "alice"));
     login(&mut state, "pin870580", false);
-    assert_eq!((state.usage("A").fail_count, state.usage("B").fail_count), (0, 1), "A's PIN is not right");
+    assert_eq!((state.usage("A").fail_count, state.usage("B").fail_count), (0, 1), "A's PIN does not match");
     login(&mut state, "pin", true);
     assert_eq!(state.usage("B").fail_count, 0);
     login(&mut state, "pin870581", true);

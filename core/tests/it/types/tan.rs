@@ -36,7 +36,7 @@ fn each_code_is_good_once_in_any_order() {
         let mut request = check_request("alice", &login);
         request.repeat_key = Some(number.to_string());
         let verdict = run(&mut state, &request);
-        assert_eq!(run(&mut state, &request), verdict, "asked again under its key");
+        assert_eq!(run(&mut state, &request), verdict, "a retry gets the same reply");
         assert!(verdict.accepted, "{number}");
         let expected = match number {
             6 => Some("2 recovery codes are left: get new ones"),

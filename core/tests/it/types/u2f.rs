@@ -1,4 +1,4 @@
-//! `u2f`: keys of the generation before passkeys, asked by their own clients and by browsers.
+//! `u2f`: legacy security keys, used through U2F clients and through browsers.
 
 use serde_json::Value;
 use tessera_core::context::GUARDS_LEVEL;
@@ -24,7 +24,7 @@ fn step(phase: &str, answer: Option<&str>) -> Init {
     }
 }
 
-/// The first step, and what the key is asked for.
+/// Runs the first registration step and returns the registration request.
 fn begun() -> (TestState, U2fKey, Value) {
     let mut state = TestState::with_users();
     state.set_level(GUARDS_LEVEL);
@@ -42,7 +42,7 @@ fn registered() -> (TestState, U2fKey) {
     (state, key)
 }
 
-/// The transaction, the request for a U2F client and that for a browser.
+/// Triggers a challenge and returns the transaction id, the U2F request and the browser request.
 #[track_caller]
 fn asked(state: &mut TestState) -> (String, Value, Value) {
     let verdict = run(state, &check_request("alice", "pin"));
@@ -73,12 +73,12 @@ fn a_key_is_registered_and_used_by_its_own_client_and_by_a_browser() {
     assert!(!state.token("U1").active);
     state.run(&step("registration2", Some(&key.register(&wished)))).unwrap();
     assert!(state.token("U1").active);
-    assert!(state.run(&step("registration1", None)).is_err(), "it has its key");
+    assert!(state.run(&step("registration1", None)).is_err(), "already registered");
 
     let (transaction, wished, _) = asked(&mut state);
     let signed = key.log_in(&wished);
     assert!(answer(&mut state, &transaction, &signed));
-    assert!(!answer(&mut state, &transaction, &signed), "answered before");
+    assert!(!answer(&mut state, &transaction, &signed), "already answered");
     let (transaction, _, wished) = asked(&mut state);
     assert_eq!(wished["rpId"], "portal.example.org");
     assert!(answer(&mut state, &transaction, &key.get(&wished)));

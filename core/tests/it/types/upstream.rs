@@ -85,7 +85,7 @@ fn only_the_otp_is_sent_where_the_pin_is_checked_here() {
     for wrong in ["nip123456", "123456", "pin", ""] {
         login(&mut state, wrong, false);
     }
-    assert_eq!(asked(&state), 3, "without the PIN nobody is asked");
+    assert_eq!(asked(&state), 3, "no server is queried without the PIN");
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn everything_is_sent_where_the_other_server_checks_the_pin() {
     login(&mut state, "", false);
 }
 
-/// An outage of the other server is not a wrong OTP and locks nobody out.
+/// An upstream outage must not lock users out.
 #[test]
 fn a_silent_server_blames_nobody() {
     let mut state = TestState::with_users();
@@ -128,7 +128,7 @@ fn users_are_named_as_configured_or_as_they_are() {
     enroll(&mut state, &named(None));
     replies(&mut state, http("", "alice", "123456", &[("realm", "corp")]), ACCEPTED);
     login(&mut state, "pin123456", true);
-    // The other server has users of its own: it gets what was typed, not what our user store makes of it.
+    // The upstream server has its own users, so it gets the submitted name rather than the canonical one.
     let alice = state.directory.iter_mut().find(|user| user.entry.login == "alice").unwrap();
     Arc::make_mut(&mut alice.entry).ignores_case = true;
     replies(&mut state, http("", "ALICE", "123456", &[("realm", "corp")]), ACCEPTED);
@@ -139,7 +139,7 @@ fn users_are_named_as_configured_or_as_they_are() {
     assert!(format!("{last:?}").contains("verifies: false"), "{last:?}");
 }
 
-/// The other server's challenge becomes one of ours; the answer names the original transaction.
+/// The upstream challenge is wrapped in a local one, and the answer is forwarded with the upstream transaction id.
 #[test]
 fn challenges_of_the_other_server_are_passed_on() {
     let mut state = TestState::with_users();
@@ -276,7 +276,7 @@ fn what_the_other_server_needs_is_required() {
     }
 }
 
-/// The password in a URL is sealed, and opened only for the other server.
+/// The password in a URL is encrypted, and decrypted only for the upstream request.
 #[test]
 fn the_password_of_a_server_is_never_shown() {
     let mut state = TestState::with_users();
@@ -299,13 +299,13 @@ fn the_password_of_a_server_is_never_shown() {
     let stored = format!("{:?} {shown} {:?}", state.token("A"), state.audit);
     assert!(!stored.contains("geheim"), "{stored}");
 
-    let Err(refusal) = state.run(&server("https://me:********@one.example/")) else { panic!("stars") };
+    let Err(refusal) = state.run(&server("https://me:********@one.example/")) else { panic!("a masked password was accepted") };
     assert!(refusal.to_string().contains("given again"), "{refusal}");
     enroll(&mut state, &server("https://one.example, https://two.example"));
     assert_eq!(state.token("A").seed, None, "the former password is gone");
 }
 
-/// Remote token `A` and radius token `R`, whose servers are down, beside `B`, which has the OTPs of RFC 4226.
+/// Sets up remote token `A` and RADIUS token `R`, whose servers are down, and local token `B` with the RFC 4226 seed.
 fn beside_a_local_token() -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, &remote(None));
@@ -323,19 +323,19 @@ fn an_otp_of_a_token_here_decides_without_asking_anybody() {
     let mut state = beside_a_local_token();
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), true);
     assert_eq!((asked(&state), &*state.last_audit().serial), (0, "B"));
-    // It may be right for the others.
+    // This OTP could be valid for the upstream tokens.
     login(&mut state, "pin000000", false);
-    assert_eq!((asked(&state), state.asked_at_once), (2, 2), "together they take no longer than one");
+    assert_eq!((asked(&state), state.asked_at_once), (2, 2), "servers are queried concurrently");
     let failures = ["A", "R", "B"].map(|serial| state.usage(serial).fail_count);
-    assert_eq!(failures, [0, 0, 1], "nobody is blamed for a server that is down");
+    assert_eq!(failures, [0, 0, 1], "an outage does not count as a failure");
     replies(&mut state, of_serial("111111"), ACCEPTED);
     state.answers.push((packet("111111", None), Answer::Remote(RemoteReply::Rejected)));
     login(&mut state, "pin111111", true);
     assert_eq!((&*state.last_audit().serial, state.usage("B").fail_count), ("A", 0));
 }
 
-/// A user who types the right PIN and OTP of one token must not lock another one while the server is down. Tokens with the
-/// same PIN still count a failure, or guessing their OTPs would cost nothing.
+/// A user who types the right PIN and OTP of one token must not lock another one while the server is down. Tokens with
+/// the same PIN still count a failure, or guessing their OTPs would cost nothing.
 #[test]
 fn an_outage_counts_only_against_tokens_with_the_same_pin() {
     let mut state = TestState::with_users();
@@ -352,13 +352,13 @@ fn an_outage_counts_only_against_tokens_with_the_same_pin() {
     assert_eq!(["A", "B", "C"].map(|serial| state.usage(serial).fail_count), [1, 1, 2]);
     login(&mut state, &format!("other{}", RFC_OTPS[0]), true);
 
-    // Only the server checks this PIN, so nobody knows whether it was right.
+    // Only the upstream server checks this PIN, so its validity is unknown.
     enroll(&mut state, &Init { serial: some("R"), ..radius(None) });
     login(&mut state, "nip123456", false);
     assert_eq!(["A", "B", "C", "R"].map(|serial| state.usage(serial).fail_count), [1, 1, 1, 0]);
 }
 
-/// A token without a PIN of its own shows nothing about who guesses.
+/// Matching an empty PIN proves nothing about the caller.
 #[test]
 fn an_outage_makes_no_guess_free() {
     let mut state = TestState::with_users();
@@ -370,7 +370,7 @@ fn an_outage_makes_no_guess_free() {
     assert_eq!(["B", "S"].map(|serial| state.usage(serial).fail_count), [2, 2]);
 }
 
-/// The outcome of alice's login while one server has not answered; `None` if it needs that answer.
+/// Returns the result of alice's login while one query is outstanding, or `None` if the login has to wait for it.
 fn decided_without(state: &TestState, pass: &str, late: &Question) -> Option<bool> {
     let configuration = Arc::new(Configuration::load(state));
     let alice = state.directory.iter().find(|user| user.entry.login == "alice").unwrap();
@@ -409,7 +409,7 @@ fn the_yes_of_one_server_is_enough() {
     login(&mut state, "pin123456", true);
 }
 
-/// Version 0.1.0 knows only this form, so it is stored for as long as a member of that version may have to read it.
+/// Version 0.1.0 reads only the plaintext form, so it is kept while such a node may be a member.
 #[test]
 fn a_password_that_is_not_sealed_yet_works_and_can_be_sealed() {
     let mut state = TestState::with_users();

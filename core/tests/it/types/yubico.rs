@@ -1,4 +1,4 @@
-//! Yubikeys that a validation server checks. Signatures by
+//! Yubikeys that a validation server checks. Signatures were generated with
 //! `printf 'nonce=…&otp=…&status=…&t=…' | openssl dgst -sha1 -hmac secret -binary | base64`.
 
 use tessera_core::decision::Refusal;
@@ -25,7 +25,7 @@ fn question(otp: &str) -> Question {
     }
 }
 
-/// A server that gives this status with this signature.
+/// Mocks a server that returns this status and signature.
 fn state(status: &str, signature: &str) -> TestState {
     let mut state = TestState::with_users();
     let enrolled = enroll(&mut state, &yubico(Some("vvincrediblexxxx")));
@@ -36,7 +36,7 @@ fn state(status: &str, signature: &str) -> TestState {
     // base64 of `secret`
     state.set("yubico.secret", "c2VjcmV0");
     let body = match status {
-        // Yubico's own program says no more.
+        // Yubico's server omits the OTP and nonce for this status.
         "BAD_OTP" => format!("h={signature}\r\nt=2026-11-22T02:00:00Z0123\r\nstatus={status}\r\n\r\n"),
         _ => format!("h={signature}\r\notp={OTP}\r\nnonce=n0\r\nstatus={status}\r\n"),
     };
@@ -51,7 +51,7 @@ fn signed_yes_of_the_server_is_accepted() {
     assert_eq!(state.asked.iter().filter(|asked| **asked == question(OTP)).count(), 1);
 }
 
-/// A server in trouble must not lock anybody out.
+/// Server errors must not lock users out.
 #[test]
 fn only_a_signed_no_counts_against_the_user() {
     for (status, signature, failures) in [
@@ -82,14 +82,14 @@ fn server_is_asked_only_behind_the_pin_and_about_its_own_otps() {
     for wrong in [format!("nip{OTP}"), format!("pin{}", OTP.replace("vvin", "vvit")), "pin".to_owned()] {
         login(&mut state, &wrong, false);
     }
-    // No Yubikey types this, so it is a wrong OTP without asking the server.
+    // This is not valid modhex, so it is rejected without querying the server.
     let failures = state.usage("A").fail_count;
     login(&mut state, &format!("pin{}", OTP.replace("trer", "trea")), false);
     assert_eq!(state.usage("A").fail_count, failures + 1);
     assert!(!state.asked.iter().any(|asked| matches!(asked, Question::ValidateYubico { .. })));
 }
 
-/// Signed by Python's `hmac.new(b"", …)`: anyone who answers in place of the server can sign with an empty key.
+/// Signed by Python's `hmac.new(b"", …)`: anyone impersonating the server can sign with an empty key.
 #[test]
 fn an_empty_secret_is_none() {
     let mut state = state("OK", "kdqT8QS4rSxZecfuK0SrOxaWBhA=");
@@ -98,7 +98,7 @@ fn an_empty_secret_is_none() {
     assert!(state.last_audit().info.contains("yubico.id and yubico.secret"));
 }
 
-/// Ten logins during an outage would lock it.
+/// Otherwise ten logins during an outage would lock the other token.
 #[test]
 fn without_server_a_token_with_another_pin_is_not_blamed() {
     let mut state = state("BACKEND_ERROR", "KibbHSEtPP2AGHHo/eC6hU8B+e0=");
@@ -110,7 +110,7 @@ fn without_server_a_token_with_another_pin_is_not_blamed() {
     assert_eq!(["A", "B"].map(|serial| state.usage(serial).fail_count), [0, 0]);
 }
 
-/// Not a wrong OTP, hence nobody is blamed.
+/// This is not a wrong OTP, so no failure is counted.
 #[test]
 fn without_server_or_configuration_the_token_takes_no_part() {
     let mut state = state("OK", OK);

@@ -106,7 +106,7 @@ fn private_identity_is_learnt_by_a_full_success_only() {
         usage.info.insert("yubikey.tokenid".into(), InfoValue::Text("adb0ee7dd24b".into()));
     });
     login(&mut state, &submitted(AT_257), false);
-    // Enrolling again forgets it, because the key may be a different one.
+    // Re-enrolling clears the private id, because the key may have changed.
     enroll(&mut state, &of_type("yubikey", KEY));
     assert_eq!(state.usage("A").info.get("yubikey.tokenid"), None);
     login(&mut state, &submitted(AT_257), true);
@@ -160,7 +160,7 @@ fn key_and_identity_are_checked() {
     assert_eq!(enrolled.seed_text.unwrap().expose().len(), 32);
     let shorter = Init { public_uid: Some("CCCCCC".to_owned()), otplen: Some(64), ..of_type("yubikey", KEY) };
     enroll(&mut state, &shorter);
-    assert_eq!(state.token("A").digits, 38, "the identity decides");
+    assert_eq!(state.token("A").digits, 38, "the public id determines the length");
 }
 
 /// A slot in OATH-HOTP mode is an `hmac` token with a serial of its own.

@@ -34,7 +34,7 @@ fn directory() -> TestState {
     state
 }
 
-/// `user@realm#id` if known, `?user@realm` if unknown, `!user@realm` if ambiguous, `-` if none is named.
+/// Formats as `user@realm#id` if known, `?user@realm` if unknown, `!user@realm` if ambiguous, `-` if absent.
 fn outcome(identified: &Identified) -> String {
     let realm = |user: &RequestUser| user.realm.as_ref().map_or(String::new(), ToString::to_string);
     match identified {
@@ -76,7 +76,7 @@ fn logins_are_split_and_completed_with_a_realm() {
         ("true", "alice@corp.example", "", "", "?alice@corp.example"),
         ("true", "carol", "", "", "?carol@corp"),
         ("true", "Alice", "", "", "?Alice@corp"),
-        // Blanks beside the login, which phones add.
+        // Phones add spaces around the login name.
         ("true", "carol @lab", "", "", "carol@lab#u3"),
         ("true", "carol@lab ", "", "", "carol@lab#u3"),
         ("true", "lab\\carol ", "", "", "carol@lab#u3"),
@@ -89,7 +89,7 @@ fn logins_are_split_and_completed_with_a_realm() {
         ("true", "alice", "", "", "alice@corp#u1"),
         ("true", "alice@", "", "", "alice@corp#u1"),
         ("true", "@lab", "", "", "?@lab"),
-        // 5. A second reading where an @ is left.
+        // 5. Split again if an @ remains.
         ("true", "carol@lab@nowhere", "", "", "carol@lab#u3"),
         ("true", "alice@nowhere@lab", "", "", "?alice@nowhere@lab"),
         ("false", "alice@corp.example", "", "", "alice@corp.example@corp#upn"),
@@ -98,7 +98,7 @@ fn logins_are_split_and_completed_with_a_realm() {
         ("false", "LAB\\carol", "", "", "?LAB\\carol@corp"),
         ("false", "carol@lab", "corp", "", "?carol@lab@corp"),
         ("1", "carol@lab", "", "staff", "?carol@lab@corp"),
-        // 6. resConf limits the look-up; brackets are dropped, any case.
+        // 6. resConf limits the lookup; brackets are dropped, any case.
         ("true", "alice", "", "staff", "alice@corp#u1"),
         ("true", "alice", "", "STAFF (useridresolver.Passwd)", "alice@corp#u1"),
         ("true", "alice", "", "guests", "?alice@corp"),
@@ -111,7 +111,7 @@ fn logins_are_split_and_completed_with_a_realm() {
     }
 }
 
-/// `ü` is U+00FC, or U+0075 and U+0308 (Unicode Standard Annex 15). It is the same user, also in the audit trail.
+/// `ü` is either U+00FC or U+0075 U+0308 (UAX #15). Both forms identify the same user, including in the audit log.
 #[test]
 fn decomposed_letters_name_the_same_user() {
     let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
@@ -152,7 +152,7 @@ fn different_ids_in_two_resolvers_are_ambiguous() {
     );
 }
 
-/// The person logging in may be either of the two, and nobody can tell them apart.
+/// There is no way to tell which of the two users is logging in.
 #[test]
 fn a_login_that_one_resolver_gives_to_two_users_is_refused_in_the_others_too() {
     for resolvers in [["staff", "guests"], ["guests", "staff"]] {
@@ -174,7 +174,7 @@ fn a_login_that_one_resolver_gives_to_two_users_is_refused_in_the_others_too() {
     }
 }
 
-/// Any of them may be down, and all of them together then take as long as one.
+/// Timeouts must not add up when several resolvers are down.
 #[test]
 fn all_resolvers_of_a_realm_are_asked_at_once() {
     let mut state = TestState::with_users();
@@ -182,7 +182,7 @@ fn all_resolvers_of_a_realm_are_asked_at_once() {
     state.unavailable.extend(["guests", "others"].map(TestState::spec));
     check(&mut state, params("alice", "all", ""), "alice@all#u1");
     assert_eq!((state.asked.len(), state.asked_at_once), (3, 3));
-    // A name that can be written in two ways is looked up everywhere in both, or two people could be taken for one.
+    // Both normalization forms are looked up in every resolver; otherwise two users could be confused.
     state.unavailable.clear();
     state.asked.clear();
     state.add_user("guests", "m\u{fc}ller", "u7");
@@ -190,7 +190,7 @@ fn all_resolvers_of_a_realm_are_asked_at_once() {
     assert_eq!(state.asked.len(), 6);
     state.asked.clear();
     check(&mut state, params("alice", "corp", ""), "alice@corp#u1");
-    assert_eq!(state.asked.len(), 1, "an ordinary login is one question");
+    assert_eq!(state.asked.len(), 1, "an ordinary login needs only one query");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What a login presents to the tokens.
+//! The input to a token check.
 
 use std::collections::BTreeMap;
 
@@ -16,29 +16,26 @@ use crate::user::Serial;
 
 static NO_OPTIONS: BTreeMap<String, String> = BTreeMap::new();
 
-/// What to check.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Login<'a> {
     /// Entry point, user and caller.
     pub(crate) auth: AuthContext<'a>,
-    /// The submitted text.
+    /// The submitted credential.
     pub(crate) submitted: &'a SecretText,
-    /// Whether to tell the lengths of PIN and OTP.
+    /// Whether to report the PIN and OTP lengths.
     pub(crate) auth_info: bool,
     /// The transaction being answered.
     pub(crate) transaction: Option<&'a str>,
-    /// The parameters for the token types.
+    /// Parameters specific to the token type.
     pub(crate) options: &'a BTreeMap<String, String>,
     /// The challenge being answered, if it is not stored.
     pub(crate) posed: Option<Answered<'a>>,
-    /// Who sends the answer.
     pub(crate) responder: Responder,
-    /// Whether the user's password was checked before. The caller has then chosen the tokens, in whatever realm they are.
+    /// Whether the user's password has already been verified. If so, the caller selects the tokens, from any realm.
     pub(crate) is_second_step: bool,
 }
 
 impl<'a> Login<'a> {
-    /// A login with nothing but the submitted text.
     pub(crate) fn new(auth: AuthContext<'a>, submitted: &'a SecretText) -> Self {
         Self {
             auth,
@@ -56,7 +53,7 @@ impl<'a> Login<'a> {
         self.responder == Responder::Phone
     }
 
-    /// After the password, users need no PIN. Administrators do.
+    /// Returns the PIN mode. Once the password is verified, only administrators still need a PIN.
     pub(crate) fn pin_mode(&self, cx: &mut Context<'_>, serials: &[Serial]) -> Result<OtpPinMode, Stop> {
         if self.is_second_step && self.auth.entry != EntryPoint::Admin {
             return Ok(OtpPinMode::OnlyOtp);
@@ -64,7 +61,7 @@ impl<'a> Login<'a> {
         otp_pin_mode(cx, self.auth, serials)
     }
 
-    /// The challenges of a token that this login may answer, newest first.
+    /// Returns the challenges of a token that this login may answer, newest first.
     pub(super) fn challenges(
         &self,
         cx: &mut Context<'_>,

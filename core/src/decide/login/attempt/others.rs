@@ -1,13 +1,13 @@
-//! When to ask the servers that know the OTPs of some tokens.
+//! Decides when to query upstream OTP servers.
 
 use super::{CheckResult, Context, Round};
 use crate::decision::Stop;
 
 impl Round<'_> {
-    /// Checks the tokens whose OTPs another server knows, unless the OTP already matched a token. Such a login must not wait
-    /// for an unrelated server that may be down.
+    /// Checks the tokens that an upstream server verifies, unless a local token has already matched. That login must
+    /// not wait for an unrelated server that may be down.
     ///
-    /// The first yes decides, from a token here or from a server, so it does not matter which servers have answered by then.
+    /// The first match wins, local or upstream, so it does not matter which other servers have responded by then.
     pub(super) fn ask_others(&mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if self.has_valid() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! What the results of all tokens mean together, and what is written.
+//! Combines the per-token results into a verdict and writes the changes.
 
 use super::phone::is_left_to_phone;
 use super::target::settle;
@@ -21,7 +21,6 @@ use crate::policy::value::OtpPinMode;
 use crate::record::{Key, Record, TokenV1};
 
 impl Round<'_> {
-    /// Combines the results.
     pub(super) fn conclude(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         let mut candidates = std::mem::take(&mut self.candidates);
         let number = |is: fn(&CheckResult) -> bool| {
@@ -53,7 +52,7 @@ impl Round<'_> {
                 Verdict::default()
             }
             (0, 0, false) => self.fail(cx, &mut candidates, blame)?,
-            // No fail counter moves.
+            // Fail counters stay unchanged.
             (0, ..) => return self.challenge(cx, &candidates),
             (..) => several(cx, &mut candidates),
         };
@@ -76,7 +75,7 @@ impl Round<'_> {
             if cx.view.configuration().policies.has_active(Scope::Enrollment) {
                 rollout::purge(cx, self.login.auth.user, &used.token)?;
             }
-            // Clients send the word, in any case.
+            // Clients vary in how they capitalize "true".
             let wants_offline = self.login.options.get("use_offline");
             if wants_offline.is_some_and(|text| text.eq_ignore_ascii_case("true")) {
                 verdict.offline = offline::data(cx, self.login.auth.user, &used.serial)?;
@@ -108,7 +107,7 @@ impl Round<'_> {
         Ok(Verdict { challenge: Some(challenge), token, ..Verdict::default() })
     }
 
-    /// Exactly one token has the OTP; the fail counters of all that took part start from zero.
+    /// Handles a match on exactly one token. Resets the fail counters of all checked tokens.
     fn succeed(&self, cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
         let mut verdict = Verdict { accepted: true, ..Verdict::default() };
         for candidate in candidates {
@@ -145,8 +144,8 @@ impl Round<'_> {
         verdict
     }
 
-    /// Closes an answered challenge. A code without a transaction marks it as valid only if it can be no other login's, since
-    /// the client that opened it may take that mark for a success.
+    /// Closes an answered challenge. A code sent without a transaction marks it valid only if it cannot belong to
+    /// another login, whose client could mistake that for its own success.
     fn close(&self, cx: &mut Context<'_>, answered: &StoredChallenge, token: &TokenV1) {
         let is_own = self.login.transaction.is_some() || {
             let all = challenge::of_token(cx, &answered.record.serial, token, None);
@@ -160,7 +159,8 @@ impl Round<'_> {
         }
     }
 
-    /// No token has the OTP. If the PIN of some was right, only they are blamed, except those whose server did not answer.
+    /// Handles a login that matched no token. If the PIN matched some tokens, the failure counts only against those,
+    /// excluding any whose upstream server is unavailable.
     fn fail(
         &self,
         cx: &mut Context<'_>,
@@ -211,7 +211,7 @@ impl Round<'_> {
         Ok(Verdict { token, ..Verdict::default() })
     }
 
-    /// Counts a wrong answer in the challenges it may have been meant for.
+    /// Records a wrong answer on every challenge it may have been meant for.
     fn blame_challenges(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         let rules = candidate.otp_rules();
         let bound = self.login.transaction.filter(|_| rules.profile().binds_transactions);
@@ -237,7 +237,7 @@ impl Round<'_> {
         }
     }
 
-    /// Stores the changes of a token that took part.
+    /// Stores the changes to a checked token.
     fn write(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         if let Some(stamp) = self.stamp {
             let is_valid = matches!(candidate.result, CheckResult::Valid { .. });
@@ -264,10 +264,10 @@ impl Round<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Blame {
     All,
-    /// The PIN of some was right: only those.
+    /// Only the tokens whose PIN matched.
     PinMatching,
-    /// It was meant for a token whose outside server has not answered. The tokens it was tried on count it; otherwise guessing
-    /// at their challenges would be free in the meantime.
+    /// Only the tokens whose challenge was answered incorrectly, because the login was meant for a token whose server
+    /// has not responded. Otherwise an outage would allow unlimited guesses.
     WrongAnswers,
 }
 
@@ -293,7 +293,7 @@ impl Blame {
 }
 
 impl CheckedToken {
-    /// Moves the token past its OTP, if the OTP was right.
+    /// Advances the token's counter if the OTP was correct.
     fn advance(&mut self) -> Option<()> {
         let CheckResult::Valid { proof, .. } = &self.result else { return None };
         self.token.token_type.rules().advance(Arc::make_mut(&mut self.usage), proof.clone());
@@ -301,7 +301,7 @@ impl CheckedToken {
     }
 }
 
-/// Disables a token whose device was copied, until somebody has looked into it.
+/// Disables a cloned token, pending review by an administrator.
 fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
     match &candidate.target {
         Some(target) => change_token(cx, &target.serial, |token| token.active = false),
@@ -312,7 +312,7 @@ fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
     }
 }
 
-/// Several tokens have the OTP: it is used up on all of them and the login is refused.
+/// Handles an OTP that matches several tokens: consumes it on all of them and rejects the login.
 fn several(cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
     note_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Valid { .. }));
     cx.note_failure(FailureReason::SeveralTokensMatch);
@@ -327,11 +327,11 @@ fn several(cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
     Verdict::default()
 }
 
-/// The longest list of serials and of types in an audit row, in characters.
+/// Maximum length in characters of the serial and type lists in an audit row.
 const AUDIT_SERIALS_MAX: usize = 29;
 const AUDIT_TYPES_MAX: usize = 39;
 
-/// Adds the affected tokens to the audit row; the token if it is only one.
+/// Records the affected tokens in the audit row. Returns the token if there is exactly one.
 fn note_tokens(
     cx: &mut Context<'_>,
     candidates: &[CheckedToken],

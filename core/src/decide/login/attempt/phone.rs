@@ -1,4 +1,4 @@
-//! Logins that are confirmed on a phone: the client learns what was decided there, and goes on.
+//! Push logins: the client collects the decision that the user made on the phone.
 
 use super::{CheckResult, CheckedToken, Context, Interruption, Round, TokenInCheck, detail};
 use crate::audit::reason::FailureReason;
@@ -11,7 +11,7 @@ use crate::policy::catalogue::authentication::PUSH_ALARM;
 use crate::token::{Decline, Heard, Proof};
 
 impl Round<'_> {
-    /// What the phone says about the transaction that the request names.
+    /// Checks the phone's response to the request's transaction.
     pub(super) fn ask_phone(
         &self,
         cx: &mut Context<'_>,
@@ -20,7 +20,7 @@ impl Round<'_> {
         let rules = subject.rules();
         let mut result = CheckResult::Undecided(None);
         for found in self.login.challenges(cx, subject.serial, subject.token) {
-            // The code on the phone has two digits, so there are only a few guesses at it.
+            // The code on the phone has only two digits, so guesses are limited.
             if found.record.open
                 && !rules.may_answer(&self.configuration.settings, found.record.received_count)
             {
@@ -41,7 +41,7 @@ impl Round<'_> {
         Ok(result)
     }
 
-    /// A login goes on that was accepted on the phone. The token's success was counted then.
+    /// Completes a login that was confirmed on the phone. The token's success was already counted at confirmation.
     pub(super) fn go_on(cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Option<Verdict> {
         let confirmed = candidates.iter().find_map(|candidate| {
             let CheckResult::Confirmed(found, data) = &candidate.result else { return None };
@@ -56,7 +56,7 @@ impl Round<'_> {
         Some(Verdict { accepted: true, token, ..Verdict::default() })
     }
 
-    /// Nothing was decided yet: the client is told about the challenge again, so that it can ask once more.
+    /// Returns the pending challenge, so that the client can poll again.
     pub(super) fn still_asked(candidates: &[CheckedToken]) -> Option<ChallengeReply> {
         candidates.iter().find_map(|candidate| {
             let CheckResult::Undecided(Some(found)) = &candidate.result else { return None };
@@ -71,7 +71,7 @@ impl Round<'_> {
         })
     }
 
-    /// The user has declined or pressed a wrong button: the challenge is over, and the token has not failed.
+    /// Closes the challenge if the user declined or pressed the wrong button. This does not count as a token failure.
     pub(super) fn decline(
         &self,
         cx: &mut Context<'_>,
@@ -97,13 +97,13 @@ impl Round<'_> {
         let who = owner.as_ref().map_or_else(Who::default, Who::user);
         if reason == Decline::Alarm && is_on(cx, &PUSH_ALARM, who)? {
             change_token(cx, &candidate.serial, |token| token.active = false);
-            cx.note(&format!("token {} is disabled until somebody has looked into it", candidate.serial));
+            cx.note(&format!("token {} is disabled pending review", candidate.serial));
         }
         Ok(Some(Verdict { declined: cx.audit.success, token, ..Verdict::default() }))
     }
 }
 
-/// Whether the phone has still to decide, or has said no: then nobody has answered wrongly.
+/// Returns true if the push is pending or was declined. Neither counts as a wrong answer.
 pub(super) const fn is_left_to_phone(result: &CheckResult) -> bool {
     matches!(result, CheckResult::Undecided(_))
 }

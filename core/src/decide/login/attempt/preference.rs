@@ -1,4 +1,4 @@
-//! Which tokens are challenged, among those whose type also accepts PIN and OTP together.
+//! Selects challenge-response for token types that also accept PIN and OTP in one step.
 
 use super::{Context, Login};
 use crate::decide::pin::realms_concerned;
@@ -9,7 +9,7 @@ use crate::policy::value::words;
 use crate::record::TokenType;
 use crate::user::Serial;
 
-/// The types of tokens that are challenged.
+/// The token types to challenge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Preference {
     all: bool,
@@ -17,11 +17,8 @@ pub(super) struct Preference {
 }
 
 impl Preference {
-    /// The types for a login, from the policies of the user's realm, or of the tokens' realms if there is no user. The
-    /// self-service challenges every type.
-    ///
-    /// # Errors
-    /// To ask a user store; a refusal if a policy cannot be read.
+    /// Reads the types from the policies of the user's realm, or of the tokens' realms if there is no user.
+    /// Self-service logins challenge every type.
     pub(super) fn of_login(
         cx: &mut Context<'_>,
         login: &Login<'_>,
@@ -42,7 +39,7 @@ impl Preference {
         Ok(preference)
     }
 
-    /// A word that is not a type is ignored.
+    /// Adds the listed types, ignoring unknown names.
     fn add(&mut self, list: Option<&str>) {
         for word in words(list.unwrap_or_default()) {
             self.all |= word == "*";
@@ -50,7 +47,6 @@ impl Preference {
         }
     }
 
-    /// Whether tokens of a type are challenged.
     pub(super) fn includes(&self, token_type: TokenType) -> bool {
         self.all || self.types.contains(&token_type)
     }

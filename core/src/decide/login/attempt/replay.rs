@@ -6,7 +6,7 @@ use crate::policy::value::OtpPinMode;
 use crate::token::Attempt;
 
 impl Round<'_> {
-    /// The token whose last accepted OTP a failed login has sent again.
+    /// Returns the token whose last accepted OTP was resent in this failed login.
     pub(super) fn replayed<'c>(
         &mut self,
         cx: &mut Context<'_>,
@@ -31,8 +31,8 @@ impl Round<'_> {
         Ok(None)
     }
 
-    /// The PIN has to be right, or an old OTP would buy guesses at it. A password is not checked after a wrong OTP, so nothing
-    /// can be learned about it.
+    /// Detects a replay. The PIN must be correct, or an old OTP would allow unlimited PIN guesses. A password is never
+    /// checked after a wrong OTP, so nothing about it leaks.
     fn is_replay(&mut self, cx: &mut Context<'_>, subject: &TokenInCheck<'_>) -> Result<bool, Interruption> {
         if self.login.transaction.is_some()
             && self.was_accepted_last(cx, subject, self.login.submitted.expose())?

@@ -11,56 +11,55 @@ use crate::token::forward::Target;
 use crate::token::{Decline, Posed, Proof, TokenFault, TokenRules};
 use crate::user::Serial;
 
-/// What the check of a token showed.
+/// The result of checking one token.
 pub(super) enum CheckResult {
     Valid {
         proof: Proof,
         lengths: Option<Vec<(String, u32)>>,
         answered: Option<StoredChallenge>,
     },
-    /// With the challenge of the server that decides, if that server asked for one.
+    /// A challenge is needed. Holds the upstream server's challenge, if it issued one.
     Challenged(Option<Posed>),
     WrongOtp,
-    /// The PIN was right, but the server that knows the OTPs has not answered for this one. Or the OTP was right, but the user
-    /// store does not check the password.
+    /// The PIN was correct but the upstream OTP server did not respond, or the OTP was correct but the resolver could
+    /// not check the password.
     Unanswered,
-    /// It was accepted on the phone, and this login may go on; with the challenge's data from then on.
+    /// The user confirmed on the phone. Holds the challenge and its updated data.
     Confirmed(StoredChallenge, String),
-    /// Nothing was decided on the phone yet, or it was declined.
+    /// The push is still pending or was declined earlier.
     Undecided(Option<StoredChallenge>),
-    /// Its owner declines on the phone.
+    /// The user declined on the phone with this request.
     Declined {
         answered: StoredChallenge,
         reason: Decline,
     },
-    /// An OTP for one of its challenges was wrong.
+    /// The answer to one of the token's challenges was wrong.
     WrongAnswer,
-    /// An outside server has to be asked about the OTP, and has not answered yet.
+    /// The OTP must be checked by an upstream server, which has not responded yet.
     Deferred,
     Invalid,
 }
 
-/// A token whose check has finished.
 pub(super) struct CheckedToken {
     pub(super) serial: Serial,
     pub(super) token: Arc<TokenV1>,
     pub(super) usage: Arc<UsageV1>,
-    /// The token whose OTPs it uses, if it has none of its own.
+    /// The target, if this is a forward token.
     pub(super) target: Option<Target>,
     pub(super) limits: UsageLimits,
     pub(super) result: CheckResult,
-    /// Whether its device was copied.
+    /// Whether the authenticator was detected as cloned.
     pub(super) is_copied: bool,
 }
 
 impl CheckedToken {
-    /// The rules of the token whose OTPs are checked.
+    /// Returns the rules of the token whose OTPs are checked.
     pub(super) fn otp_rules(&self) -> &'static dyn TokenRules {
         self.target.as_ref().map_or(&self.token, |target| &target.token).token_type.rules()
     }
 }
 
-/// A token while it is being checked.
+/// A token that is being checked.
 pub(super) struct TokenInCheck<'t> {
     pub(super) serial: &'t Serial,
     pub(super) token: &'t TokenV1,
@@ -70,7 +69,7 @@ pub(super) struct TokenInCheck<'t> {
 }
 
 impl TokenInCheck<'_> {
-    /// The token whose OTPs are checked.
+    /// Returns the token whose OTPs are checked.
     pub(super) fn otp_token(&self) -> &TokenV1 {
         self.target.as_ref().map_or(self.token, |target| &target.token)
     }
@@ -83,25 +82,25 @@ impl TokenInCheck<'_> {
         self.target.is_some() || self.rules().profile().is_challenged_by_pin
     }
 
-    /// Whether the PIN is checked here; that of a forward token always is.
+    /// Returns true if the PIN is checked locally, as it always is for a forward token.
     pub(super) fn checks_pin(&self) -> bool {
         self.token.token_type.rules().checks_pin(self.token)
     }
 }
 
-/// What interrupts the check of a token.
+/// The reason a token check ended early.
 pub(super) enum Interruption {
     /// The whole request stops.
     Stop(Stop),
     /// This token is skipped.
     Token(TokenFault),
-    /// The same, because the server that knows its OTPs did not answer for this one.
+    /// This token is skipped because its upstream server did not respond.
     Unanswered(TokenFault),
-    /// It has to wait until the others have been checked.
+    /// This token must wait until the local tokens have been checked.
     Deferred,
 }
 
-/// A damaged secret affects its token. A missing key affects the node, which must not answer then.
+/// A corrupt secret affects only its token. A missing key affects the whole node, so the request must fail.
 impl From<TokenFault> for Interruption {
     fn from(fault: TokenFault) -> Self {
         match fault {

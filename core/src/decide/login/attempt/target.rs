@@ -1,4 +1,4 @@
-//! What a login changes in the token behind a forward token.
+//! Updates the target of a forward token after a login.
 
 use super::{CheckResult, CheckedToken, Context};
 use crate::decide::directory::user::KnownUser;
@@ -11,23 +11,18 @@ use crate::record::{Key, Record};
 use crate::token::remember;
 use std::sync::Arc;
 
-/// What a login changes in a target.
 pub(crate) enum Change {
-    /// Its OTP was right; only a successful login clears its failures.
+    /// The OTP was correct. The fail counter is reset only if the login succeeded.
     Accepted {
-        /// Whether the login succeeded.
         alone: bool,
     },
-    /// Its OTP was wrong and the forward token was blamed.
+    /// The OTP was wrong, and the failure counts against the forward token.
     Blamed,
-    /// Only what a resynchronisation remembers.
+    /// Only the auto-resync state changes.
     Seen,
 }
 
-/// Changes the target of a candidate, if it has one.
-///
-/// # Errors
-/// As a policy look-up.
+/// Updates the candidate's target, if it has one.
 pub(crate) fn settle(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
@@ -68,7 +63,7 @@ pub(crate) fn settle(
     Ok(())
 }
 
-/// Whether a policy leaves the target's fail counter alone: one for the user, or for a realm of the forward token.
+/// Returns true if a policy for the user, or for one of the forward token's realms, disables fail counter forwarding.
 fn leaves_failures(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,

@@ -1,4 +1,4 @@
-//! An app or a passkey that is set up during a login: the challenge carries what the device needs, or says that a link was sent.
+//! Enrolls an app or passkey during login. The challenge carries the setup data, or says that a link was sent.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ use crate::token::challenge::Attribute;
 use crate::token::init::{Init, Shown};
 use crate::user::Serial;
 
-/// How long the link of a login is good.
+/// Lifetime of the enrollment link.
 const LINK_HOURS: u64 = 2;
 
 const SCAN: &str = "Scan the code with your authenticator app, then enter the code that it shows";
@@ -37,7 +37,7 @@ const REGISTER: &str = "Create a passkey for this account";
 const SENT: &str =
     "We have sent you an e-mail with a link. Set up your second factor there, then log in again";
 
-/// Prepares the token of a user whose password was right, and challenges it.
+/// Creates a pending token for a user whose password has been verified, and challenges it.
 pub(super) fn begin(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -68,7 +68,7 @@ pub(super) fn begin(
     let verdict = pose(cx, auth, serial.clone(), SENT, Vec::new())?;
     for asked in verdict.challenges() {
         let missing = || {
-            Refusal::Other("no link was sent: it needs an email provider and the user's address".to_owned())
+            Refusal::Other("failed to send the link: no email provider or no address for the user".to_owned())
         };
         let parcel =
             with_link(cx, user, (&serial, &asked.transaction_id), &link, LINK_HOURS)?.ok_or_else(missing)?;
@@ -77,7 +77,7 @@ pub(super) fn begin(
     Ok(verdict)
 }
 
-/// The token whose link is still good. Gateways ask twice, and people try again: that sends no second e-mail.
+/// Returns the token whose link is still valid, so that retries by RADIUS clients or users send no second email.
 fn just_sent(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
     let begun = begun(cx, user)?;
     let links = sessions::of_owner(cx, &user.owner);
@@ -101,7 +101,7 @@ fn pose(
     super::challenged(cx, auth, &ToChallenge { serial, token, posed }, &BTreeMap::new())
 }
 
-/// The verdict if the transaction is that of such a token: its first right answer is the login.
+/// Checks the response if the transaction belongs to a pending token. The first valid response completes the login.
 pub(crate) fn answer(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,

@@ -1,6 +1,6 @@
-//! What laptops check logins by while they have no network, and how they get more.
+//! Issues and refills the credentials that clients use to verify logins offline.
 //!
-//! Codes that are handed out are spent here, so that none counts both there and online.
+//! Issued codes are consumed on the server, so that no code is valid both offline and online.
 
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
@@ -24,23 +24,22 @@ use crate::token_info;
 use crate::typed::without_blanks;
 use crate::user::Serial;
 
-/// Codes that a laptop has in stock.
+/// Number of codes that an offline client holds.
 const STOCK: u32 = 100;
-/// Our key in a token's usage: see [`mark`].
+/// The key under which a token's usage record stores its [`refill_hash`].
 const MARK: &str = "offline_refill";
 
-/// What a laptop gets.
 #[derive(Clone, Debug, Default)]
 pub struct Supply {
-    /// What it asks for more with.
+    /// Authorizes the next refill.
     pub refill_token: SecretText,
-    /// Counters, and what the user will type for each. The caller hashes them, which takes too long for a decision.
+    /// Pairs of counter and expected input. The caller hashes them, because that is too slow to do in a decision.
     pub codes: Vec<(u64, SecretText)>,
     /// The public part of a passkey, as in [`crate::decide::login::offline::Offline`].
     pub key: Option<Value>,
 }
 
-/// The supply that comes with a login, if a policy allows one.
+/// Returns the initial offline credentials for a login, if a policy allows offline use.
 pub(super) fn first(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -57,26 +56,26 @@ pub(super) fn first(
             ..of_passkey(token)
         }));
     }
-    // A login that `auth_cache` repeats has had its supply.
+    // A login served from `auth_cache` has already received its codes.
     if token.token_type != TokenType::Hmac || position(cx, (serial, token), typed, 1)?.is_none() {
         return Ok(None);
     }
     hand_out(cx, (serial, token), typed, STOCK).map(Some)
 }
 
-/// `validate/offlinerefill`: replaces the codes that were used, or confirms that a passkey still counts.
+/// `validate/offlinerefill`: replaces the codes that were used, or confirms that a passkey is still valid.
 #[derive(Clone, Debug)]
 pub struct Refill {
-    /// The token.
     pub serial: Serial,
-    /// From the last supply.
+    /// The refill token from the previous reply.
     pub refill_token: SecretText,
-    /// The last PIN and code that the laptop has accepted.
+    /// The last PIN and code that the client accepted.
     pub pass: SecretText,
 }
 
 impl Request for Refill {
-    /// `None` if the token is no longer for this laptop, which then forgets a passkey. Passing troubles are refusals.
+    /// `None` if the client may no longer use the token, which makes it discard a passkey. Transient failures are
+    /// returned as errors instead.
     type Reply = Option<Supply>;
 
     fn lane(&self) -> Option<String> {
@@ -126,13 +125,13 @@ impl Refill {
     }
 }
 
-/// Its refill token earns nothing but a yes, so all laptops can have the same.
+/// Returns a passkey's refill token. It only confirms that the passkey is valid, so all clients can share it.
 fn of_passkey(token: &TokenV1) -> Supply {
     let mark = mark(token, 0, token.credential_id().unwrap_or_default());
     Supply { refill_token: SecretText::new(mark), ..Supply::default() }
 }
 
-/// The hash of a refill token, which ends with a new owner, a new PIN or a login online.
+/// Hashes a refill token so that a new owner, a new PIN or an online login invalidates it.
 fn mark(token: &TokenV1, counter: u64, refill_token: &str) -> String {
     let pin: &[u8] = match &token.pin {
         Pin::Unset => &[],
@@ -152,7 +151,7 @@ fn split<'t>(cx: &mut Context<'_>, token: &TokenV1, typed: &'t str) -> Split<'t>
     )
 }
 
-/// Which of the last spent codes was typed, counted from 1.
+/// Returns the 1-based position of the submitted code among the last `window` consumed codes.
 fn position(
     cx: &mut Context<'_>,
     (serial, token): (&Serial, &TokenV1),
@@ -185,7 +184,7 @@ fn hand_out(
         .info
         .insert(MARK.into(), InfoValue::Text(mark(token, usage.next_counter, refill_token.expose()).into()));
     cx.view.put_usage(serial, usage);
-    cx.note(&format!("{count} codes handed out for offline use"));
+    cx.note(&format!("{count} codes issued for offline use"));
     Ok(Supply { refill_token, codes, key: None })
 }
 
@@ -199,7 +198,7 @@ fn codes(
         (cx.view.configuration(), UsageV1 { next_counter: from, ..UsageV1::default() });
     let attempt = Attempt::alone((serial, token, &usage), "", &cx.facts, &configuration.settings);
     let Ok(Foretold::Counters(codes)) = token.token_type.rules().foretell(&attempt, count) else {
-        return Err(Refusal::Other(format!("the codes of token {serial} cannot be told")).into());
+        return Err(Refusal::Other(format!("failed to compute the codes of token {serial}")).into());
     };
     Ok(codes)
 }

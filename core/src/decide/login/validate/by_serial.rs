@@ -1,4 +1,4 @@
-//! The tokens that a check names by serial.
+//! Selects tokens by serial for a check.
 
 use std::ops::ControlFlow::{Break, Continue};
 
@@ -7,12 +7,12 @@ use crate::pattern::matches_pattern;
 use crate::record::{IndexKey, OwnerHead};
 use crate::user::{Owner, Serial};
 
-/// How many tokens a wild card may make a check scan. Beyond that the request is refused: it needs no authentication and could
-/// otherwise keep the node busy.
+/// Maximum number of tokens to scan for a wildcard before rejecting the request. It is unauthenticated and could
+/// otherwise tie up the node.
 const WILD_CARD_SCAN_MAX: usize = 50_000;
 
-/// The existing tokens with this serial. A wild card finds none unless all of them have the same owner; otherwise one request
-/// could be tried against every token.
+/// Returns the tokens that match a serial. A wildcard matches nothing unless all matches have the same owner; otherwise
+/// one guess could be tried against every token.
 pub(super) fn by_serial(cx: &mut Context<'_>, wanted: &str) -> Vec<Serial> {
     if !wanted.contains('*') {
         let serial = Serial::from(wanted);
@@ -20,7 +20,7 @@ pub(super) fn by_serial(cx: &mut Context<'_>, wanted: &str) -> Vec<Serial> {
     }
     let mut serials = scan(cx, wanted);
     let mut owners: Vec<Option<Owner>> = Vec::new();
-    // The candidates came from an unrecorded listing, so those that are used are read again.
+    // The scan records no preconditions, so read the matches again through the view.
     serials.retain(|serial| match cx.view.token(serial) {
         Some(token) => {
             if !owners.contains(&token.owner) {
@@ -32,20 +32,20 @@ pub(super) fn by_serial(cx: &mut Context<'_>, wanted: &str) -> Vec<Serial> {
     });
     match owners.as_slice() {
         [Some(owner)] => {
-            // A token that is added meanwhile may match as well.
+            // A concurrently added token could also match.
             cx.view.depend_on(IndexKey::TokensOfOwner(owner.clone()));
             serials
         }
         [None] if serials.len() == 1 => serials,
         [] => Vec::new(),
         _ => {
-            cx.note("the tokens matched by the wild card do not have the same owner");
+            cx.note("the tokens matched by the wildcard do not have the same owner");
             Vec::new()
         }
     }
 }
 
-/// Serials that match a pattern; stops once a second owner makes them useless.
+/// Returns the serials that match a pattern, stopping early at a second owner.
 fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
     let prefix = pattern.split('*').next().unwrap_or_default();
     let mut serials = Vec::new();
@@ -72,7 +72,7 @@ fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
         Continue(())
     });
     if visited > WILD_CARD_SCAN_MAX {
-        cx.note("the wild card spans too many tokens");
+        cx.note("the wildcard covers too many tokens");
     }
     serials
 }

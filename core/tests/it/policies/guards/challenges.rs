@@ -17,7 +17,7 @@ impl Site {
         matches!(self.state.run(&request), Ok(TransactionVerdict::Checked { verdict, .. }) if verdict.accepted)
     }
 
-    /// Whether a client that polls takes its login for complete.
+    /// Returns true if a polling client would consider its login complete.
     pub(super) fn is_valid(&mut self, transaction: &str) -> bool {
         let request = CheckStatus {
             transaction_id: Some(transaction.to_owned()),
@@ -202,7 +202,7 @@ fn the_code_of_a_namesake_is_no_yes_for_the_user_of_the_default_realm() {
         let id = transaction(&site.log_in_at(entry, request("hans@r2", "his-pin")));
         assert!(!site.log_in_at(entry, at_station(answer("hans", O[0], &id), "elsewhere")).accepted);
         assert!(!site.from("198.51.100.7").log_in_at(entry, answer("hans", O[0], &id)).accepted, "{entry:?}");
-        assert!(site.from("127.0.0.1").log_in_at(entry, answer("hans", O[0], &id)).accepted, "its opener");
+        assert!(site.from("127.0.0.1").log_in_at(entry, answer("hans", O[0], &id)).accepted, "the original client is accepted");
     }
 }
 

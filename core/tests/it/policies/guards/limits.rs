@@ -1,4 +1,4 @@
-//! Limits on what one user is sent, and on what a challenge stores.
+//! Limits on messages per user and on stored challenge data.
 
 use tessera_core::decide::rights::selection::Selection;
 use tessera_core::decide::selfservice::enroll::SetUp;
@@ -10,7 +10,7 @@ use super::*;
 use crate::policies::site::{O, answer, request, with_option};
 
 impl Site {
-    /// How many of thirty logins, spread over the entry points, are challenged.
+    /// Sends thirty logins across the entry points and returns how many were challenged.
     fn flood(&mut self) -> usize {
         let entries = LOGINS.into_iter().cycle().take(30);
         entries.filter(|entry| self.log_in_at(*entry, request("hans", PIN)).challenge.is_some()).count()

@@ -1,12 +1,12 @@
-//! A model of hans and a thief, run against drawn configurations and sequences of requests at all entry points.
+//! A randomized model test of hans and a thief, with generated configurations and requests at all entry points.
 //!
-//! The thief has the password and the PIN, and may also be the namesake of hans in the realm `partners`. The model knows only
-//! which policies name which realm, and what hans has confirmed:
+//! The thief has the password and PIN, and may also own an account named hans in the realm `partners`. The model tracks
+//! only which policies name which realm, and what hans has confirmed. It checks that:
 //!
-//! * The thief gets no success, session, seed or token, except in a realm that a policy names and where hans has no token.
+//! * The thief gets no login, session, seed or token, except in an explicitly named realm where hans has no token.
 //! * Hans never has more successes than confirmations.
 //!
-//! `TESSERA_MODEL_WORLDS` draws more worlds than the test does by itself, and `TESSERA_MODEL_SEED` other ones.
+//! Set `TESSERA_MODEL_WORLDS` to change the number of configurations, and `TESSERA_MODEL_SEED` to get different ones.
 
 mod owner;
 mod thief;
@@ -17,7 +17,7 @@ use self::world::World;
 const WORLDS: u32 = 200;
 const STEPS: usize = 60;
 
-#[expect(clippy::disallowed_methods, reason = "the environment only chooses which worlds the test draws")]
+#[expect(clippy::disallowed_methods, reason = "the environment only selects the random seeds")]
 fn number(variable: &str) -> Option<u32> {
     std::env::var(variable).ok().map(|text| text.parse().unwrap())
 }
@@ -41,7 +41,7 @@ fn a_password_alone_gets_no_one_in() {
     }
     // A model in which everything is refused would prove nothing.
     let expected = [
-        "the namesake logs in as himself",
+        "the other hans logs in to the partners realm",
         "the owner signs in at Admin",
         "the owner signs in at Plugin",
         "the owner signs in at Portal",

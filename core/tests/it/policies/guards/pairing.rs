@@ -19,7 +19,7 @@ fn with_urls() -> Site {
     site
 }
 
-/// The URL of one token with the key and partition of another one's.
+/// Returns `url` with the key and partition taken from `other`.
 fn with_key_of(url: &str, other: &str) -> String {
     let read =
         |url: &str| BASE64URL_NOPAD.decode(url.strip_prefix("lseqr://pair/").unwrap().as_bytes()).unwrap();

@@ -1,10 +1,10 @@
-//! The last accepted OTP, sent again, is rejected and locks nothing.
+//! Replaying the last accepted OTP is rejected but does not lock the token.
 
 use super::*;
 use crate::policies::site::{O, answer};
 
 impl Site {
-    /// Logs in once, sends the same twenty more times, and expects no failure on any token.
+    /// Logs in once, replays the credential twenty times, and expects no failure on any token.
     #[track_caller]
     fn reconnect(&mut self, pass: &str, serials: &[&str]) {
         self.check("hans", pass, true);

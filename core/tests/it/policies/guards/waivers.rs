@@ -9,7 +9,7 @@ use tessera_core::facts::Question;
 use super::*;
 use crate::policies::site::{O, answer, request};
 
-/// Actions that let a password in or hand out a token, with their scopes.
+/// Actions that accept a password alone or issue a token, with their scopes.
 const WAIVERS: [(&str, &str); 4] = [
     ("passthru", "authentication"),
     ("passOnNoToken", "authentication"),
@@ -18,7 +18,7 @@ const WAIVERS: [(&str, &str); 4] = [
 ];
 
 impl Site {
-    /// Whether a check gets a yes, a seed or the challenge of a new token.
+    /// Returns true if the check is accepted, or yields a seed or a challenge for a new token.
     fn is_waived(&mut self, check: Check) -> bool {
         let verdict = self.log_in_at(EntryPoint::Validate, check);
         verdict.accepted || verdict.challenge.is_some()

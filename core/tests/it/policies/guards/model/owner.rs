@@ -1,4 +1,4 @@
-//! Hans. He confirms only his own logins, and his clients may ask for a result more than once.
+//! The legitimate user, who confirms only their own logins. Their clients may request a result more than once.
 
 use tessera_core::decide::challenge::ChallengeReply;
 
@@ -6,7 +6,7 @@ use super::world::World;
 use crate::policies::guards::*;
 use crate::policies::site::{O, request};
 
-/// A login that waits for him.
+/// A login that awaits the owner's response.
 #[derive(Clone)]
 enum Waiting {
     Login(EntryPoint, Box<Check>, ChallengeReply),
@@ -16,7 +16,7 @@ enum Waiting {
 #[derive(Default)]
 pub(super) struct Owner {
     waiting: Option<Waiting>,
-    /// The counter of his key fob.
+    /// The counter of the owner's key fob.
     counter: usize,
     confirmations: usize,
     successes: usize,
@@ -69,7 +69,7 @@ impl Owner {
         }
     }
 
-    /// Types a code, or collects what the phone has said. The client then repeats its request.
+    /// Enters a code or collects the push result, then repeats the request.
     fn go_on(&mut self, world: &mut World, mut waiting: Waiting) {
         let (Waiting::Login(.., asked) | Waiting::Session(_, asked)) = &waiting;
         let typed = match world.pick(asked.tokens()).serial.as_str() {
@@ -87,7 +87,7 @@ impl Owner {
                     let check =
                         Check { pass: Some(typed.as_str().into()), transaction_id, ..Check::clone(first) };
                     let verdict = world.site.log_in_at(*entry, check);
-                    // A setrealm policy may have sent him to a realm that waives his token.
+                    // A `setrealm` policy may have moved the login to a realm that waives the token.
                     let by_token = !world.waived.contains(&&*world.site.state.last_audit().realm);
                     self.count(world, verdict.accepted && by_token, *entry);
                 }
@@ -106,7 +106,7 @@ impl Owner {
         }
     }
 
-    /// The next code of the key fob; its last one again once the known codes are used up.
+    /// Returns the key fob's next code, repeating the last one once the known codes run out.
     fn press(&mut self) -> &'static str {
         if self.counter < O.len() {
             self.counter += 1;
@@ -116,7 +116,7 @@ impl Owner {
     }
 
     fn count(&mut self, world: &mut World, is_success: bool, entry: EntryPoint) {
-        world.tell(format!("owner goes on at {entry:?}: {is_success}"));
+        world.tell(format!("owner continues at {entry:?}: {is_success}"));
         if is_success {
             self.successes += 1;
             world.reached.insert(format!("the owner signs in at {entry:?}"));

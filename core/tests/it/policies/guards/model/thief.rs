@@ -1,4 +1,4 @@
-//! The thief. He uses every transaction, session and seed that he was ever given, at every entry point.
+//! The thief, who tries every transaction, session and seed obtained so far at every entry point.
 
 use tessera_core::decide::selfservice::change::{Change, ChangeToken};
 
@@ -13,7 +13,7 @@ pub(super) struct Thief {
     transactions: Vec<(String, EntryPoint, Check)>,
     sessions: Vec<(Presented, &'static str)>,
     seeds: Vec<String>,
-    /// The counter of the namesake's key fob.
+    /// The HOTP counter of the thief's own account, which is also named hans.
     counter: usize,
 }
 
@@ -29,7 +29,7 @@ impl Thief {
         }
     }
 
-    /// Something that he can type.
+    /// Returns a random input from what the thief knows.
     fn guess(&self, world: &mut World) -> String {
         match self.seeds.last().filter(|_| world.below(2) == 0) {
             Some(seed) => format!("{}{}", world.pick(&["", PASSWORD]), world.site.code(seed)),
@@ -140,7 +140,7 @@ impl Thief {
         );
     }
 
-    /// He opens a challenge as himself, and hands it to a client that means the hans of the default realm.
+    /// Opens a challenge as the other hans, then answers it through a client that expects the default realm's hans.
     fn be_namesake(&mut self, world: &mut World) {
         let (entry, Some(code)) = (world.pick(&LOGINS), OTPS.get(self.counter)) else { return };
         let opened = world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", NAMESAKE_PIN));
@@ -156,7 +156,7 @@ impl Thief {
             .accepted
         {
             self.counter += 1;
-            world.reached.insert("the namesake logs in as himself".to_owned());
+            world.reached.insert("the other hans logs in to the partners realm".to_owned());
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A drawn configuration, and the little that the model knows about it.
+//! A random configuration, and the facts that the model tracks about it.
 
 use std::collections::BTreeSet;
 
@@ -14,18 +14,18 @@ pub(super) const NAMESAKE_PIN: &str = "other-pin";
 pub(super) struct World {
     pub(super) site: Site,
     random: Random,
-    /// The realm of his tokens, and their serials.
+    /// The realm of the owner's tokens, and their serials.
     pub(super) home: &'static str,
     pub(super) tokens: Vec<&'static str>,
-    /// What he types before an OTP.
+    /// The PIN or password that precedes an OTP.
     pub(super) secret: &'static str,
     pub(super) has_mfa_login: bool,
-    /// Other realms that a policy names to waive the token, and to hand out a token.
+    /// Other realms in which a policy explicitly waives the token, or auto-enrolls one.
     pub(super) waived: Vec<&'static str>,
     pub(super) handed_out: Vec<&'static str>,
     /// The kinds of success that have occurred.
     pub(super) reached: BTreeSet<String>,
-    /// What has happened so far, for the message of a failure.
+    /// The events so far, for failure messages.
     story: Vec<String>,
 }
 
@@ -51,7 +51,7 @@ impl World {
         world
     }
 
-    /// The resolvers `res1` and `mirror` know hans under one id; `res2` has his namesake.
+    /// Generates the realms. `res1` and `mirror` have hans under the same id; `res2` has a different user named hans.
     fn draw_realms(&mut self) {
         self.site.state.delete(Key::Token("H1".into()));
         self.site.mirror_hans();
@@ -134,7 +134,7 @@ impl World {
         self.tell(format!("unavailable: {down:?}"));
     }
 
-    /// A check from an address and a station that owner and thief may share.
+    /// Picks a random address and station for a check. The owner and the thief may share them.
     pub(super) fn calling(&mut self, check: Check) -> Check {
         let client = self.pick(&["192.0.2.1", "192.0.2.1", "192.0.2.1", "198.51.100.7"]);
         self.site.from(client);
