@@ -1,22 +1,22 @@
-//! Long work in a task, without holding up the other tasks of its thread.
+//! Runs blocking work without stalling the other tasks on the thread.
 //!
-//! Raft has one thread unless it is given more: handing its short tasks from thread to thread costs more than they do. That
-//! thread also sends and answers heartbeats, so whatever may take long goes through here.
+//! The Raft runtime has one thread by default, because moving its short tasks between threads costs more than running
+//! them. That thread also handles heartbeats, so all slow work must go through this module.
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::block_in_place;
 
-/// Commands of so many bytes are read or applied within some milliseconds.
+/// Commands up to this size are decoded or applied within a few milliseconds.
 const QUICK_BYTES: usize = if cfg!(debug_assertions) { 4 * 1024 } else { 32 * 1024 };
 
-/// Does work that takes long while another thread looks after the tasks that wait on this one.
+/// Runs `work` after moving this thread's other tasks to another worker.
 pub fn apart<T>(work: impl FnOnce() -> T) -> T {
     let has_others =
         Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);
     if has_others { block_in_place(work) } else { work() }
 }
 
-/// Does work on commands of so many bytes; [`apart`] unless they are few.
+/// Runs `work` inline if `bytes` is small, otherwise through [`run_blocking`].
 pub(crate) fn by_size<T>(bytes: usize, work: impl FnOnce() -> T) -> T {
     if bytes > QUICK_BYTES { apart(work) } else { work() }
 }

@@ -1,10 +1,12 @@
-//! A pinned state as a stream: what a backup contains.
+//! Backup archive format: a point-in-time state, serialized as a stream.
 //!
-//! `header envelope | block envelope* | trailer envelope`, each framed and checksummed by [`crate::codec`]. A block
-//! holds whole records, `length u32 | key, revision, creation number, record` each, compressed with zstd. The trailer
-//! has the number of records and the SHA-256 of everything before it. Writing and reading need the memory of one block.
-//! The stream is not encrypted; whoever stores it must do that. Sessions and indexes are left out: sessions belong to
-//! the original cluster, and indexes follow from the records.
+//! The layout is `header envelope | block envelope* | trailer envelope`, each framed and checksummed by
+//! [`crate::codec`]. A block is a zstd-compressed run of whole records, each
+//! `length u32 | key, revision, creation number, record`. The trailer holds the record count and the SHA-256 of
+//! everything before it. Only one block is in memory at a time.
+//!
+//! The caller must encrypt the stream. Sessions are omitted because they belong to the original cluster, and indexes
+//! because they are rebuilt from the records.
 
 use std::io::{self, Read, Write};
 
@@ -22,39 +24,36 @@ use crate::level::FORMAT_LEVEL;
 use crate::state::{Counters, Encoded, HistoryHead, State};
 use crate::status::VERSION;
 
-/// Raw bytes after which a block is written.
+/// Target block size before compression.
 const BLOCK_BYTES: usize = 256 * 1024;
-/// Longest block accepted, in raw bytes: a single record may be longer than a block, but not than this.
+/// Hard limit on the uncompressed block size. A single large record may exceed `BLOCK_BYTES`.
 const RAW_BYTES_MAX: u32 = 64 * 1024 * 1024;
 const ZSTD_LEVEL: i32 = 1;
 
-/// A sealing key that the content was written under, as the caller describes it.
+/// An encryption key that the archived records depend on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchiveKey {
-    /// Id of the key.
     pub id: u32,
-    /// Its check value; empty if the node that wrote the archive did not hold it.
+    /// Key check value. Empty if the node that wrote the archive did not have the key.
     pub check: Vec<u8>,
-    /// Number of secrets sealed under it.
+    /// Number of secrets encrypted with this key.
     pub sealed: u64,
-    /// Number of PIN hashes made under it.
+    /// Number of PINs hashed with this key.
     pub pins: u64,
 }
 
-/// What an archive says about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchiveHeader {
     /// Format level of the records.
     pub level: u32,
-    /// Version of the program that wrote it.
+    /// Tessera version that wrote the archive.
     pub version: String,
-    /// The cluster whose state it is, a UUID as text.
+    /// UUID of the source cluster.
     pub cluster: String,
-    /// The node that wrote it.
+    /// ID of the node that wrote the archive.
     pub node: u64,
-    /// Cluster time at which the state was pinned.
+    /// Cluster time at which the state was captured.
     pub taken_at: UnixMillis,
-    /// Revision of the state.
     pub revision: u64,
     /// Number of records that follow.
     pub records: u64,
@@ -62,11 +61,11 @@ pub struct ArchiveHeader {
     pub created: u64,
     /// Number of sessions ever opened.
     pub sessions: u64,
-    /// Number of the newest row of the audit trail; the trail itself is not part of the archive.
+    /// Number of the last audit log row. The rows themselves are not archived.
     pub history_number: u64,
-    /// Chain hash over all of those rows.
+    /// Chain hash up to and including that row.
     pub history_hash: [u8; 32],
-    /// The keys the content needs.
+    /// Keys required to decrypt the records.
     pub keys: Vec<ArchiveKey>,
 }
 
@@ -85,43 +84,33 @@ struct Trailer {
     digest: [u8; 32],
 }
 
-/// Why an archive could not be written or read.
 #[derive(Debug, Error)]
 pub enum ArchiveError {
-    /// The archive could not be read or written.
-    #[error("cannot {action} the backup")]
+    #[error("failed to {action} the backup")]
     Io {
-        /// `read` or `write`.
         action: &'static str,
-        /// The reason.
         #[source]
         source: io::Error,
     },
-    /// It ends early.
-    #[error("the backup ends too early: it was cut off")]
+    #[error("the backup is truncated")]
     Truncated,
-    /// A part is damaged.
-    #[error("the backup's {part} is damaged")]
+    #[error("the backup {part} is corrupt")]
     Envelope {
         /// `header`, `block` or `trailer`.
         part: &'static str,
-        /// The reason.
         #[source]
         source: CodecError,
     },
     /// Blocks are missing, swapped or changed.
-    #[error("the backup is damaged: {0}")]
+    #[error("the backup is corrupt: {0}")]
     Damaged(&'static str),
-    /// Written by a newer version of the program.
     #[error(
-        "the backup has format level {found}, this program reads up to level {FORMAT_LEVEL}: use a newer one"
+        "the backup has format level {found}, but this version supports up to level {FORMAT_LEVEL}; upgrade Tessera"
     )]
     Newer {
-        /// Level in the header.
         found: u32,
     },
-    /// A record cannot be converted.
-    #[error("cannot convert a record of the backup")]
+    #[error("failed to encode or decode a backup record")]
     Record(#[source] CodecError),
 }
 
@@ -134,7 +123,7 @@ fn io_error(action: &'static str) -> impl Fn(io::Error) -> ArchiveError {
     }
 }
 
-/// The header for an archive of a pinned state. `now` is the cluster's time.
+/// Builds the archive header for `state`. `now` is the cluster time.
 #[must_use]
 pub fn header(
     state: &State,
@@ -160,10 +149,7 @@ pub fn header(
     }
 }
 
-/// Writes a pinned state, whose header was made by [`header`].
-///
-/// # Errors
-/// When `out` cannot be written.
+/// Writes `state` as an archive. The header must come from [`header`].
 pub fn write(state: &State, header: &ArchiveHeader, out: &mut dyn Write) -> Result<(), ArchiveError> {
     let mut writer = Writer { out, hasher: Sha256::new(), raw: Vec::new(), records: 0, blocks: 0, total: 0 };
     writer.envelope(Kind::ArchiveHeader, "header", header)?;
@@ -251,15 +237,12 @@ impl<R> std::fmt::Debug for ArchiveReader<R> {
 }
 
 impl<R: Read> ArchiveReader<R> {
-    /// Reads the header.
-    ///
-    /// # Errors
-    /// When it is damaged, or the archive was written by a newer version of the program.
+    /// Reads and validates the header.
     pub fn open(mut input: R) -> Result<Self, ArchiveError> {
         let mut hasher = Sha256::new();
         let (kind, bytes) = envelope(&mut input)?;
         if kind != Kind::ArchiveHeader as u8 {
-            return Err(ArchiveError::Damaged("it does not begin with a header"));
+            return Err(ArchiveError::Damaged("missing header"));
         }
         let header: ArchiveHeader = codec::decode(Kind::ArchiveHeader, &bytes)
             .map_err(|source| ArchiveError::Envelope { part: "header", source })?;
@@ -270,16 +253,12 @@ impl<R: Read> ArchiveReader<R> {
         Ok(Self { input, header, hasher, raw: Vec::new(), at: 0, blocks: 0, total: 0, ended: false })
     }
 
-    /// What the archive says about itself.
     #[must_use]
     pub const fn header(&self) -> &ArchiveHeader {
         &self.header
     }
 
-    /// The next record; `None` after the last one, once all checksums and counts match and nothing follows.
-    ///
-    /// # Errors
-    /// When the archive cannot be read or is damaged.
+    /// Returns the next record, or `None` at the end after verifying all checksums and counts.
     pub fn next_record(&mut self) -> Result<Option<(Key, Slot)>, ArchiveError> {
         while self.at == self.raw.len() {
             if self.ended || !self.next_block()? {
@@ -287,7 +266,7 @@ impl<R: Read> ArchiveReader<R> {
             }
         }
         let rest = self.raw.get(self.at..).unwrap_or_default();
-        let record = first_record(rest).ok_or(ArchiveError::Damaged("a record has no end"))?;
+        let record = first_record(rest).ok_or(ArchiveError::Damaged("truncated record"))?;
         self.at += 4 + record.len();
         let (key, revision, created, record): (Key, Revision, u64, Record) =
             codec::decode_plain(record).map_err(ArchiveError::Record)?;
@@ -305,13 +284,13 @@ impl<R: Read> ArchiveReader<R> {
             .map_err(|source| ArchiveError::Envelope { part: "block", source })?;
         self.hasher.update(&bytes);
         if block.number != self.blocks || block.raw_bytes > RAW_BYTES_MAX {
-            return Err(ArchiveError::Damaged("blocks are missing or were exchanged"));
+            return Err(ArchiveError::Damaged("blocks are missing or out of order"));
         }
         let raw_bytes = usize::try_from(block.raw_bytes).unwrap_or(usize::MAX);
         self.raw = zstd::bulk::decompress(&block.stored, raw_bytes)
-            .map_err(|_| ArchiveError::Damaged("a block cannot be decompressed"))?;
+            .map_err(|_| ArchiveError::Damaged("failed to decompress a block"))?;
         self.at = 0;
-        count_records(&self.raw, block.records).ok_or(ArchiveError::Damaged("a block has other records"))?;
+        count_records(&self.raw, block.records).ok_or(ArchiveError::Damaged("wrong record count in a block"))?;
         self.blocks += 1;
         self.total += u64::from(block.records);
         Ok(true)
@@ -323,19 +302,16 @@ impl<R: Read> ArchiveReader<R> {
         let digest = self.hasher.clone().finalize().into();
         let found = Trailer { blocks: self.blocks, records: self.total, digest };
         if found != trailer || self.total != self.header.records {
-            return Err(ArchiveError::Damaged("blocks are missing or were changed"));
+            return Err(ArchiveError::Damaged("blocks are missing or modified"));
         }
         let mut more = [0; 1];
         match self.input.read(&mut more).map_err(io_error("read"))? {
             0 => Ok(()),
-            _ => Err(ArchiveError::Damaged("something follows its end")),
+            _ => Err(ArchiveError::Damaged("unexpected trailing data")),
         }
     }
 
-    /// Reads all records into a state without sessions and history. Every index gets the state's revision.
-    ///
-    /// # Errors
-    /// When the archive cannot be read or is damaged.
+    /// Loads all records into a state with no sessions or history. Every index gets the state's revision.
     pub(crate) fn into_state(mut self) -> Result<State, ArchiveError> {
         let counters = Counters {
             revision: self.header.revision,
@@ -355,7 +331,7 @@ impl<R: Read> ArchiveReader<R> {
     }
 }
 
-/// The next envelope, still encoded, and the number of its kind.
+/// Reads the next envelope and returns its kind byte and raw bytes.
 fn envelope(input: &mut dyn Read) -> Result<(u8, Vec<u8>), ArchiveError> {
     let mut head = [0; ENVELOPE_LEN];
     input.read_exact(&mut head).map_err(io_error("read"))?;
@@ -379,7 +355,7 @@ fn first_record(block: &[u8]) -> Option<&[u8]> {
     rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)
 }
 
-/// Whether a block consists of exactly this many records.
+/// Returns `Some` if the block contains exactly `count` records.
 fn count_records(block: &[u8], count: u32) -> Option<()> {
     let mut rest = block;
     for _ in 0..count {

@@ -1,4 +1,4 @@
-//! Linearizable reads: one round serves all waiting readers.
+//! Linearizable reads. One read index request serves all waiting readers.
 
 use std::{future::Future, sync::Arc, time::Duration};
 
@@ -16,23 +16,21 @@ use crate::{
     vital,
 };
 
-/// Readers that may wait.
 const QUEUE: usize = 16 * 1024;
-/// Time limit of one round.
 const ROUND: Duration = Duration::from_secs(1);
 
-/// The read index is unknown: there is no leader, or it has no majority.
+/// There is no leader, or the leader has no quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct NoReadIndex;
 
 type Waiter = oneshot::Sender<Result<u64, NoReadIndex>>;
 
-/// Collects readers and asks once for all of them.
+/// Batches concurrent read index requests.
 #[derive(Clone, Debug)]
 pub(crate) struct ReadIndexes(mpsc::Sender<Waiter>);
 
 impl ReadIndexes {
-    /// With the task that collects; `round` fetches the read index.
+    /// Returns the handle and its worker task. `round` fetches one read index.
     fn new<F>(round: impl Fn() -> F + Send + 'static) -> (Self, impl Future<Output = ()> + Send)
     where
         F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
@@ -41,7 +39,7 @@ impl ReadIndexes {
         let task = async move {
             let mut waiting = Vec::new();
             while waiters.recv_many(&mut waiting, QUEUE).await > 0 {
-                // Only readers that asked before the round began may use its result.
+                // Only readers that were queued before the round started may use its result.
                 let index = timeout(ROUND, round()).await.unwrap_or(Err(NoReadIndex));
                 for waiter in waiting.drain(..) {
                     // The reader may have given up.
@@ -52,7 +50,7 @@ impl ReadIndexes {
         (Self(sender), task)
     }
 
-    /// Starts collecting. Must be called on the runtime of Raft.
+    /// Spawns the worker task. Must be called on the Raft runtime.
     fn start<F>(raft: &Raft<TypeConfig>, round: impl Fn(Raft<TypeConfig>) -> F + Send + 'static) -> Self
     where
         F: Future<Output = Result<u64, NoReadIndex>> + Send + 'static,
@@ -63,7 +61,7 @@ impl ReadIndexes {
         indexes
     }
 
-    /// Read indexes from this node as the leader; refused when it is not.
+    /// Serves read indexes locally. Requests fail unless this node is the leader.
     pub(crate) fn of_leader(raft: &Raft<TypeConfig>) -> Self {
         Self::start(raft, async |raft| {
             let (index, _) = raft.get_read_log_id().await.map_err(|_| NoReadIndex)?;
@@ -71,7 +69,7 @@ impl ReadIndexes {
         })
     }
 
-    /// Read indexes from whoever leads.
+    /// Fetches read indexes from the current leader, local or remote.
     pub(crate) fn of_cluster(raft: &Raft<TypeConfig>, here: Self, forwarder: Arc<Forwarder>) -> Self {
         Self::start(raft, move |raft| {
             let (here, forwarder) = (here.clone(), forwarder.clone());
@@ -92,7 +90,7 @@ impl ReadIndexes {
         })
     }
 
-    /// An index at or above everything committed before this call.
+    /// Returns a log index that covers everything committed before this call.
     pub(crate) async fn index(&self) -> Result<u64, NoReadIndex> {
         let (sender, index) = oneshot::channel();
         self.0.send(sender).await.map_err(|_| NoReadIndex)?;
@@ -136,7 +134,7 @@ mod tests {
         assert_eq!(first.await.unwrap(), Ok(0));
         assert!(
             later.iter().all(|index| *index == Ok(1)),
-            "a round that had begun before is not for later readers"
+            "readers must not reuse a round that has already started"
         );
         assert_eq!(rounds.load(Ordering::SeqCst), 2);
     }

@@ -1,10 +1,11 @@
-//! The leader's queue: turns many commands into one log entry.
+//! The leader's proposal queue, which batches commands into log entries.
 //!
-//! While a batch is in flight the next one fills up, so batches are small on an idle system and large under load. The order
-//! matters: wait for the turn first, then take what is queued.
+//! The next batch fills while one is in flight, so batches are small when idle and large under load. This requires
+//! acquiring the permit before draining the queue.
 //!
-//! Within one site a second batch in flight would gain little, and halve the batches: each costs every node a sync and several
-//! messages. Between sites the round trip dominates, so batches follow each other at a short interval (`latency.rs`).
+//! Within one site, a second batch in flight would gain little and halve the batch size, and each batch costs every
+//! node an fsync and several messages. Across sites the round trip dominates, so batches are pipelined (see
+//! `latency.rs`).
 
 use std::{
     sync::{
@@ -36,38 +37,36 @@ use crate::{
     vital,
 };
 
-/// Commands that may wait. Beyond this they are refused: this is where an overloaded cluster pushes back.
+/// Commands beyond this limit are rejected, which provides backpressure under overload.
 pub(crate) const QUEUE: usize = 4096;
-/// Batches that may be in flight between sites.
+/// Maximum number of batches in flight on high-latency links.
 pub(crate) const IN_FLIGHT_MAX: u8 = 32;
-/// Commands in a batch.
 const BATCH_COMMANDS: usize = 1000;
-/// Bytes in a batch, unless a single command is longer.
+/// A single command may exceed this limit.
 const BATCH_BYTES: usize = 128 * 1024;
-/// After this the fate of a batch counts as unknown.
+/// After this timeout, the outcome of a batch is reported as unknown.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a deposed leader waits to see what its successor does with a batch.
+/// How long a deposed leader waits for the new leader to commit or discard a batch.
 const DEPOSED_GRACE: Duration = Duration::from_millis(200);
 
-/// What became of a proposal.
 #[derive(Clone, Debug)]
 pub(crate) enum Proposed {
-    /// It was applied, with this result.
+    /// The command was applied.
     Reply(CommandReply),
-    /// It was not proposed: this node is not the leader, or has lost touch with the majority.
+    /// Not proposed: this node is not the leader, or has lost its quorum.
     NotLeader(Option<NodeId>),
-    /// It was not proposed: too many are waiting.
+    /// Not proposed: the queue is full.
     Busy,
-    /// It may or may not be applied, now or later.
+    /// The command may have been applied, or may still be.
     Unknown,
 }
 
-/// Who waits for the result.
+/// Delivers the result of a proposal to its submitter.
 #[derive(Debug)]
 pub(crate) enum Answer {
-    /// A task of this node.
+    /// A task on this node.
     Local(oneshot::Sender<Proposed>),
-    /// Another node, by the stream the command came from.
+    /// Another node, through its forwarding stream.
     Stream { id: u64, replies: mpsc::Sender<proto::ForwardReply> },
 }
 
@@ -92,21 +91,19 @@ impl Answer {
                     Proposed::Busy => Reply::Busy(true),
                     Proposed::Unknown => Reply::Unknown(true),
                 };
-                // A peer that does not read its answers loses them and asks again under the same id.
+                // If the peer is not reading, drop the reply. It will retry with the same ID.
                 let _ = replies.try_send(proto::ForwardReply { id, reply: Some(reply) });
             }
         }
     }
 }
 
-/// An encoded command and who waits for its result.
 #[derive(Debug)]
 struct Proposal {
     command: Bytes,
     answer: Answer,
 }
 
-/// Counters of the batcher.
 #[derive(Debug)]
 pub(crate) struct BatchCounters {
     pub(crate) batches: AtomicU64,
@@ -145,7 +142,7 @@ impl BatchCounters {
     }
 }
 
-/// Puts commands into the leader's queue.
+/// Handle for submitting commands to the proposal queue.
 #[derive(Clone, Debug)]
 pub(crate) struct Batcher {
     queue: Arc<Writer<Proposal>>,
@@ -154,19 +151,19 @@ pub(crate) struct Batcher {
     counters: Arc<BatchCounters>,
 }
 
-/// A look at the leader's queue that does not keep it open.
+/// A weak reference to the proposal queue.
 #[derive(Debug)]
 pub(crate) struct Backlog(Weak<Writer<Proposal>>);
 
 impl Backlog {
-    /// Whether commands wait for the next entry.
+    /// Returns true if commands are queued for the next entry.
     pub(crate) fn is_waiting(&self) -> bool {
         self.0.upgrade().is_some_and(|queue| queue.len() > 0)
     }
 }
 
 impl Batcher {
-    /// Starts the queue. Must be called on the runtime of Raft.
+    /// Spawns the worker. Must be called on the Raft runtime.
     pub(crate) fn start(
         node: NodeId,
         raft: &Raft<TypeConfig>,
@@ -189,7 +186,7 @@ impl Batcher {
         Self { queue: Arc::new(queue), turn, counters }
     }
 
-    /// Queues a command, or answers `Busy` at once. It is looked at when the result is dropped, if not before.
+    /// Queues a command, or replies `Busy` immediately. Dropping the returned guard wakes the worker.
     pub(crate) fn submit(&self, command: Bytes, answer: Answer) -> Option<Bell<'_>> {
         match self.queue.push(Proposal { command, answer }) {
             Ok(bell) => return Some(bell),
@@ -212,13 +209,11 @@ impl Batcher {
         result.await.unwrap_or(Proposed::Unknown)
     }
 
-    /// Waits until no batch is in flight, and holds back new ones until the result is dropped. The queue fills
-    /// meanwhile.
+    /// Waits for in-flight batches and blocks new ones until the permit is dropped. Commands are still queued.
     pub(crate) async fn pause(&self) -> Option<SemaphorePermit<'_>> {
         self.turn.acquire_many(IN_FLIGHT_MAX.into()).await.ok()
     }
 
-    /// Number of commands waiting.
     pub(crate) fn queued(&self) -> usize {
         self.queue.len()
     }
@@ -262,7 +257,7 @@ impl Worker {
         in_flight.count().await;
     }
 
-    /// Waits until there are commands and a batch may be made; `None` if the node is stopping.
+    /// Waits until commands are queued and a batch may be sent. Returns `None` on shutdown.
     async fn next_turn(&self, not_before: Instant) -> Option<SemaphorePermit<'_>> {
         if !self.proposals.filled().await {
             return None;
@@ -272,12 +267,12 @@ impl Worker {
             sleep(pause).await;
         }
         let turn = self.turn.acquire().await.ok()?;
-        // A node that leads right after its start may have a wrong clock.
+        // A node elected right after startup may have the wrong time.
         self.clock.agreed().await;
         Some(turn)
     }
 
-    /// Takes what is queued, up to the limits of a batch. Commands nobody waits for any more are dropped.
+    /// Dequeues up to one batch of commands, dropping those whose submitter has gone away.
     fn take(&self) -> Vec<Proposal> {
         let mut taken = self.proposals.take(BATCH_COMMANDS, BATCH_BYTES, |proposal| proposal.command.len());
         taken.retain(|proposal| !proposal.answer.is_abandoned());
@@ -306,7 +301,7 @@ impl Worker {
         let payload = match (Batch { time: self.clock.now(), commands }).encode() {
             Ok(payload) => payload,
             Err(error) => {
-                tracing::error!(error = %error, "cannot encode a batch");
+                tracing::error!(error = %error, "failed to encode a batch");
                 settle(answers, None, &self.counters);
                 return;
             }
@@ -325,8 +320,8 @@ impl Worker {
 type WriteResult = openraft::raft::ClientWriteResponse<TypeConfig>;
 type WriteError = openraft::error::ClientWriteError<NodeId, <TypeConfig as openraft::RaftTypeConfig>::Node>;
 
-/// The replies to a batch. `ForwardToLeader` proves nothing: the entry may have been appended, and in a cluster of five
-/// a later leader may still commit it. So its outcome is unknown too.
+/// Waits for the replies to a batch. `ForwardToLeader` also counts as an unknown outcome: the entry may have been
+/// appended, and in a five-node cluster a later leader may still commit it.
 async fn outcome(
     raft: &Raft<TypeConfig>,
     result: oneshot::Receiver<Result<WriteResult, WriteError>>,

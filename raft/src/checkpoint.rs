@@ -1,9 +1,9 @@
-//! The divergence alarm: nodes compare digests of their states at agreed positions of the log.
+//! Divergence detection: nodes compare state digests at agreed log indexes.
 //!
-//! The leader puts a checkpoint into the log now and then. Every node that applies it pins its state there, which costs
-//! nothing, and slowly computes the digest on a thread of its own, without holding up requests. Then it asks the others
-//! for theirs. Replicas that apply the same log must hold the same state, so a difference means a defect in software,
-//! disk or memory, and raises an alarm that names the nodes and the position.
+//! The leader periodically appends a checkpoint. Each node takes a cheap copy of its state at that entry, computes the
+//! digest on a throttled background thread, and fetches the digests of its peers. Replicas that apply the same log must
+//! have the same state, so a mismatch indicates a bug or faulty hardware. It is reported with the node IDs and the log
+//! index.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -36,26 +36,23 @@ use crate::{
     type_config::{NodeId, TypeConfig},
 };
 
-/// Digests a node remembers: others may be a few checkpoints behind.
+/// Several digests are retained because peers may be a few checkpoints behind.
 const REMEMBERED: usize = 16;
-/// The digest of a large state is computed in slices of this length, …
+/// How long the digest computation runs between pauses.
 const WORK: Duration = Duration::from_millis(5);
-/// … with this pause in between, which leaves the processors to requests.
+/// Pause between time slices, to leave CPU time for requests.
 const PAUSE: Duration = Duration::from_millis(5);
-/// Time limit for a node's answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
-/// When comparing on request, a node that does not answer for this long is left out.
+/// An on-demand comparison skips nodes that are unreachable for this long.
 const SILENCE: Duration = Duration::from_secs(2);
-/// Shortest and longest wait before asking a node again that has no digest yet.
+/// Backoff for polling a node that has no digest yet.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 const ASK_AGAIN_MAX: Duration = Duration::from_secs(5);
 
-/// The digest of the state after an entry of the log.
+/// The state digest after applying the log entry at `index`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct StateCheckpoint {
-    /// Index of the entry.
     pub index: u64,
-    /// Digest of the state after it.
     pub digest: StateDigest,
 }
 
@@ -66,19 +63,17 @@ impl fmt::Debug for StateCheckpoint {
     }
 }
 
-/// What a node holds at a checkpoint, as [`crate::cluster::Store::compare_states`] found it.
+/// One node's result in [`crate::cluster::Store::compare_states`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ComparedState {
-    /// The node.
     pub node: u64,
-    /// The newest checkpoint that both it and the asked node have reached; `None` if there was none in time.
+    /// The latest checkpoint shared with the comparing node, or `None` on timeout.
     pub checkpoint: Option<StateCheckpoint>,
-    /// Whether its state there equals the asked node's.
+    /// Whether the digests match at that checkpoint.
     pub equal: bool,
 }
 
-/// The state at the newest checkpoint, on its way from apply to the task that computes the digest. A newer one replaces
-/// one that is still waiting.
+/// Passes the state at a checkpoint from the state machine to the digest task. Only the latest one is kept.
 #[derive(Default)]
 pub(crate) struct Pin {
     state: Mutex<Option<(u64, State)>>,
@@ -87,7 +82,7 @@ pub(crate) struct Pin {
 
 impl fmt::Debug for Pin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Pin")
+        f.write_str("CheckpointSlot")
     }
 }
 
@@ -113,7 +108,7 @@ struct Compared {
     equal: bool,
 }
 
-/// The digests of this node, and how they compare with the others'.
+/// This node's digests and the latest comparison result for each peer.
 #[derive(Debug)]
 pub(crate) struct Checkpoints {
     node: NodeId,
@@ -135,7 +130,7 @@ impl Checkpoints {
         }
     }
 
-    /// The digests this node remembers, oldest first.
+    /// Returns this node's retained digests, oldest first.
     pub(crate) fn own(&self) -> Vec<StateCheckpoint> {
         self.own.borrow().iter().copied().collect()
     }
@@ -144,17 +139,16 @@ impl Checkpoints {
         self.own.borrow().back().copied()
     }
 
-    /// Comparisons that found a difference.
     pub(crate) fn divergences(&self) -> u64 {
         self.divergences.load(Ordering::Relaxed)
     }
 
-    /// How long the last digest took, pauses included.
+    /// Returns the duration of the last digest computation, including pauses.
     pub(crate) fn digest_micros(&self) -> u64 {
         self.digest_micros.load(Ordering::Relaxed)
     }
 
-    /// The members whose state differed from this node's at the last comparison.
+    /// Returns the members whose state differed from this node's in the last comparison.
     pub(crate) fn diverged(&self) -> Vec<NodeId> {
         let compared = locked(&self.compared);
         compared.iter().filter(|(_, compared)| !compared.equal).map(|(node, _)| *node).collect()
@@ -163,7 +157,7 @@ impl Checkpoints {
     fn add(&self, checkpoint: StateCheckpoint, took: Duration) {
         self.digest_micros.store(u64::try_from(took.as_micros()).unwrap_or(u64::MAX), Ordering::Relaxed);
         self.own.send_modify(|own| {
-            // After a snapshot the log is applied again from an earlier position.
+            // After a snapshot is installed, the log may be replayed from an earlier index.
             own.retain(|known| known.index < checkpoint.index);
             own.push_back(checkpoint);
             if own.len() > REMEMBERED {
@@ -172,8 +166,7 @@ impl Checkpoints {
         });
     }
 
-    /// Compares a node's digests with this node's at the newest position both have, unless that is before `from`. A
-    /// difference raises an alarm.
+    /// Compares digests at the latest common index that is at least `from`, and reports a mismatch.
     fn compare(&self, node: NodeId, theirs: &[StateCheckpoint], from: u64) -> Option<Compared> {
         let (own, theirs) = {
             let own = self.own.borrow();
@@ -186,13 +179,13 @@ impl Checkpoints {
         let known = locked(&self.compared).insert(node, compared);
         let is_new = known.is_none_or(|known| known.theirs != theirs);
         if is_new && compared.equal {
-            tracing::debug!(node, raft.index = own.index, "the states are equal");
+            tracing::debug!(node, raft.index = own.index, "state digests match");
         } else if is_new {
             self.divergences.fetch_add(1, Ordering::Relaxed);
             tracing::error!(
                 own = ?own,
                 other = ?theirs,
-                "the states of node {} and node {node} differ at log index {}: one of them does not hold what was \
+                "the states of node {} and node {node} differ at log index {}: one of them has diverged from what was \
                  committed; see \"Nodes that differ\" in docs/operations.md",
                 self.node,
                 own.index
@@ -212,11 +205,11 @@ impl Checkpoints {
     }
 }
 
-/// Reads the digests in a node's answer, if they were computed the way this version does it.
+/// Extracts the checkpoints from a status reply, ignoring other digest versions.
 pub(crate) fn read(reply: &proto::NodeStatusReply) -> Result<Vec<StateCheckpoint>, Status> {
     let one = |checkpoint: &proto::Checkpoint| {
         let digest = checkpoint.digest.as_ref().try_into();
-        let digest = digest.map_err(|_| Status::invalid_argument("a digest is not 32 bytes long"))?;
+        let digest = digest.map_err(|_| Status::invalid_argument("digest must be 32 bytes long"))?;
         Ok(StateCheckpoint { index: checkpoint.index, digest })
     };
     reply.checkpoints.iter().filter(|checkpoint| checkpoint.form == DIGEST_FORM).map(one).collect()
@@ -237,7 +230,7 @@ impl Drop for BreakOff {
     }
 }
 
-/// Computes the digest of every state that apply publishes, one after the other.
+/// Computes the digest of each checkpoint that the state machine publishes.
 pub(crate) async fn compute(published: Arc<Published>, checkpoints: Arc<Checkpoints>) {
     loop {
         let (index, state) = published.checkpoint().take().await;
@@ -263,12 +256,12 @@ pub(crate) async fn compute(published: Arc<Published>, checkpoints: Arc<Checkpoi
     }
 }
 
-/// What the members replied when asked for their digests.
+/// The result of polling the peers for their digests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Answers {
     /// A member has not computed its digest yet.
     pending: bool,
-    /// A member does not answer.
+    /// A member did not respond.
     silent: bool,
 }
 
@@ -277,7 +270,7 @@ impl Answers {
     const COMPLETE: Self = Self { pending: false, silent: false };
 }
 
-/// Makes checkpoints and compares them with the other members'.
+/// Proposes checkpoints and compares their digests across members.
 #[derive(Clone)]
 pub(crate) struct Comparison {
     node: NodeId,
@@ -316,7 +309,7 @@ impl Comparison {
         others.map(|(id, info)| (*id, info.raft_addr.clone())).collect()
     }
 
-    /// Asks the members not yet compared at this node's newest digest, or at `from`.
+    /// Polls the peers that have not been compared at `from`, which defaults to the latest local checkpoint.
     async fn ask_others(&self, from: Option<u64>) -> Answers {
         let mut answers = Answers::COMPLETE;
         let Some(newest) = self.checkpoints.newest() else { return answers };
@@ -344,7 +337,7 @@ impl Comparison {
         answers
     }
 
-    /// Puts a checkpoint into the log and returns its index.
+    /// Commits a checkpoint and returns its log index.
     pub(crate) async fn checkpoint(&self, deadline: Instant) -> Result<u64, CommitError> {
         let command = encode_command(&Command::Checkpoint).map_err(|_| CommitError::TooLarge)?;
         match self.proposer.propose(command, deadline).await {
@@ -356,7 +349,7 @@ impl Comparison {
         }
     }
 
-    /// Makes a checkpoint and compares the states of all members there.
+    /// Commits a checkpoint and compares the states of all members at that index.
     pub(crate) async fn compare_now(&self, deadline: Instant) -> Result<Vec<ComparedState>, CommitError> {
         let index = self.checkpoint(deadline).await?;
         let mut own = self.checkpoints.own.subscribe();
@@ -403,12 +396,12 @@ mod tests {
     #[test]
     fn the_newest_common_position_decides() {
         let checkpoints = Checkpoints::new(1);
-        assert!(checkpoints.compare(2, &[at(10, 1)], 0).is_none(), "nothing is known here yet");
+        assert!(checkpoints.compare(2, &[at(10, 1)], 0).is_none(), "no local digest yet");
         for index in [10, 20, 30] {
             checkpoints.add(at(index, 1), Duration::ZERO);
         }
         assert!(checkpoints.compare(2, &[at(10, 1), at(20, 1)], 0).unwrap().equal);
-        assert!(checkpoints.compare(2, &[at(10, 1), at(20, 1)], 30).is_none(), "not there yet");
+        assert!(checkpoints.compare(2, &[at(10, 1), at(20, 1)], 30).is_none(), "the peer has not reached index 30");
         assert!(checkpoints.diverged().is_empty());
         assert!(!checkpoints.compare(3, &[at(20, 1), at(30, 9), at(40, 9)], 30).unwrap().equal);
         assert_eq!((checkpoints.diverged(), checkpoints.divergences()), (vec![3], 1));

@@ -1,13 +1,11 @@
-//! The cluster's time: what most nodes' clocks say, announced by the leader and counted on by every node.
+//! Cluster time: the median of the voters' wall clocks, distributed by the leader.
 //!
-//! A machine's wall clock jumps: it may be wrong at boot, the machine may be suspended, or somebody sets it. So no node
-//! takes the cluster's time from its wall clock. It counts on from what the leader last said, using the monotonic
-//! clock, and a new leader continues where the old one ended. Only the leader compares the result with the wall clocks
-//! of all members: it follows the majority slowly, and steps only when they insist. So a single wrong clock changes
-//! nothing, wherever it is.
+//! A wall clock can jump: it may be wrong at boot, after a suspend, or after a manual change. Each node therefore
+//! extrapolates from the leader's last reported time using its monotonic clock, and a new leader continues from the old
+//! leader's time. Only the leader compares cluster time with the wall clocks. It slews towards the median and steps
+//! only if a large difference persists, so a single wrong clock has no effect.
 //!
-//! The offset of a reading is measured from the midpoint between question and answer, so it is off by at most half the
-//! round trip.
+//! Offsets are measured at the midpoint between request and response, so the error is at most half the round trip.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -25,26 +23,26 @@ use tokio::sync::watch;
 use crate::lock::locked;
 use crate::{fault, type_config::NodeId};
 
-/// Readings of the leader's time that are compared; the one with the shortest round trip counts.
+/// Number of leader time readings kept. The one with the shortest round trip is used.
 const READINGS: usize = 8;
 /// If two readings differ by this much more than their round trips explain, the leader's time has stepped.
 const LEADER_STEP_MS: i64 = 150;
-/// A wall clock reading older than this does not count.
+/// Older wall clock readings are ignored.
 const FRESH_MS: i64 = 10_000;
-/// The leader ignores a smaller difference from most wall clocks.
+/// The leader does not correct differences from the median up to this size.
 const CLOSE_MS: i64 = 100;
-/// How far the leader's time moves towards them with each look, once a second.
+/// Maximum correction per tick. The leader ticks once a second.
 const SLEW_MS: i64 = 50;
 /// A larger difference cannot come from clock drift.
 const STEP_MS: i64 = 2000;
-/// Most wall clocks must show such a difference for this long before the leader steps.
+/// How long a difference above [`STEP_MS`] must persist before the leader steps the time.
 const INSIST_MS: i64 = 10_000;
-/// At a cold start, how long the first leader waits for more clocks while those that it knows contradict each other.
+/// How long the first leader after a cold start waits for more clocks if the known ones disagree.
 const TIE_BREAK_MS: i64 = 10_000;
-/// A reading with a longer round trip is too vague to count.
+/// Readings with a longer round trip are too imprecise to use.
 const ROUND_TRIP_MAX_MS: i64 = 1000;
 
-/// An offset is what must be added to the monotonic clock.
+/// A remote clock reading, as an offset from the local monotonic clock.
 #[derive(Clone, Copy, Debug)]
 struct Reading {
     round_trip_ms: i64,
@@ -53,7 +51,7 @@ struct Reading {
 }
 
 impl Reading {
-    /// For a clock that said `read`, asked at `asked` and answered at `heard`.
+    /// `sent_at` and `received_at` are local monotonic times.
     fn new(asked: i64, heard: i64, read: u64) -> Self {
         let round_trip_ms = heard.saturating_sub(asked).max(0);
         let read = i64::try_from(read).unwrap_or(i64::MAX);
@@ -64,7 +62,7 @@ impl Reading {
         }
     }
 
-    /// Whether both can be readings of a clock that did not step.
+    /// Returns true if the remote clock does not appear to have stepped between the two readings.
     const fn fits(&self, other: &Self) -> bool {
         let uncertain = (self.round_trip_ms + other.round_trip_ms) / 2;
         self.offset_ms.saturating_sub(other.offset_ms).saturating_abs() <= uncertain + LEADER_STEP_MS
@@ -77,11 +75,11 @@ struct Known {
     readings: VecDeque<Reading>,
     /// The other members' wall clocks.
     walls: BTreeMap<NodeId, Reading>,
-    /// Since when most wall clocks have been further away than [`STEP_MS`]; `None` if they are not.
+    /// When the difference from the median first exceeded [`STEP_MS`], if it still does.
     insisting_since: Option<i64>,
-    /// Since when the first leader has been waiting for a clock that breaks a tie.
+    /// When the first leader started waiting for a tie-breaking clock.
     tied_since: Option<i64>,
-    /// Whether it gave up waiting, so that the cluster's time is a guess.
+    /// Whether that wait timed out, making the cluster time a guess.
     is_guess: bool,
 }
 
@@ -89,49 +87,49 @@ struct Known {
 #[derive(Clone, Copy, Debug)]
 struct Median {
     offset_ms: i64,
-    /// Whether the clocks that are still unknown could move it by more than [`STEP_MS`].
+    /// Whether the missing readings could move the median by more than [`STEP_MS`].
     is_open: bool,
 }
 
-/// What decides between two clocks.
+/// Breaks the tie between the two middle clocks.
 #[derive(Clone, Copy, Debug)]
 enum Reference {
-    /// The cluster's time so far.
+    /// Prefer the clock closer to the current cluster time.
     Offset(i64),
-    /// Where that is unknown, the latest time in the state: the cluster's time cannot be earlier. Otherwise the earlier
-    /// clock counts, because running ahead is the worse mistake.
+    /// Prefer the earlier clock, because running ahead does more harm, unless it is behind the state's time. Used while
+    /// the cluster time is unknown.
     State(UnixMillis),
 }
 
-/// This node's idea of the cluster's time.
+/// This node's estimate of the cluster time.
 #[derive(Debug)]
 pub(crate) struct Clock {
     node: NodeId,
     offset_ms: AtomicI64,
-    /// Whether the offset is based on more than this node's own wall clock at its start.
+    /// False while the offset is based only on the local wall clock at startup.
     agreed: watch::Sender<bool>,
     known: Mutex<Known>,
 }
 
-/// The node's own wall clock, in milliseconds since 1970.
+/// Returns the local wall clock time in milliseconds since the Unix epoch.
 pub(crate) fn wall_clock() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX).saturating_add_signed(fault::clock_step_ms())
 }
 
-/// Milliseconds since the machine was started, sleep included. Nobody can set this clock.
+/// Returns the milliseconds since boot, including time spent suspended.
 pub(crate) fn counted() -> i64 {
     let time = clock_gettime(ClockId::Boottime);
     time.tv_sec.saturating_mul(1000).saturating_add(time.tv_nsec / 1_000_000)
 }
 
-/// What must be added to the monotonic clock to get this node's wall clock.
+/// Returns the offset of the local wall clock from the monotonic clock.
 fn own_offset(counted: i64) -> i64 {
     i64::try_from(wall_clock()).unwrap_or(i64::MAX).saturating_sub(counted)
 }
 
 impl Clock {
-    /// Until more is known, the time is that of the node's wall clock.
+    /// Creates an unsynchronized clock that starts at the local wall clock time.
     pub(crate) fn new(node: NodeId) -> Self {
         Self {
             node,
@@ -141,12 +139,11 @@ impl Clock {
         }
     }
 
-    /// Whether the time is based on more than this node's wall clock.
     pub(crate) fn is_agreed(&self) -> bool {
         *self.agreed.borrow()
     }
 
-    /// Waits until it is. Nothing may be decided before: the node may have started with a wrong clock.
+    /// Waits for synchronization. No request may be decided earlier, because the local clock may be wrong.
     pub(crate) async fn agreed(&self) {
         if !self.is_agreed() {
             // The sender lives as long as `self`.
@@ -158,7 +155,6 @@ impl Clock {
         self.agreed.send_if_modified(|agreed| !std::mem::replace(agreed, true));
     }
 
-    /// The cluster's time as far as known.
     pub(crate) fn now(&self) -> UnixMillis {
         self.at(counted())
     }
@@ -168,12 +164,12 @@ impl Clock {
         UnixMillis(u64::try_from(time).unwrap_or_default())
     }
 
-    /// What must be added to the node's wall clock to get the cluster's time, in milliseconds.
+    /// Returns the cluster time minus the local wall clock time.
     pub(crate) fn wall_offset_ms(&self) -> i64 {
         self.offset_ms.load(Ordering::Relaxed).saturating_sub(own_offset(counted()))
     }
 
-    /// Notes the cluster's time as told by the leader.
+    /// Records the cluster time reported by the leader.
     pub(crate) fn follow(&self, leader: NodeId, asked: i64, heard: i64, read: u64) {
         let reading = Reading::new(asked, heard, read);
         let mut known = self.known();
@@ -190,15 +186,15 @@ impl Clock {
         self.agree();
     }
 
-    /// Notes the wall clock of another member; versions that do not report it send 0.
+    /// Records a peer's wall clock. Older versions do not report it and send 0.
     pub(crate) fn note_wall(&self, member: NodeId, asked: i64, heard: i64, read: u64) {
         if read != 0 && heard.saturating_sub(asked) <= ROUND_TRIP_MAX_MS {
             self.known().walls.insert(member, Reading::new(asked, heard, read));
         }
     }
 
-    /// Takes over the time from the former leader. A freshly started node has not asked for it yet, and as leader could
-    /// not decide anything until it had compared most wall clocks.
+    /// Adopts the previous leader's time. Otherwise a newly started node that becomes leader could not serve requests
+    /// until it had sampled a majority of the wall clocks.
     pub(crate) fn inherit(&self, read: u64) {
         if read != 0 && !self.is_agreed() {
             let read = i64::try_from(read).unwrap_or(i64::MAX);
@@ -207,8 +203,8 @@ impl Clock {
         }
     }
 
-    /// Called before this node leads for the first time since its start: nobody has told it the time, so it takes that
-    /// of most wall clocks. `state` is the latest time in the replicated state.
+    /// Initializes an unsynchronized clock from the median wall clock before an election. `state` is the latest time in
+    /// the replicated state.
     pub(crate) fn prepare(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) {
         let counted = counted();
         self.prepare_at(counted, own_offset(counted), voters, state);
@@ -222,8 +218,9 @@ impl Clock {
         }
     }
 
-    /// The leader's look at the members' wall clocks, once a second. Returns whether the cluster's time is close to
-    /// most of them; a state whose time is ahead of it is then wrong.
+    /// Adjusts the cluster time towards the median wall clock. The leader calls this once a second.
+    ///
+    /// Returns true if the two are close, in which case any later time in the state is wrong.
     pub(crate) fn lead(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
         let counted = counted();
         self.lead_at(counted, own_offset(counted), voters, state)
@@ -266,7 +263,7 @@ impl Clock {
         if !is_first_reading && counted.saturating_sub(since) < INSIST_MS {
             return false;
         }
-        tracing::warn!(difference_ms = difference, "the cluster's time steps to that of most nodes' clocks");
+        tracing::warn!(difference_ms = difference, "stepping cluster time to the median of the nodes' clocks");
         self.offset_ms.store(most, Ordering::Relaxed);
         self.agree();
         known.insisting_since = None;
@@ -287,9 +284,9 @@ impl Known {
         }
     }
 
-    /// The offset of the median of the voters' wall clocks, if those of a majority are known.
+    /// Returns the median of the voters' wall clocks, or `None` without readings from a majority.
     ///
-    /// Of two in the middle, the one that better fits what is known counts.
+    /// With an even number of readings, `reference` chooses between the middle two.
     fn most(
         &self,
         node: NodeId,
@@ -332,7 +329,7 @@ mod tests {
 
     const MINUTE: i64 = 60_000;
     const DAY: i64 = 1440 * MINUTE;
-    /// The true time is the monotonic clock plus this.
+    /// Offset of the true time from the monotonic clock.
     const TRUE: i64 = 1_795_000_000_000;
 
     fn voters(count: u64) -> BTreeSet<NodeId> {
@@ -343,12 +340,12 @@ mod tests {
         UnixMillis(u64::try_from(millis).unwrap())
     }
 
-    /// Node 1 with a wall clock that is wrong by `own`, beside others that are wrong by `others`.
+    /// The cluster as seen by node 1. `own` and `others` are wall clock errors in milliseconds.
     struct Cluster {
         clock: Clock,
         own: i64,
         others: Vec<i64>,
-        /// Voters that do not answer.
+        /// Number of unreachable voters.
         absent: u64,
         counted: i64,
     }
@@ -364,7 +361,7 @@ mod tests {
             self.clock.offset_ms.load(Ordering::Relaxed) - TRUE
         }
 
-        /// The leader's look, a second after the last one.
+        /// Advances one second and runs a leader tick.
         fn look(&mut self) -> bool {
             self.counted += 1000;
             for (member, wrong) in (2..).zip(&self.others) {
@@ -417,7 +414,7 @@ mod tests {
         assert_eq!(cluster.error(), 0);
         cluster.others = vec![DAY, DAY];
         cluster.look();
-        assert_eq!(cluster.error(), 0, "from then on the clocks have to insist");
+        assert_eq!(cluster.error(), 0, "later steps require a sustained difference");
     }
 
     #[test]
@@ -467,7 +464,7 @@ mod tests {
         for _ in 0..9 {
             assert!(!cluster.look());
         }
-        assert_eq!(cluster.error(), 0, "a mistake of seconds changes nothing");
+        assert_eq!(cluster.error(), 0, "a brief clock error must be ignored");
         cluster.others = vec![0, 0];
         assert!(cluster.look());
         cluster.others = vec![-DAY, -DAY];
@@ -514,7 +511,7 @@ mod tests {
     fn a_new_leader_goes_on_with_the_time_of_the_former_one() {
         let clock = Cluster::new(DAY, &[]).clock;
         clock.inherit(0);
-        assert!(!clock.is_agreed(), "the former leader did not know it");
+        assert!(!clock.is_agreed(), "the previous leader was not synchronized");
         let told = u64::try_from(counted() + TRUE).unwrap();
         clock.inherit(told);
         let counts_on = || {
@@ -523,7 +520,7 @@ mod tests {
         };
         assert!(clock.is_agreed() && counts_on());
         clock.inherit(told + 60_000);
-        assert!(counts_on(), "it knows the time already");
+        assert!(counts_on(), "a synchronized clock must not change");
     }
 
     #[test]

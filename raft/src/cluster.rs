@@ -1,7 +1,7 @@
-//! The replicated store as the rest of the program sees it: view, commit, barrier, members, status.
+//! Public interface of the replicated store: reads, commits, membership and status.
 //!
-//! Raft, the connections between nodes and the queue of proposals have a runtime of their own, so that password
-//! hashing, directories and HTTP cannot starve them. This module's interface shows no type of openraft, sled or tonic.
+//! Raft, the peer connections and the proposal queue run on a dedicated runtime, so that password hashing, LDAP and
+//! HTTP cannot starve them. No openraft, sled or tonic type is exposed.
 
 mod admission;
 mod compare;
@@ -69,14 +69,11 @@ pub use admission::JoinAnswer;
 pub use compare::HistoryCheck;
 pub use open::OpenError;
 
-/// Between two attempts of a barrier.
 const BARRIER_RETRY: Duration = Duration::from_millis(50);
-/// Time limit for a member's answer about its status.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
-/// Time limit for ending the tasks when stopping.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A node's replicated store. Cheap to clone; all clones are the same store.
+/// Handle to a node's replicated store. Cheap to clone.
 #[derive(Clone)]
 pub struct Store {
     inner: Arc<Inner>,
@@ -91,7 +88,7 @@ impl fmt::Debug for Store {
 struct Inner {
     node: NodeId,
     own: Arc<OwnIdentity>,
-    /// Where this node tells others it can be reached.
+    /// The addresses that this node advertises.
     place: Member,
     join_requests: Mutex<Option<mpsc::Receiver<JoinRequest>>>,
     timing: Timing,
@@ -119,8 +116,8 @@ struct Inner {
     runtime: OwnRuntime,
 }
 
-/// The runtime of Raft. It is shut down without waiting when the last handle is dropped, because that may happen inside
-/// another runtime, where waiting is not allowed.
+/// The Raft runtime. Shuts down in the background on drop, because it may be dropped inside another runtime, where
+/// blocking is not allowed.
 #[derive(Debug)]
 struct OwnRuntime {
     handle: tokio::runtime::Handle,
@@ -146,20 +143,14 @@ impl Drop for OwnRuntime {
 }
 
 impl Store {
-    /// Opens the store of a node: reads the disk, starts Raft and listens for the other nodes.
-    ///
-    /// # Errors
-    /// When the configuration or the certificates are invalid, the disk has a problem, or the address is taken. The
-    /// text is for operators.
+    /// Loads the data directory, starts Raft and listens for peers.
     pub fn open(config: StoreConfig) -> BoxFuture<'static, Result<Self, OpenError>> {
-        // The body of an `async fn` is compiled in each crate that awaits it, and this one leads to all of openraft and tonic.
+        // Boxed because an `async fn` is compiled in each crate that awaits it, and this one pulls in all of openraft
+        // and tonic.
         Box::pin(open::open(config))
     }
 
-    /// Creates a new cluster with its first members. Exactly one node does this, once.
-    ///
-    /// # Errors
-    /// When this node already has a log or a snapshot, or the members are invalid.
+    /// Initializes a new cluster with the given members. Call this once, on one node that has no log or snapshot.
     pub async fn bootstrap(&self, members: BTreeMap<u64, Member>) -> Result<(), ClusterError> {
         if self.is_initialized() {
             return Err(ClusterError::AlreadyInitialized);
@@ -167,19 +158,19 @@ impl Store {
         self.on_raft_runtime(|membership| async move { membership.bootstrap(members).await }).await
     }
 
-    /// Whether this node belongs to a cluster: it was initialised, or has received something from a leader.
+    /// Returns true if this node was bootstrapped or has received entries or a snapshot from a leader.
     #[must_use]
     pub fn is_initialized(&self) -> bool {
         self.inner.log.last_log_id().is_some() || self.inner.published.applied().borrow().log_id.is_some()
     }
 
-    /// The address the node listens on for other nodes.
+    /// Returns the bound address of the peer listener.
     #[must_use]
     pub fn listen_addr(&self) -> SocketAddr {
         self.inner.listen_addr
     }
 
-    /// The newest state applied on this node, pinned. Other nodes may be ahead.
+    /// Returns an immutable view of the latest locally applied state. Other nodes may be ahead.
     #[must_use]
     pub fn view(&self) -> Arc<State> {
         self.inner.published.state()
@@ -187,18 +178,13 @@ impl Store {
 
     /// Commits a transaction from any node. It is applied at most once.
     ///
-    /// `Committed` and `Conflict` come back wrapped in `Duplicate` when the answer to an earlier attempt was lost.
-    ///
-    /// # Errors
-    /// See [`CommitError`]; only after `OutcomeUnknown` may the transaction have been applied.
+    /// The outcome is wrapped in `Duplicate` if the reply to an earlier attempt was lost. After any error other than
+    /// [`CommitError::OutcomeUnknown`], the transaction has not been applied.
     pub async fn commit(&self, txn: Txn) -> Result<Outcome, CommitError> {
         self.commit_by(txn, Instant::now() + self.inner.commit_timeout).await
     }
 
-    /// The same, given up at a deadline if that comes before the store's own time limit.
-    ///
-    /// # Errors
-    /// As [`Self::commit`].
+    /// Like [`Self::commit`], but gives up at `deadline` if that is earlier than the commit timeout.
     pub async fn commit_by(&self, txn: Txn, deadline: Instant) -> Result<Outcome, CommitError> {
         let inner = &self.inner;
         inner.counters.commits.fetch_add(1, Ordering::Relaxed);
@@ -220,10 +206,9 @@ impl Store {
         committed
     }
 
-    /// A state that contains everything committed on any node before this call.
+    /// Performs a linearizable read: the returned state includes everything committed before this call.
     ///
-    /// # Errors
-    /// [`CommitError::Unavailable`] when no leader with a majority answered in time.
+    /// Fails with [`CommitError::Unavailable`] if no leader with a quorum responds in time.
     pub async fn barrier(&self) -> Result<Arc<State>, CommitError> {
         let deadline = Instant::now() + self.inner.commit_timeout;
         let index = loop {
@@ -244,10 +229,7 @@ impl Store {
         self.view_when(&timeout_at(deadline, reached(&mut applied, enough)).await)
     }
 
-    /// The state once this node has applied a revision.
-    ///
-    /// # Errors
-    /// [`CommitError::Unavailable`] when that does not happen before the deadline.
+    /// Waits until this node has applied `revision`, and returns the state.
     pub async fn wait_applied(
         &self,
         revision: Revision,
@@ -266,49 +248,49 @@ impl Store {
         }
     }
 
-    /// The cluster's time, as told by the leader and counted on here; never earlier than the state's time.
+    /// Returns the cluster time, which is never earlier than the state's time.
     #[must_use]
     pub fn now(&self) -> UnixMillis {
         self.inner.clock.now().max(StateRead::time(&*self.view()))
     }
 
-    /// Waits until the cluster's time is known; returns at once unless the node has just started.
+    /// Waits until the cluster time is known. Returns immediately unless the node has just started.
     pub async fn knows_time(&self) {
         self.inner.clock.agreed().await;
     }
 
-    /// What is added to this node's wall clock to get the cluster's time, in milliseconds.
+    /// Returns the cluster time minus the local wall clock time.
     #[must_use]
     pub fn clock_offset_ms(&self) -> i64 {
         self.inner.clock.wall_offset_ms()
     }
 
-    /// How far the state's time is ahead of the cluster's, in milliseconds. Until the leader corrects this, within
-    /// seconds, nothing that depends on time works.
+    /// Returns how far the state's time is ahead of the cluster time. Time-dependent features fail until the leader
+    /// corrects this, which takes a few seconds.
     #[must_use]
     pub fn time_ahead_ms(&self) -> u64 {
         StateRead::time(&*self.view()).0.saturating_sub(self.inner.clock.now().0)
     }
 
-    /// The disk of this node's data; `None` when the operating system does not say.
+    /// Returns the disk space of the data directory, if available.
     #[must_use]
     pub fn disk_space(&self) -> Option<DiskSpace> {
         DiskSpace::of(&self.inner.data_dir).ok()
     }
 
-    /// Whether Raft is running. It stops for good when the disk fails, or after a panic.
+    /// Returns true if Raft is running. It stops permanently after a storage error or a panic.
     #[must_use]
     pub fn is_running(&self) -> bool {
         is_running(&self.inner.raft)
     }
 
-    /// This node's status, without asking anybody.
+    /// Returns this node's status without contacting any peer.
     #[must_use]
     pub fn status(&self) -> LocalStatus {
         let inner = &self.inner;
         let metrics = inner.raft.metrics().borrow().clone();
         let members = metrics.membership_config.membership();
-        // Borrowed within the expression below, it would stay locked while `is_behind` borrows it again.
+        // Borrowing inside the struct literal would hold the lock while `is_behind` takes it again.
         let revision = inner.published.applied().borrow().revision.0;
         LocalStatus {
             node_id: inner.node,
@@ -335,7 +317,7 @@ impl Store {
         }
     }
 
-    /// The status of all members, as each reports it.
+    /// Queries every member for its status.
     pub async fn cluster_status(&self) -> Vec<NodeStatus> {
         let metrics = server_metrics(&self.inner.raft);
         let members = metrics.membership_config.membership();
@@ -370,7 +352,7 @@ impl Store {
         answers
     }
 
-    /// Sets what other nodes are told about this one when they ask for its status.
+    /// Sets an opaque string to include in this node's status replies.
     pub fn announce(&self, text: String) {
         self.inner.announcement.store(Arc::new(text));
     }
@@ -379,85 +361,67 @@ impl Store {
         self.inner.announcement.load().to_string()
     }
 
-    /// The audit trail and reporting rows of this node.
+    /// Returns a reader for this node's audit and reporting rows.
     #[must_use]
     pub fn history(&self) -> HistoryReader {
         self.inner.history.reader()
     }
 
-    /// Makes a snapshot soon, whatever the policy says.
-    ///
-    /// # Errors
-    /// When the node is stopping.
+    /// Triggers a snapshot regardless of the snapshot policy.
     pub async fn snapshot(&self) -> Result<(), ClusterError> {
         self.on_raft_runtime(|membership| async move { membership.snapshot().await }).await
     }
 
-    /// Adds a node that receives the log but does not vote. Only on the leader; may be repeated.
-    ///
-    /// # Errors
-    /// When the id or the address is in use, or the change is not confirmed.
+    /// Adds a learner. Leader only; idempotent. Fails if the ID or address is in use.
     pub async fn add_learner(&self, node: u64, member: Member) -> Result<(), ClusterError> {
         self.on_raft_runtime(move |membership| async move { membership.add_learner(node, member).await })
             .await
     }
 
-    /// How many log entries a member still lacks. Only on the leader; `None` when the member has not answered yet.
+    /// Returns a member's replication lag in entries, or `None` if it is not a replication target. Leader only.
     #[must_use]
     pub fn lag(&self, node: u64) -> Option<u64> {
         self.inner.membership.lag(node)
     }
 
-    /// Gives a learner a vote. Only on the leader; may be repeated.
-    ///
-    /// # Errors
-    /// When its log is still far behind, or the change is not confirmed.
+    /// Promotes a learner that has caught up to voter. Leader only; idempotent.
     pub async fn promote(&self, node: u64) -> Result<(), ClusterError> {
         self.on_raft_runtime(move |membership| async move { membership.promote(node).await }).await
     }
 
-    /// Removes a node for good; its id must never be used again. Only on the leader, which cannot remove itself.
-    ///
-    /// # Errors
-    /// When it is the leader or the last voter, or the change is not confirmed.
+    /// Removes a node permanently; its ID must never be reused. Leader only. The leader cannot remove itself.
     pub async fn remove(&self, node: u64) -> Result<(), ClusterError> {
         self.on_raft_runtime(move |membership| async move { membership.remove(node).await }).await
     }
 
-    /// Gives a member another address. Only on the leader.
-    ///
-    /// # Errors
-    /// When the address is in use, or the change is not confirmed.
+    /// Changes a member's address. Leader only. Fails if the address is in use.
     pub async fn set_address(&self, node: u64, member: Member) -> Result<(), ClusterError> {
         self.on_raft_runtime(move |membership| async move { membership.set_address(node, member).await })
             .await
     }
 
-    /// Hands leadership over to another voter. Only on the leader.
-    ///
-    /// # Errors
-    /// When the target is not a voter or does not take over in time; then this node may or may not still lead.
+    /// Transfers leadership to another voter. Leader only. After a timeout, this node may or may not still be leader.
     pub async fn transfer_leadership(&self, target: u64) -> Result<(), ClusterError> {
         self.on_raft_runtime(move |membership| async move { membership.transfer_leadership(target).await })
             .await
     }
 
-    /// Hands leadership to the voter with the most complete log if this node leads. A failure is logged.
+    /// If this node is the leader, transfers leadership to the most up-to-date voter. Failures are only logged.
     pub async fn hand_over(&self) {
         if let Some(target) = self.successor()
             && let Err(error) = self.transfer_leadership(target).await
         {
-            tracing::warn!(target, error = %error, "leadership was not handed over");
+            tracing::warn!(target, error = %error, "failed to transfer leadership");
         }
     }
 
-    /// Stops the node: hands over leadership if it leads, stops Raft and closes the disk.
+    /// Shuts down gracefully: transfers leadership, stops Raft and flushes storage.
     pub async fn shutdown(&self) {
         self.hand_over().await;
         self.kill().await;
     }
 
-    /// Stops the node without a hand-over.
+    /// Stops the node without transferring leadership.
     #[doc(hidden)]
     pub async fn kill(&self) {
         if self.inner.raft.shutdown().await.is_err() {
@@ -471,18 +435,18 @@ impl Store {
             history.flush()
         });
         if let Ok(Err(error)) = ended.await {
-            tracing::warn!(error = %error, "cannot write the last rows of the history");
+            tracing::warn!(error = %error, "failed to flush the audit log at shutdown");
         }
     }
 
-    /// The runtime of Raft, so that tests can block it.
+    /// Returns the Raft runtime, so that tests can block it.
     #[doc(hidden)]
     #[must_use]
     pub fn raft_runtime(&self) -> tokio::runtime::Handle {
         self.inner.runtime.handle.clone()
     }
 
-    /// The voter with the most complete log, if this node leads and there is another one.
+    /// Returns the most up-to-date other voter if this node is the leader.
     fn successor(&self) -> Option<NodeId> {
         let metrics = server_metrics(&self.inner.raft);
         if metrics.state != ServerState::Leader {
@@ -492,7 +456,7 @@ impl Store {
         voters.min_by_key(|id| self.lag(*id).unwrap_or(u64::MAX))
     }
 
-    /// Membership changes use openraft's timers and open connections, which belong to the runtime of Raft.
+    /// Runs `work` on the Raft runtime, which must own the timers and connections that membership changes create.
     async fn on_raft_runtime<F>(
         &self,
         work: impl FnOnce(Arc<Membership>) -> F + Send + 'static,

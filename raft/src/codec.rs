@@ -1,8 +1,8 @@
-//! The binary encoding of everything that is stored or sent. No other file names the encoding crate.
+//! Binary encoding for storage and the network. This is the only module that uses `bincode` directly.
 //!
-//! Bytes are little endian, integers variable length, structs positional. The envelope is
+//! The encoding is little-endian, with varint integers and positional struct fields. The envelope is
 //! `magic u8 | format version u8 | kind u8 | flags u8 | crc32 u32 | len u32 | body`. The checksum covers the first four
-//! bytes and the body, so that a body cannot be read as another kind.
+//! bytes and the body, so a body cannot be misread as another kind.
 
 use serde::{Serialize, de::DeserializeOwned};
 use thiserror::Error;
@@ -15,13 +15,13 @@ pub(crate) mod reader;
 const MAGIC: u8 = 0x7E;
 /// Version of the envelope and of the encoding of its body.
 const FORMAT_VERSION: u8 = 1;
-/// Bytes before the body.
+/// Length of the envelope header.
 pub const ENVELOPE_LEN: usize = 12;
-/// Longest accepted body in bytes: far above a batch (128 KiB) and a Raft message (16 MiB), and a bound for hostile
-/// length fields.
+/// Maximum body size in bytes. Well above a batch (128 KiB) or a Raft message (16 MiB), and bounds malicious length
+/// fields.
 pub const MAX_BODY: usize = 64 * 1024 * 1024;
 
-/// What an envelope contains. Variants are appended and never renumbered: the number is the format.
+/// The content type of an envelope. The discriminants are part of the stored format and must never change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Kind {
@@ -35,112 +35,81 @@ pub enum Kind {
     SnapshotFooter = 4,
     /// A request between the Raft instances of two nodes.
     RaftRequest = 5,
-    /// The answer to a [`Kind::RaftRequest`].
     RaftReply = 6,
     /// A transaction or read forwarded to the leader.
     ForwardRequest = 7,
-    /// The answer to a [`Kind::ForwardRequest`].
     ForwardReply = 8,
-    /// First part of a backup. The numbers in between are reserved for what nodes store and send.
+    /// Backup header. The unused numbers below 32 are reserved for node storage and transport.
     ArchiveHeader = 32,
-    /// Records in a backup.
     ArchiveBlock = 33,
-    /// Last part of a backup.
     ArchiveTrailer = 34,
 }
 
-/// Why bytes could not be encoded or decoded.
 #[derive(Debug, Error)]
 pub enum CodecError {
-    /// The value cannot be represented.
-    #[error("cannot encode a value of kind {kind:?}")]
+    #[error("failed to encode a value of kind {kind:?}")]
     Encode {
-        /// What was to be encoded.
         kind: Option<Kind>,
-        /// The reason given by the encoder.
         #[source]
         source: bincode::error::EncodeError,
     },
     /// The body is longer than [`MAX_BODY`].
     #[error("body of {found} bytes exceeds the limit of {limit}")]
     TooLong {
-        /// Length found.
         found: usize,
-        /// Length allowed.
         limit: usize,
     },
-    /// There are fewer bytes than an envelope needs.
-    #[error("envelope of {needed} bytes expected, {found} bytes found")]
+    #[error("expected an envelope of {needed} bytes, found {found} bytes")]
     Truncated {
-        /// Bytes needed.
         needed: usize,
-        /// Bytes present.
         found: usize,
     },
-    /// The bytes do not begin with an envelope.
-    #[error("magic byte {expected:#04x} expected, {found:#04x} found")]
+    #[error("expected magic byte {expected:#04x}, found {found:#04x}")]
     Magic {
-        /// The byte every envelope begins with.
         expected: u8,
-        /// The byte found.
         found: u8,
     },
-    /// Written by another version of the program.
-    #[error("format version {found} found, this program reads version {expected}")]
+    #[error("expected format version {expected}, found {found}")]
     Version {
-        /// Version this program reads.
         expected: u8,
-        /// Version found.
         found: u8,
     },
-    /// An envelope of another kind.
-    #[error("kind {expected} ({expected_kind:?}) expected, kind {found} found")]
+    #[error("expected kind {expected} ({expected_kind:?}), found kind {found}")]
     WrongKind {
-        /// Number of the expected kind.
         expected: u8,
-        /// The expected kind.
         expected_kind: Kind,
-        /// Number found.
         found: u8,
     },
     /// Flags are reserved and must be zero.
-    #[error("flags 0 expected, {found:#04x} found")]
+    #[error("expected flags 0, found {found:#04x}")]
     Flags {
-        /// Flags found.
         found: u8,
     },
-    /// The bytes were changed.
-    #[error("checksum {expected:08x} expected, {found:08x} found")]
+    #[error("expected checksum {expected:08x}, found {found:08x}")]
     Checksum {
         /// Checksum stored in the envelope.
         expected: u32,
-        /// Checksum of the bytes present.
         found: u32,
     },
     /// The length field and the number of bytes differ.
-    #[error("body of {expected} bytes expected, {found} bytes found")]
+    #[error("expected a body of {expected} bytes, found {found} bytes")]
     Length {
         /// Length stored in the envelope.
         expected: usize,
-        /// Bytes behind the envelope.
         found: usize,
     },
-    /// The body is not an encoding of the expected type.
-    #[error("cannot decode the body")]
+    #[error("failed to decode the body")]
     Decode {
-        /// The reason given by the decoder.
         #[source]
         source: bincode::error::DecodeError,
     },
-    /// The same from the fast reader, which gives no reason.
-    #[error("the body is no encoding of the expected type")]
+    /// A decoding error from the zero-copy reader, which reports no details.
+    #[error("the body is not a valid encoding of the expected type")]
     Unreadable,
-    /// The type used only part of the body: another version of it wrote the rest.
-    #[error("body of {expected} bytes has only {consumed} bytes of the expected type")]
+    /// Bytes remain after decoding, which suggests that a different version of the type was written.
+    #[error("trailing data: decoded only {consumed} of {expected} bytes")]
     Surplus {
-        /// Bytes of the body.
         expected: usize,
-        /// Bytes the type consumed.
         consumed: usize,
     },
 }
@@ -162,15 +131,12 @@ fn checksum(head: &[u8], body: &[u8]) -> u32 {
     hasher.finalize()
 }
 
-/// Encodes a value inside an envelope.
-///
-/// # Errors
-/// When the value has no positional encoding or is longer than [`MAX_BODY`].
+/// Encodes a value inside an envelope. Fails if the body exceeds [`MAX_BODY`].
 pub fn encode<T: Serialize + ?Sized>(kind: Kind, value: &T) -> Result<Vec<u8>, CodecError> {
     encode_with_room(kind, value, 0)
 }
 
-/// The same for a value that is known to take about so many bytes.
+/// Like [`encode`], but preallocates `capacity` bytes for the body.
 pub(crate) fn encode_with_room<T: Serialize + ?Sized>(
     kind: Kind,
     value: &T,
@@ -191,10 +157,7 @@ pub(crate) fn encode_with_room<T: Serialize + ?Sized>(
     Ok(out)
 }
 
-/// Length of the envelope and body that begin here, for files that hold several.
-///
-/// # Errors
-/// When the bytes do not begin with an envelope of this kind or its length exceeds [`MAX_BODY`].
+/// Validates the envelope header at the start of `bytes` and returns the total length, including the body.
 pub fn envelope_len(kind: Kind, bytes: &[u8]) -> Result<usize, CodecError> {
     let truncated = CodecError::Truncated { needed: ENVELOPE_LEN, found: bytes.len() };
     let Some((head, _)) = bytes.split_first_chunk::<ENVELOPE_LEN>() else {
@@ -221,14 +184,11 @@ pub fn envelope_len(kind: Kind, bytes: &[u8]) -> Result<usize, CodecError> {
 }
 
 /// Decodes exactly one envelope.
-///
-/// # Errors
-/// When anything differs from what [`encode`] with the same kind and type would have produced.
 pub fn decode<T: DeserializeOwned>(kind: Kind, bytes: &[u8]) -> Result<T, CodecError> {
     decode_plain(body(kind, bytes)?)
 }
 
-/// The body of exactly one envelope, whose checksum is right.
+/// Verifies the length and checksum of an envelope and returns its body.
 pub(crate) fn body(kind: Kind, bytes: &[u8]) -> Result<&[u8], CodecError> {
     let needed = envelope_len(kind, bytes)?;
     if bytes.len() != needed {
@@ -248,28 +208,19 @@ pub(crate) fn body(kind: Kind, bytes: &[u8]) -> Result<&[u8], CodecError> {
     Ok(body)
 }
 
-/// Encodes a value without an envelope, for use inside a block that has a checksum of its own.
-///
-/// # Errors
-/// When the value has no positional encoding.
+/// Encodes a value without an envelope, for use inside a checksummed block.
 pub fn encode_plain<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, CodecError> {
     bincode::serde::encode_to_vec(value, config()).map_err(|source| CodecError::Encode { kind: None, source })
 }
 
-/// Like [`encode_plain`], but appends to a buffer: saves an allocation per value.
-///
-/// # Errors
-/// When the value has no positional encoding; the buffer may then hold part of it.
+/// Like [`encode_plain`], but appends to `buffer`. On error, the buffer may contain a partial value.
 pub fn write_plain<T: Serialize + ?Sized>(value: &T, buffer: &mut Vec<u8>) -> Result<(), CodecError> {
     bincode::serde::encode_into_std_write(value, buffer, config())
         .map(drop)
         .map_err(|source| CodecError::Encode { kind: None, source })
 }
 
-/// Decodes what [`encode_plain`] wrote.
-///
-/// # Errors
-/// When the bytes are not an encoding of the type or some are left over.
+/// Decodes the output of [`encode_plain`]. Trailing bytes are an error.
 pub fn decode_plain<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     if bytes.len() > MAX_BODY {
         return Err(CodecError::TooLong { found: bytes.len(), limit: MAX_BODY });
@@ -282,12 +233,12 @@ pub fn decode_plain<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> 
     Ok(value)
 }
 
-/// The members of a cluster as stored; openraft's own type may change with an upgrade.
+/// The stored membership config. Separate from openraft's type, which may change between releases.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, serde::Deserialize)]
 pub struct MembershipV1 {
     /// Voters; two lists while a change is under way (joint consensus).
     pub configs: Vec<Vec<u64>>,
-    /// All members, learners too: node, address of the Raft listener, URL of the web API.
+    /// Voters and learners, as (node ID, Raft address, API URL).
     pub nodes: Vec<(u64, String, String)>,
 }
 
@@ -384,16 +335,16 @@ mod tests {
             bytes[at] = value;
             bytes
         };
-        refused(&with(0, 0x11), "magic byte 0x7e expected, 0x11 found");
-        refused(&with(1, 9), "format version 9 found, this program reads version 1");
-        refused(&with(2, 4), "kind 1 (Batch) expected, kind 4 found");
-        refused(&with(2, 200), "kind 1 (Batch) expected, kind 200 found");
-        refused(&with(3, 1), "flags 0 expected, 0x01 found");
-        refused(&with(8, 2), "body of 2 bytes expected, 1 bytes found");
+        refused(&with(0, 0x11), "expected magic byte 0x7e, found 0x11");
+        refused(&with(1, 9), "expected format version 1, found 9");
+        refused(&with(2, 4), "expected kind 1 (Batch), found kind 4");
+        refused(&with(2, 200), "expected kind 1 (Batch), found kind 200");
+        refused(&with(3, 1), "expected flags 0, found 0x01");
+        refused(&with(8, 2), "expected a body of 2 bytes, found 1 bytes");
         refused(&with(11, 0xff), "body of 4278190081 bytes exceeds the limit of 67108864");
-        refused(&good[..5], "envelope of 12 bytes expected, 5 bytes found");
+        refused(&good[..5], "expected an envelope of 12 bytes, found 5 bytes");
         let longer = encode(Kind::Batch, &(5u8, 6u8)).unwrap();
-        refused(&longer, "body of 2 bytes has only 1 bytes of the expected type");
+        refused(&longer, "trailing data: decoded only 1 of 2 bytes");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What a node needs to know before it starts.
+//! Store configuration.
 
 use std::{fmt, net::SocketAddr, path::PathBuf, time::Duration};
 
@@ -6,36 +6,33 @@ use thiserror::Error;
 
 use crate::{level::FORMAT_LEVEL, transport::parse_cluster_id, type_config::ClusterId};
 
-/// The configuration of a node's store.
 #[derive(Clone, Debug)]
 pub struct StoreConfig {
-    /// Where the log, the snapshots and the history are.
+    /// Directory for the log, snapshots and history.
     pub data_dir: PathBuf,
-    /// Identity of the cluster, a UUID as text.
+    /// The cluster's UUID.
     pub cluster_id: String,
-    /// Number of this node, given once and never used again. Not 0.
+    /// Must be non-zero and never reused.
     pub node_id: u64,
-    /// Where to listen for other nodes. Port 0 picks a free one, see [`crate::cluster::Store::listen_addr`].
+    /// Address of the peer listener. Port 0 picks a free port; see [`crate::cluster::Store::listen_addr`].
     pub listen: SocketAddr,
-    /// `host:port` under which other nodes reach this one.
+    /// The `host:port` at which peers can reach this node.
     pub advertise: String,
     /// Base URL of this node's web API.
     pub api_url: String,
     /// Certificates for talking to other nodes.
     pub tls: NodeTls,
-    /// Heartbeats and elections.
     pub timing: Timing,
     /// How long a commit may wait for a leader or for its outcome.
     pub commit_timeout: Duration,
-    /// Worker threads of Raft's own runtime.
+    /// Number of worker threads in the Raft runtime.
     pub threads: usize,
-    /// When to make snapshots.
     pub snapshot: SnapshotPolicy,
-    /// Sessions not used for this long are forgotten. Must be far above `commit_timeout`.
+    /// Idle timeout for sessions. Must be at least ten times `commit_timeout`.
     pub session_idle: Duration,
-    /// Time between two checkpoints at which the nodes compare the digests of their states.
+    /// Interval between state digest comparisons.
     pub checkpoint_interval: Duration,
-    /// For this long after its start, a node does not set the time in the state back.
+    /// How long after startup a node waits before it may rewind the state's time.
     pub clock_distrust: Duration,
     /// The highest format level this node supports; lets tests simulate another version.
     #[doc(hidden)]
@@ -43,7 +40,7 @@ pub struct StoreConfig {
 }
 
 impl StoreConfig {
-    /// A configuration with the default timings and limits.
+    /// Creates a configuration with default timeouts and limits.
     #[must_use]
     pub fn new(
         data_dir: PathBuf,
@@ -71,10 +68,6 @@ impl StoreConfig {
         }
     }
 
-    /// Checks what the types cannot.
-    ///
-    /// # Errors
-    /// Names every invalid value.
     pub(crate) fn validate(&self) -> Result<ClusterId, InvalidConfig> {
         let mut problems = Vec::new();
         if self.node_id == 0 {
@@ -88,13 +81,13 @@ impl StoreConfig {
             problems.push("the election timeout must be longer than the heartbeat interval");
         }
         if timing.election_max_ms <= timing.election_min_ms {
-            problems.push("the longest election timeout must exceed the shortest");
+            problems.push("the maximum election timeout must exceed the minimum");
         }
         if self.session_idle < self.commit_timeout.saturating_mul(10) {
-            problems.push("sessions must live at least ten times as long as a commit may take");
+            problems.push("the session idle timeout must be at least ten times the commit timeout");
         }
         if self.checkpoint_interval.is_zero() {
-            problems.push("there must be time between two checkpoints");
+            problems.push("the checkpoint interval must not be zero");
         }
         let cluster = parse_cluster_id(&self.cluster_id);
         if cluster.is_none() {
@@ -107,7 +100,6 @@ impl StoreConfig {
     }
 }
 
-/// The configuration cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("invalid store configuration: {}", problems.join("; "))]
 pub struct InvalidConfig {
@@ -117,11 +109,10 @@ pub struct InvalidConfig {
 /// Certificates for mutual TLS between nodes, as PEM.
 #[derive(Clone)]
 pub struct NodeTls {
-    /// The cluster's certificate authority; signs nothing but nodes of this cluster.
+    /// The cluster CA. It must sign only this cluster's node certificates.
     pub ca_pem: Vec<u8>,
     /// This node's certificate, with the DNS name `node-<id>.<cluster id>.tessera`.
     pub cert_pem: Vec<u8>,
-    /// Its private key.
     pub key_pem: Vec<u8>,
 }
 
@@ -131,16 +122,16 @@ impl fmt::Debug for NodeTls {
     }
 }
 
-/// Heartbeats and elections, in milliseconds.
+/// Heartbeat and election timing.
 ///
-/// A new leader is elected after about `election_max_ms` plus 40 to 200.
+/// A failed leader is replaced after about `election_max_ms` plus 40 to 200 ms of jitter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// Time between two heartbeats.
+    /// Heartbeat interval.
     pub heartbeat_ms: u64,
-    /// Time limit of a vote request.
+    /// Timeout for vote requests.
     pub election_min_ms: u64,
-    /// A leader that has been silent for this long may be replaced.
+    /// Election timeout: how long a follower waits without hearing from the leader.
     pub election_max_ms: u64,
 }
 
@@ -150,19 +141,19 @@ impl Default for Timing {
     }
 }
 
-/// When to make a snapshot, and how much log to keep behind it.
+/// Controls when snapshots are built and how much of the log is retained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotPolicy {
-    /// After this many bytes of log.
+    /// Snapshot after this many bytes have been written to the log.
     pub log_bytes: u64,
-    /// After this many transactions.
+    /// Snapshot after this many transactions.
     pub transactions: u64,
-    /// After this time, if anything changed.
+    /// Snapshot after this much time, if anything has changed.
     pub interval: Duration,
-    /// But never sooner than this after the last one.
+    /// Minimum time between snapshots.
     pub pause: Duration,
-    /// Log entries kept behind a snapshot, so that a node that was briefly away catches up from the log; fewer if they
-    /// take more than `log_bytes`.
+    /// Number of entries retained before the snapshot index, so that a node can catch up from the log after a short
+    /// outage. Also limited by `log_bytes`.
     pub keep_entries: u64,
 }
 
@@ -207,7 +198,7 @@ mod tests {
 
     #[test]
     fn private_key_is_not_printed() {
-        assert!(!format!("{:?}", config()).contains("115"), "bytes of the key");
+        assert!(!format!("{:?}", config()).contains("115"), "key bytes leaked");
         assert!(!format!("{:?}", config()).contains("secret"));
     }
 }

@@ -1,31 +1,27 @@
-//! How much space the disk of a directory has.
+//! Disk space queries.
 
 use std::{io, path::Path};
 
 use rustix::{fs::statvfs, io::Errno};
 
-/// Below this a node does not start: what it writes while it opens its data would be cut off in the middle.
+/// Minimum free space for startup. With less, writes during recovery could fail midway.
 pub(crate) const START_BYTES: u64 = 8 * 1024 * 1024;
 
-/// The disk that holds a node's data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskSpace {
-    /// Bytes that the node can still write.
+    /// Bytes available to this process.
     pub free: u64,
-    /// Bytes of the whole disk.
+    /// Size of the file system in bytes.
     pub total: u64,
 }
 
-/// Whether the process or the machine has too many files open.
+/// Returns true if the process or system has run out of file descriptors.
 pub(crate) fn lacks_files(error: &io::Error) -> bool {
     matches!(Errno::from_io_error(error), Some(Errno::NFILE | Errno::MFILE))
 }
 
 impl DiskSpace {
-    /// Of the disk that a directory is on, or will be.
-    ///
-    /// # Errors
-    /// When the operating system does not tell.
+    /// Queries the file system containing `dir`, or its nearest existing ancestor.
     pub fn of(dir: &Path) -> io::Result<Self> {
         let existing = dir.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
         let disk = statvfs(existing)?;
@@ -33,7 +29,7 @@ impl DiskSpace {
         Ok(Self { free: bytes(disk.f_bavail), total: bytes(disk.f_blocks) })
     }
 
-    /// Less than a tenth is free: the time to make space.
+    /// Returns true if less than 10% is free.
     #[must_use]
     pub const fn is_low(&self) -> bool {
         self.free < self.total / 10

@@ -1,12 +1,12 @@
-//! Elections: when this node stands for leader, and whom it supports.
+//! Leader election with pre-vote.
 //!
-//! openraft's own election timer is switched off because it raises the term without asking: a node that was frozen for
-//! a moment would depose a healthy leader. Here, a node that has not heard from a leader for a little longer than
-//! `election_max` first asks all voters whether they miss the leader too. Only if a majority says yes does it start an
-//! election. Asking changes no node's term or vote, so it cannot weaken Raft's guarantees; it only delays elections.
+//! openraft's election timer is disabled because it increments the term unconditionally, so a briefly paused node would
+//! depose a healthy leader. Instead, a node whose election timeout expires first runs a pre-vote, and starts an
+//! election only if a quorum grants it. A pre-vote changes no term or vote, so it can delay elections but cannot affect
+//! safety.
 //!
-//! A node that is writing its log follows a leader or takes part in an election, so silence counts from the end of that write,
-//! plus an allowance for the other side's disk.
+//! A node that is writing to its log is following a leader or voting. The timeout therefore starts when that write
+//! ends, plus an allowance for the peer's disk.
 
 #[cfg(test)]
 mod simulation;
@@ -42,19 +42,19 @@ use crate::{
     type_config::{LogId, Membership, NodeId, NodeInfo, TypeConfig, Vote},
 };
 
-/// Random extra wait after `election_max`, so that nodes rarely stand at the same time.
+/// Random delay added to the election timeout to avoid split votes.
 const JITTER_MS: std::ops::Range<u64> = 40..200;
-/// The longest that a candidate waits for votes.
+/// Upper bound on how long a candidate waits for votes.
 const VOTES_MAX: Duration = Duration::from_secs(10);
-/// What a hand-over may take besides waiting for leases to end.
+/// Time allowed for a leadership transfer in addition to lease expiry.
 const HAND_OVER_MARGIN: Duration = Duration::from_millis(500);
 
-/// How long the target of a hand-over keeps trying; the voters' leases on the former leader end meanwhile.
+/// Returns how long the target of a leadership transfer keeps campaigning. This outlasts the old leader's lease.
 pub(crate) fn hand_over_limit(timing: Timing) -> Duration {
     Duration::from_millis(timing.election_max_ms) * 2 + HAND_OVER_MARGIN
 }
 
-/// When this node last heard from a leader, last heard of an election, and last voted.
+/// Timestamps of the last leader contact, the last election and the last granted vote.
 #[derive(Debug)]
 pub(crate) struct Heard {
     origin: Instant,
@@ -64,7 +64,7 @@ pub(crate) struct Heard {
 }
 
 impl Heard {
-    /// Starting counts as hearing from a leader: a freshly started node waits like all others.
+    /// Treats startup as leader contact, so that a new node waits a full election timeout.
     pub(crate) fn new() -> Self {
         let never = AtomicU64::default;
         Self { origin: Instant::now(), leader_ms: never(), election_ms: never(), vote_ms: never() }
@@ -79,17 +79,17 @@ impl Heard {
         self.origin + Duration::from_millis(event.load(Ordering::Relaxed))
     }
 
-    /// Notes that a message from the leader was accepted.
+    /// Records that a message from the leader was accepted.
     pub(crate) fn leader(&self) {
         self.note(&self.leader_ms, Instant::now());
     }
 
-    /// Notes that this node or another one stands for election, which none does unless a majority misses the leader.
+    /// Records that some node started an election, which implies that a quorum has lost contact with the leader.
     pub(crate) fn election(&self) {
         self.note(&self.election_ms, Instant::now());
     }
 
-    /// Notes a vote for another node, which should now have time to win.
+    /// Records a granted vote, which resets the election timer to give the candidate time to win.
     pub(crate) fn voted(&self) {
         self.note(&self.vote_ms, Instant::now());
     }
@@ -98,7 +98,7 @@ impl Heard {
         self.instant(&self.leader_ms).max(self.instant(&self.vote_ms))
     }
 
-    /// Whether no leader has been heard from for that long.
+    /// Returns true if there has been no leader contact for at least `limit`.
     pub(crate) fn silent_for(&self, limit: Duration) -> bool {
         self.silent_at(Instant::now(), limit)
     }
@@ -107,7 +107,7 @@ impl Heard {
         now.saturating_duration_since(self.instant(&self.leader_ms)) >= limit
     }
 
-    /// Whether a leader was heard from within `limit`, and an election has begun since.
+    /// Returns true if the last leader contact was within `limit` and an election has started since.
     pub(crate) fn electing(&self, limit: Duration) -> bool {
         self.electing_at(Instant::now(), limit)
     }
@@ -122,34 +122,33 @@ impl Heard {
 /// The part of openraft's metrics that changes rarely.
 pub(crate) type ServerMetrics = RaftServerMetrics<NodeId, NodeInfo>;
 
-/// A copy of the current metrics; holding on to the borrowed value would block the core.
+/// Returns a copy of the current metrics. Holding the borrow would block the Raft core.
 pub(crate) fn server_metrics(raft: &Raft<TypeConfig>) -> ServerMetrics {
     raft.server_metrics().borrow().clone()
 }
 
-/// Waits for a condition; false when the sender is gone, which means that Raft has stopped.
+/// Waits until `condition` is true. Returns false if the sender was dropped, which means that Raft has stopped.
 ///
-/// Unlike [`watch::Receiver::wait_for`], this does not hand out the lock on the value.
+/// Unlike [`watch::Receiver::wait_for`], this does not return a lock guard.
 pub(crate) async fn reached<T>(receiver: &mut watch::Receiver<T>, condition: impl FnMut(&T) -> bool) -> bool {
     receiver.wait_for(condition).await.is_ok()
 }
 
-/// The last entry of this node's log.
 pub(crate) fn last_log(raft: &Raft<TypeConfig>) -> Option<LogId> {
     raft.data_metrics().borrow().last_log
 }
 
-/// Whether these nodes can elect a leader: a majority of every configuration (two during a change of members).
+/// Returns true if `granted` is a majority of every config. There are two configs during joint consensus.
 pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> bool {
     let configs = members.get_joint_config();
     !configs.is_empty()
         && configs.iter().all(|voters| voters.intersection(granted).count() > voters.len() / 2)
 }
 
-/// Whether this node would vote for a candidate whose log ends at `last`.
+/// Returns true if this node would vote for a candidate whose last log ID is `last`.
 ///
-/// The candidate need not be a voter in this node's list, which may have missed a change of members (Ongaro, "Consensus: Bridging
-/// Theory and Practice", 4.1). The leader's silence and the log keep removed nodes out.
+/// The candidate need not be a voter in the local membership, which may be stale (Ongaro, "Consensus: Bridging Theory
+/// and Practice", 4.1). The leader contact and log checks stop removed nodes from disrupting the cluster.
 pub(crate) fn would_vote(
     raft: &Raft<TypeConfig>,
     heard: &Heard,
@@ -162,7 +161,7 @@ pub(crate) fn would_vote(
         && last_log(raft) <= last
 }
 
-/// How a candidate reaches the other voters.
+/// The RPCs that a candidate sends to other voters.
 pub(crate) trait Voters {
     /// Asks whether the target would vote for this node, whose log ends at `last`.
     fn pre_vote(
@@ -172,7 +171,6 @@ pub(crate) trait Voters {
         last: Option<LogId>,
     ) -> impl Future<Output = Result<bool, Status>> + Send;
 
-    /// Asks the target for its vote.
     fn vote(
         &self,
         target: NodeId,
@@ -181,7 +179,7 @@ pub(crate) trait Voters {
     ) -> impl Future<Output = Result<VoteResponse<NodeId>, Status>> + Send;
 }
 
-/// Stands for leader when there is none.
+/// Starts an election when the election timeout expires.
 pub(crate) struct ElectionDriver<V> {
     pub(crate) raft: Raft<TypeConfig>,
     pub(crate) peers: Arc<V>,
@@ -191,7 +189,7 @@ pub(crate) struct ElectionDriver<V> {
     pub(crate) health: Arc<Health>,
     pub(crate) timing: Timing,
     pub(crate) node: NodeId,
-    /// Draws a random extra wait.
+    /// Returns a random delay to add to the timeout.
     pub(crate) jitter: Box<dyn Fn() -> Duration + Send + Sync>,
 }
 
@@ -199,7 +197,7 @@ impl<V: Voters> ElectionDriver<V> {
     pub(crate) async fn run(self) {
         let mut not_before = Instant::now();
         let alone = self.votes_alone().await;
-        // The timeout is read anew each time, because it follows the measured round trip.
+        // The timeout is re-read on every iteration because it adapts to the measured round trip.
         let (mut full_timeout, mut extra) =
             if alone { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
         let mut lost_rounds = 0;
@@ -217,7 +215,7 @@ impl<V: Voters> ElectionDriver<V> {
             if metrics.state == ServerState::Leader || !self.heard.silent_for(not_before.elapsed()) {
                 lost_rounds = 0;
             }
-            // Leaders, learners and removed nodes just look again later.
+            // Leaders, learners and removed nodes just check again later.
             not_before = Instant::now();
             (full_timeout, extra) = (true, (self.jitter)());
             let members = metrics.membership_config.membership();
@@ -225,11 +223,11 @@ impl<V: Voters> ElectionDriver<V> {
                 continue;
             }
             if !self.would_win(members).await {
-                // Asking costs little, so ask again soon.
+                // Pre-votes are cheap, so retry soon.
                 full_timeout = false;
                 continue;
             }
-            tracing::info!(node = self.node, "no leader was heard of, standing for election");
+            tracing::info!(node = self.node, "election timeout expired; starting an election");
             self.heard.election();
             if let Some(limit) =
                 time_for_early_votes(self.timing, lost_rounds, self.health.disk().allowance())
@@ -241,7 +239,7 @@ impl<V: Voters> ElectionDriver<V> {
                 not_before = Instant::now();
             }
             lost_rounds += 1;
-            // The first batch may be made before anything else knows that this node leads.
+            // The first batch may be created before the other tasks notice that this node is the leader.
             let state = StateRead::time(&*self.published.state());
             self.clock.prepare(&members.voter_ids().collect(), state);
             if self.raft.trigger().elect().await.is_err() {
@@ -250,7 +248,7 @@ impl<V: Voters> ElectionDriver<V> {
         }
     }
 
-    /// Whether there is no other voter, who could be leading already.
+    /// Returns true if this node is the only voter, so no other node can be the leader.
     async fn votes_alone(&self) -> bool {
         let own = BTreeSet::from([self.node]);
         let alone = self
@@ -264,10 +262,11 @@ impl<V: Voters> ElectionDriver<V> {
         self.poll(members, limit, |id, address| self.peers.pre_vote(id, address, last)).await
     }
 
-    /// Lets the voters store their votes before the election begins.
+    /// Has the voters persist their votes before openraft starts the election.
     ///
-    /// openraft drops a vote that takes longer than `election_min`, and a voter must sync it first. One that has stored the vote
-    /// repeats it at once. Only that second answer counts, for which the voter compares the logs again.
+    /// openraft discards votes that take longer than `election_min`, including the voter's fsync. A voter that has
+    /// already persisted its vote responds immediately. Only that second response counts, and the voter compares the
+    /// logs again for it.
     async fn ask_for_votes_early(&self, metrics: &ServerMetrics, limit: Duration) {
         let vote = Vote::new(metrics.vote.leader_id.term.saturating_add(1), self.node);
         let request = &VoteRequest::new(vote, last_log(&self.raft));
@@ -277,7 +276,7 @@ impl<V: Voters> ElectionDriver<V> {
         self.poll(metrics.membership_config.membership(), limit, ask).await;
     }
 
-    /// Asks all other voters at once; true as soon as a majority agrees.
+    /// Polls all other voters concurrently. Returns true as soon as a quorum agrees.
     async fn poll<'a, Answer: Future<Output = Result<bool, Status>>>(
         &self,
         members: &'a Membership,
@@ -299,17 +298,17 @@ impl<V: Voters> ElectionDriver<V> {
     }
 }
 
-/// How long to wait for votes before an election; `None` if they are likely to come within openraft's own limit.
+/// Returns the timeout for early votes, or `None` if openraft's own vote timeout should suffice.
 fn time_for_early_votes(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
     let usual = Duration::from_millis(timing.election_min_ms);
     let longer = usual.saturating_mul(2_u32.saturating_pow(lost_rounds)).saturating_add(disk_allowance);
     (lost_rounds > 0 || disk_allowance > usual).then_some(longer.min(VOTES_MAX))
 }
 
-/// Takes over at the request of the leader whose vote is `former`: calls elections without asking around until there is
-/// a new leader.
+/// Campaigns without a pre-vote until there is a new leader. `former` is the vote of the leader that requested the
+/// leadership transfer.
 ///
-/// Nobody needs to wait for the former leader any more, and the vote requests say so.
+/// The vote requests mention the transfer, so that voters need not wait for the old leader's lease to expire.
 pub(crate) async fn take_over(
     raft: Raft<TypeConfig>,
     peers: Arc<Peers>,
@@ -319,7 +318,7 @@ pub(crate) async fn take_over(
 ) {
     let from = former.leader_id.node_id;
     let deadline = Instant::now() + hand_over_limit(timing);
-    // The longest a vote request can take; an earlier election would discard the votes of this one.
+    // Wait out the vote timeout. Starting another election sooner would discard this one's votes.
     let step = Duration::from_millis(timing.election_min_ms);
     peers.set_handed_over_by(Some(former));
     while Instant::now() < deadline {
@@ -337,10 +336,10 @@ pub(crate) async fn take_over(
     peers.set_handed_over_by(None);
 }
 
-/// Sends the leader's heartbeats, and silences a leader that hears from no majority.
+/// Sends the leader's heartbeats, pausing them when the leader has lost its quorum.
 ///
-/// If its messages reach the followers but their answers are lost, its heartbeats would keep them from electing a
-/// leader that can commit. So it sends nothing for as long as they need to elect one, then tries again.
+/// If requests reach the followers but responses are lost, heartbeats would stop the followers from electing a leader
+/// that can commit. The leader therefore goes quiet long enough for an election, then tries again.
 pub(crate) async fn lead(raft: Raft<TypeConfig>, peers: Arc<Peers>, health: Arc<Health>, timing: Timing) {
     let tries = Duration::from_millis(timing.election_min_ms);
     let (mut logged, mut tries_until) = (false, Instant::now());
@@ -365,7 +364,7 @@ pub(crate) async fn lead(raft: Raft<TypeConfig>, peers: Arc<Peers>, health: Arc<
     }
 }
 
-/// Whether Raft's core runs. One that has panicked leaves its last metrics as they were, and only closes their channel.
+/// Returns true if the Raft core is running. A panic only closes the metrics channel and leaves its value unchanged.
 pub(crate) fn is_running(raft: &Raft<TypeConfig>) -> bool {
     let metrics = raft.metrics();
     metrics.has_changed().is_ok() && metrics.borrow().running_state.is_ok()
@@ -373,7 +372,7 @@ pub(crate) fn is_running(raft: &Raft<TypeConfig>) -> bool {
 
 pub(crate) fn jitter() -> Duration {
     let mut random = [0; 8];
-    // Without randomness, nodes may stand at the same time and one of them has to try again.
+    // Without randomness, the worst case is a split vote and a retry.
     let _ = getrandom::fill(&mut random);
     let span = JITTER_MS.end - JITTER_MS.start;
     Duration::from_millis(JITTER_MS.start + u64::from_le_bytes(random) % span)
@@ -429,13 +428,13 @@ mod tests {
     fn silence_is_measured_from_the_last_message_of_the_leader() {
         let heard = Heard::new();
         let (start, limit) = (heard.origin, Duration::from_millis(450));
-        assert!(!heard.silent_at(start, limit), "starting counts as hearing");
+        assert!(!heard.silent_at(start, limit), "startup counts as leader contact");
         assert!(heard.silent_at(start + limit, limit));
         heard.note(&heard.leader_ms, start + limit);
         assert!(!heard.silent_at(start + limit, limit));
         heard.note(&heard.vote_ms, start + limit * 2);
-        assert!(heard.silent_at(start + limit * 2, limit), "a vote is no sign of a leader");
-        assert_eq!(heard.last_event(), start + limit * 2, "but it delays an election of our own");
+        assert!(heard.silent_at(start + limit * 2, limit), "a vote is not leader contact");
+        assert_eq!(heard.last_event(), start + limit * 2, "a vote resets the election timer");
     }
 
     #[test]
@@ -443,14 +442,14 @@ mod tests {
         let heard = Heard::new();
         let (at, limit) = (|seconds| heard.origin + Duration::from_secs(seconds), Duration::from_secs(5));
         heard.note(&heard.election_ms, at(1));
-        assert!(!heard.electing_at(at(1), limit), "there has been no leader to lose");
+        assert!(!heard.electing_at(at(1), limit), "there has been no leader yet");
         heard.note(&heard.leader_ms, at(2));
-        assert!(!heard.electing_at(at(3), limit), "a node that is cut off hears of no election");
+        assert!(!heard.electing_at(at(3), limit), "a partitioned node sees no election");
         heard.note(&heard.election_ms, at(3));
         assert!(heard.electing_at(at(6), limit));
         heard.note(&heard.election_ms, at(7));
         assert!(!heard.electing_at(at(7), limit), "further rounds do not extend the limit");
         heard.note(&heard.leader_ms, at(8));
-        assert!(!heard.electing_at(at(8), limit), "somebody has won");
+        assert!(!heard.electing_at(at(8), limit), "a leader has been elected");
     }
 }

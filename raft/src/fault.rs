@@ -1,73 +1,72 @@
-//! Faults on demand, for the chaos tests: what a test cannot do to a node from outside its process.
+//! Fault injection for failures that the chaos tests cannot cause from outside the process.
 //!
-//! A node of a debug build whose environment has `TESSERA_TEST_FAULTS=<file>` reads that file many times a second. It
-//! holds one fault per line, `name` or `name number`; a missing file means none. Three of them are defects which this
-//! crate must not have: the chaos tests plant them to show that they would be noticed. In a release build the variable
-//! means nothing, and every question below has a constant answer: there [`crate::state::State::apply`] depends on
-//! nothing but its arguments, as it must.
+//! In a debug build with `TESSERA_TEST_FAULTS=<file>` set, the node polls that file. Each line is one fault, as `name`
+//! or `name number`; a missing file means no faults. Three faults are deliberate bugs, which prove that the chaos tests
+//! would detect them.
+//!
+//! Release builds ignore the variable, so [`crate::state::State::apply`] remains deterministic.
 
 use std::{io, time::Duration};
 
-/// A step of an entry; each is taken by a task or thread of its own.
+/// A stage in processing a log entry. Each runs on its own task or thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// The leader makes it of the commands that wait.
+    /// The leader builds the entry from queued commands.
     Batch,
-    /// Raft's core adds it to the log.
+    /// The Raft core appends the entry to the log.
     Append,
-    /// It is written to the disk.
+    /// The entry is written to disk.
     Write,
-    /// It changes the state.
+    /// The entry is applied to the state machine.
     Apply,
 }
 
-/// What is wrong at the moment. The default is nothing.
+/// The currently injected faults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches")]
 struct Faults {
-    /// Transactions are applied although what they had read has changed.
+    /// Applies transactions even if their read set has changed.
     skip_revision_check: bool,
-    /// Transactions that were applied before are applied again.
+    /// Disables transaction deduplication.
     drop_replies: bool,
-    /// Entries are reported durable, and written only this many milliseconds later.
+    /// Reports entries as durable this long before writing them.
     report_before_flush_ms: u64,
-    /// The node's clock is wrong by this much.
+    /// Offset added to the wall clock.
     clock_step_ms: i64,
-    /// Every write to the log takes this much longer.
+    /// Latency added to every log write.
     sync_delay_ms: u64,
-    /// Writes to the log do not finish.
+    /// Blocks log writes indefinitely.
     disk_hangs: bool,
-    /// The disk of the log has no space left.
+    /// Fails log writes with `StorageFull`.
     disk_full: bool,
-    /// A snapshot is made whenever this number changes.
+    /// Changing this number triggers a snapshot.
     snapshot: u64,
-    /// Log entries kept behind a snapshot; 0 for as many as configured.
+    /// Overrides the number of log entries retained after a snapshot, unless 0.
     keep_entries: u64,
-    /// Where there is a panic.
+    /// The stage at which to panic.
     panic: Option<Step>,
 }
 
-/// Whether to plant the defect that lets an OTP be accepted twice.
+/// Injected bug: allows an OTP to be accepted twice.
 pub(crate) fn skips_revision_check() -> bool {
     current().skip_revision_check
 }
 
-/// Whether to plant the defect that gives a repeated transaction another outcome.
+/// Injected bug: a retried transaction gets a different outcome.
 pub(crate) fn drops_replies() -> bool {
     current().drop_replies
 }
 
-/// How long to pretend that the log is written before it is: the defect that loses what was acknowledged.
+/// Injected bug: acknowledges writes early by the returned duration, so they can be lost.
 pub(crate) fn reports_before_flush() -> Option<Duration> {
     Some(current().report_before_flush_ms).filter(|ms| *ms > 0).map(Duration::from_millis)
 }
 
-/// What to add to the node's clock.
 pub(crate) fn clock_step_ms() -> i64 {
     current().clock_step_ms
 }
 
-/// A slow disk, a hung one or a full one.
+/// Simulates a slow, hung or full disk.
 pub(crate) fn before_write() -> io::Result<()> {
     take(Step::Write);
     while current().disk_hangs {
@@ -78,22 +77,21 @@ pub(crate) fn before_write() -> io::Result<()> {
     if faults.disk_full { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
 }
 
-/// Panics if that is wanted at this step, as a broken assertion in a library would.
+/// Panics if a panic is injected at `step`, simulating a failed assertion in a library.
 pub(crate) fn take(step: Step) {
-    assert!(current().panic != Some(step), "a panic on demand: {step:?}");
+    assert!(current().panic != Some(step), "injected panic: {step:?}");
 }
 
-/// A snapshot is due when this differs from what it was.
+/// Returns a number that changes whenever a snapshot is requested.
 pub(crate) fn snapshot_number() -> u64 {
     current().snapshot
 }
 
-/// Log entries to keep behind a snapshot instead of the configured number.
 pub(crate) fn keep_entries() -> Option<u64> {
     Some(current().keep_entries).filter(|entries| *entries > 0)
 }
 
-/// Holds up the calling thread.
+/// Blocks the calling thread.
 pub(crate) fn pause(time: Duration) {
     let begun = std::time::Instant::now();
     while let Some(rest) = time.checked_sub(begun.elapsed()).filter(|rest| !rest.is_zero()) {
@@ -145,7 +143,7 @@ mod watched {
         Some(faults)
     }
 
-    /// Lines that cannot be understood are left out.
+    /// Parses the fault file, ignoring unknown lines.
     pub(super) fn parse(text: &str) -> Faults {
         let mut faults = Faults::default();
         for line in text.lines() {

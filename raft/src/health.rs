@@ -1,7 +1,7 @@
-//! Whether this node can commit a login: it is in touch with a majority, its disk works, and its state is current.
+//! Node readiness: contact with a quorum, a working disk and an up-to-date state.
 //!
-//! openraft's metrics cannot tell. They stand still while its core waits for the disk, and a follower's say nothing about
-//! the leader's majority. So this is measured at the connections and at the log.
+//! openraft's metrics are not sufficient. They freeze while its core waits for the disk, and a follower's metrics do
+//! not show whether the leader has a quorum. Readiness is therefore measured in the transport and the log.
 
 use std::{
     collections::BTreeMap,
@@ -21,33 +21,33 @@ use crate::{
     wal::{Activity, WalMetrics, allowance_for},
 };
 
-/// What this node knows about its own ability to serve.
+/// Tracks whether this node can serve requests.
 #[derive(Debug)]
 pub(crate) struct Health {
     node: NodeId,
     /// The configured lower bound.
     election_timeout: Duration,
-    /// A login may have to wait for two writes, or for its state twice, within the commit timeout.
+    /// Half the commit timeout, because a login may have to wait for two writes or two applies.
     stall_limit: Duration,
     wal: Arc<WalMetrics>,
     published: Arc<Published>,
-    /// Known once Raft runs, which needs the connections first.
+    /// Set after Raft starts, because the transport must be created first.
     metrics: OnceLock<watch::Receiver<ServerMetrics>>,
     seen: Mutex<Seen>,
 }
 
 #[derive(Debug, Default)]
 struct Seen {
-    /// The members that have accepted this node as their leader, by a vote or a reply.
+    /// Members that have acknowledged this node as leader, with a vote or a response.
     accepted: BTreeMap<NodeId, Contact>,
-    /// As the leader has measured it.
+    /// Measured and reported by the leader.
     round_trip_to_leader: Duration,
-    /// When a leader last had a majority, by its own account.
+    /// The last quorum acknowledgement reported by a leader.
     leaders_majority: Option<Instant>,
     progress: Progress,
 }
 
-/// What the leader knows about one member.
+/// The leader's most recent contact with a member.
 #[derive(Debug)]
 struct Contact {
     at: Instant,
@@ -67,12 +67,12 @@ impl Seen {
     }
 }
 
-/// How fast this node's state follows the leader's commits.
+/// Tracks whether the state machine keeps up with the leader's commit index.
 #[derive(Debug, Default)]
 struct Progress {
-    /// The commit to reach next, and when the leader announced it.
+    /// The next commit index to reach, and when the leader announced it.
     goal: Option<(u64, Instant)>,
-    /// Whether the previous goal was reached in time. A node that has just started has yet to show that.
+    /// Whether the previous target was reached in time. False at startup.
     keeps_up: bool,
 }
 
@@ -93,7 +93,7 @@ impl Progress {
     }
 }
 
-/// The lowest bound that the values of a majority of every configuration stay within; `None` if no majority has values.
+/// Returns the smallest bound that covers a majority of every config, or `None` if too few voters have a value.
 fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duration>) -> Option<Duration> {
     let mut bound = None;
     for voters in members.get_joint_config() {
@@ -117,18 +117,18 @@ impl Health {
         }
     }
 
-    /// Follows this node's role and the members from now on.
+    /// Starts tracking this node's role and the membership.
     pub(crate) fn follow(&self, metrics: watch::Receiver<ServerMetrics>) {
-        // A node has one Raft.
+        // Called only once per node.
         let _ = self.metrics.set(metrics);
     }
 
-    /// Notes that a member has voted for this node.
+    /// Records that a member voted for this node.
     pub(crate) fn accepted_by(&self, member: NodeId) {
         locked(&self.seen).touch(member);
     }
 
-    /// Notes that a member has answered this node as the leader, and how long its last write took.
+    /// Records a follower's response and the duration of its last log write.
     pub(crate) fn replied(&self, member: NodeId, round_trip: Duration, sync: Duration) {
         let mut seen = locked(&self.seen);
         let contact = seen.touch(member);
@@ -136,7 +136,7 @@ impl Health {
         contact.sync = sync;
     }
 
-    /// Zero if it has not been measured.
+    /// Returns the round trip to `member`, or zero if it has not been measured.
     pub(crate) fn round_trip_to(&self, member: NodeId) -> Duration {
         locked(&self.seen).accepted.get(&member).map_or(Duration::ZERO, |contact| contact.round_trip.get())
     }
@@ -145,18 +145,18 @@ impl Health {
         locked(&self.seen).round_trip_to_leader = round_trip;
     }
 
-    /// How long the leader may be silent before this node supports an election.
+    /// Returns how long this node waits without leader contact before it grants a pre-vote.
     pub(crate) fn election_timeout(&self) -> Duration {
         latency::election_timeout(self.election_timeout, locked(&self.seen).round_trip_to_leader)
     }
 
-    /// The election timeout within which a majority of this leader's followers would support an election.
+    /// Returns the time after which a quorum of this leader's followers would grant a pre-vote.
     pub(crate) fn followers_election_timeout(&self) -> Duration {
         let round_trip = self.of_majority(|contact| contact.round_trip.get());
         latency::election_timeout(self.election_timeout, round_trip.unwrap_or_default())
     }
 
-    /// The time between two entries if several may be in flight; `None` if the next one waits for the commit.
+    /// Returns the interval between pipelined entries, or `None` if each entry must wait for the previous commit.
     pub(crate) fn entry_interval(&self) -> Option<Duration> {
         let round_trip = self.of_majority(|contact| contact.round_trip.get())?;
         latency::entry_interval(round_trip, || {
@@ -164,12 +164,11 @@ impl Health {
         })
     }
 
-    /// The writes to this node's log.
     pub(crate) fn disk(&self) -> &Activity {
         &self.wal.activity
     }
 
-    /// Notes a request of the leader, which last heard a majority `age` ago.
+    /// Records a request from the leader, whose last quorum acknowledgement was `age` ago.
     pub(crate) fn leader_said(&self, age: Duration, committed: Option<u64>) {
         let applied = self.published.applied_index();
         let mut seen = locked(&self.seen);
@@ -179,7 +178,7 @@ impl Health {
         }
     }
 
-    /// The lowest value of `measure` that a majority reaches; `None` if no majority has accepted this node as its leader.
+    /// Returns the smallest bound on `measure` that covers a quorum, or `None` if no quorum has acknowledged this node.
     fn of_majority(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
         let seen = locked(&self.seen);
@@ -188,10 +187,10 @@ impl Health {
         })
     }
 
-    /// How long ago a majority accepted this node as its leader, less the time that their disks excuse.
+    /// Returns the time since a quorum last acknowledged this node as leader, minus an allowance for slow disks.
     pub(crate) fn majority_age(&self) -> Duration {
         let (now, own) = (Instant::now(), self.disk().allowance());
-        // The limits allow for this node's own disk already.
+        // The callers' limits already include the allowance for the local disk.
         let excused = |contact: &Contact| allowance_for(contact.sync).saturating_sub(own);
         self.of_majority(|contact| (now - contact.at).saturating_sub(excused(contact)))
             .unwrap_or(Duration::MAX)
@@ -201,34 +200,34 @@ impl Health {
         self.metrics.get().is_some_and(|metrics| metrics.borrow().state.is_leader())
     }
 
-    /// Whether this node leads, and nobody else can have been elected yet.
+    /// Returns true if this node is the leader and no other node can have been elected yet.
     pub(crate) fn may_propose(&self) -> bool {
         self.leads() && self.majority_age() <= self.followers_election_timeout() + self.disk().allowance()
     }
 
-    /// Whether this node leads and has not heard a majority for so long that it should make way.
+    /// Returns true if this node is the leader but its last quorum acknowledgement has timed out.
     pub(crate) fn has_lost_majority(&self) -> bool {
         self.leads() && self.majority_age() > self.contact_limit()
     }
 
-    /// Whether the leader, this node or another, has had a majority recently.
+    /// Returns true if a quorum has recently acknowledged the leader, local or remote.
     pub(crate) fn has_quorum(&self) -> bool {
         let told = locked(&self.seen).leaders_majority.map_or(Duration::MAX, |at| at.elapsed());
         told.min(self.majority_age()) <= self.contact_limit()
     }
 
-    /// For how long a majority may be silent before this node counts as cut off.
+    /// Returns how long this node may go without quorum contact before it is considered partitioned.
     pub(crate) fn contact_limit(&self) -> Duration {
         let timeout = if self.leads() { self.followers_election_timeout() } else { self.election_timeout() };
         timeout * 2 + self.disk().allowance()
     }
 
-    /// Whether a write to the log has been running for too long.
+    /// Returns true if a log write has been in progress for too long.
     pub(crate) fn is_stalled(&self) -> bool {
         self.wal.activity.unfinished_for() >= self.stall_limit
     }
 
-    /// Whether this node's state is too old to decide a login in time.
+    /// Returns true if the state machine lags too far to serve a login in time.
     pub(crate) fn is_behind(&self) -> bool {
         let applied = self.published.applied_index();
         locked(&self.seen).progress.is_behind(applied, self.stall_limit)
@@ -245,7 +244,7 @@ mod tests {
 
     #[test]
     fn a_majority_is_as_old_as_the_last_member_that_it_needs() {
-        // Node N was heard N seconds ago, nodes above 5 never.
+        // Node N last responded N seconds ago. Nodes above 5 never responded.
         let age = |voter| (voter <= 5).then(|| Duration::from_secs(voter));
         let table: [(&[&[NodeId]], _); 7] = [
             (&[&[1]], Some(1)),
@@ -267,12 +266,12 @@ mod tests {
     async fn a_node_is_behind_until_it_reaches_a_commit_in_time() {
         let mut progress = Progress::default();
         progress.announced(100, Some(10), LIMIT);
-        assert!(progress.is_behind(Some(99), LIMIT), "it has just started");
+        assert!(progress.is_behind(Some(99), LIMIT), "the node has just started");
         advance(LIMIT).await;
         progress.announced(200, Some(100), LIMIT);
-        assert!(progress.is_behind(Some(199), LIMIT), "the last goal took too long");
+        assert!(progress.is_behind(Some(199), LIMIT), "the previous target took too long");
         progress.announced(201, Some(200), LIMIT);
-        assert!(!progress.is_behind(Some(200), LIMIT), "a moment's lag is normal");
+        assert!(!progress.is_behind(Some(200), LIMIT), "brief lag is normal");
         advance(LIMIT).await;
         progress.announced(300, Some(200), LIMIT);
         assert!(progress.is_behind(Some(200), LIMIT));

@@ -1,35 +1,32 @@
-//! Distributions for the monitoring, counted without a lock. The store knows no metrics library.
+//! Lock-free histograms, independent of any metrics library.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
     time::Duration,
 };
 
-/// Bucket limits of times, in microseconds: from a fast disk's sync to the longest wait for a commit.
+/// Latency bucket bounds in microseconds, from a fast fsync up to the commit timeout.
 pub(crate) const MICROS: [u64; 14] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000,
     5_000_000,
 ];
-/// Bucket limits of numbers of commands.
+/// Bucket bounds for commands per batch.
 pub(crate) const COMMANDS: [u64; 10] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000];
 
-/// Counts values by the bucket they fall into.
 #[derive(Debug)]
 pub(crate) struct Histogram {
-    /// Upper limits, ascending, and how many values lie at or below them and above the limit before.
+    /// Inclusive upper bounds in ascending order, with non-cumulative counts.
     buckets: Vec<(u64, AtomicU64)>,
     above: AtomicU64,
     sum: AtomicU64,
 }
 
-/// What a distribution held when it was read.
+/// A point-in-time copy of a histogram.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Distribution {
-    /// Upper limits, ascending, and how many values lie at or below each.
+    /// Inclusive upper bounds in ascending order, with cumulative counts.
     pub buckets: Vec<(u64, u64)>,
-    /// Number of all values.
     pub count: u64,
-    /// Sum of all values.
     pub sum: u64,
 }
 
@@ -49,7 +46,7 @@ impl Histogram {
         self.sum.fetch_add(value, Ordering::Relaxed);
     }
 
-    /// Adds a time, in microseconds.
+    /// Records a duration in microseconds.
     pub(crate) fn add_time(&self, time: Duration) {
         self.add(u64::try_from(time.as_micros()).unwrap_or(u64::MAX));
     }

@@ -1,11 +1,11 @@
-//! The history on disk: audit and reporting rows in sled, hash-chained.
+//! The history store: hash-chained audit log and reporting rows, kept in sled.
 //!
-//! sled neither syncs to the medium nor notices all damage. That is acceptable here, and only here: the replicated
-//! state numbers and chains every row, so a lost tail, a gap or a changed row is noticed and fetched again from a peer.
-//! Nothing that contradicts the chain is ever overwritten silently.
+//! sled does not guarantee durability or detect all corruption. That is acceptable only because the replicated state
+//! numbers and chains every row: a lost tail, a gap or a modified row is detected and can be fetched from a peer. A row
+//! that conflicts with the chain is never silently overwritten.
 //!
-//! Old rows can be removed. What remains begins after the *anchor*: number and hash of the last row removed. The anchor
-//! is part of the replicated state, so every node removes the same rows and can still verify the rest.
+//! Retention removes rows up to the *anchor*, the number and hash of the last removed row. The anchor is replicated, so
+//! every node removes the same rows and can still verify the rest.
 
 use std::{
     fmt, io,
@@ -44,37 +44,36 @@ pub use self::search::{SORTED_MAX, SearchResult};
 pub use self::verify::{HistoryFault, Verified};
 use self::writer::Writer;
 
-/// Hash over all rows up to one.
+/// Cumulative hash of all rows up to and including a given row.
 pub type ChainHash = [u8; 32];
 
 const QUEUE: usize = 256;
-/// Rows written, or read, in one batch.
+/// Number of rows per read or write batch.
 const BATCH_ROWS: usize = 1000;
-/// Rows wait this long for more, so that blocks fill up under load.
+/// How long the writer waits for more rows, so that blocks fill up under load.
 const LINGER: Duration = Duration::from_millis(20);
 const FLUSH_INTERVAL: Duration = Duration::from_secs(1);
-/// How often new rows are indexed; a search first indexes what has arrived since.
+/// Background indexing interval. A search indexes any newer rows first.
 const INDEX_INTERVAL: Duration = Duration::from_millis(500);
-/// A reader is not expected to run into more removals than this in a row.
+/// Maximum number of retries for a read that races with retention.
 const REMOVALS_MAX: usize = 16;
-/// Key of the meta tree: number up to which no row is missing.
+/// Meta tree key for the highest row number with no gap before it.
 const COMPLETE: &[u8] = b"complete";
-/// Key of the meta tree: number and hash of the last row removed.
+/// Meta tree key for the number and hash of the last removed row.
 const ANCHOR: &[u8] = b"anchor";
 
-/// A row with its place in the chain. Rows are numbered from 1.
+/// A row with its position in the hash chain. Rows are numbered from 1.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ChainedRow {
-    /// Its number.
     pub number: u64,
     /// The encoded row.
     pub bytes: Vec<u8>,
-    /// [`chain`] of the previous hash and this row.
+    /// The result of [`chain`] for the previous hash and this row.
     pub hash: ChainHash,
 }
 
 impl fmt::Debug for ChainedRow {
-    /// Leaves out the row itself: the audit trail does not belong in the program's log.
+    /// Omits the row contents, to keep audit data out of the application log.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "history row {} ({} bytes)", self.number, self.bytes.len())
     }
@@ -82,33 +81,27 @@ impl fmt::Debug for ChainedRow {
 
 impl ChainedRow {
     /// Decodes the row.
-    ///
-    /// # Errors
-    /// [`HistoryError::Row`] when it is damaged.
     pub fn read(&self) -> Result<HistoryRow, HistoryError> {
         codec::decode_plain(&self.bytes).map_err(|_| HistoryError::Row(self.number))
     }
 }
 
-/// The hash of a row, from its number and the hash before it.
-///
-/// # Errors
-/// [`HistoryError::Row`] when the row cannot be encoded.
+/// Encodes a row and computes its chain hash.
 pub fn chain_row(previous: &ChainHash, number: u64, row: &HistoryRow) -> Result<ChainHash, HistoryError> {
     let bytes = codec::encode_plain(row).map_err(|_| HistoryError::Row(number))?;
     Ok(chain(previous, number, &bytes))
 }
 
-/// A place in the chain: the number of rows up to it, and the hash over all of them.
+/// A position in the hash chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct HistoryHead {
-    /// Number of the row; rows count from 1, 0 stands for the place before the first.
+    /// Row number, starting at 1. 0 is the position before the first row.
     pub number: u64,
     /// `hash(n) = SHA-256(hash(n - 1) || n as u64 BE || row)`, `hash(0)` is zero.
     pub hash: ChainHash,
 }
 
-/// `SHA-256(previous || number as u64 big endian || row)`; the hash before the first row is zero.
+/// Computes `SHA-256(previous || number as u64 big endian || row)`. The initial hash is all zeros.
 #[must_use]
 pub fn chain(previous: &ChainHash, number: u64, row: &[u8]) -> ChainHash {
     let mut hasher = Sha256::new();
@@ -118,51 +111,44 @@ pub fn chain(previous: &ChainHash, number: u64, row: &[u8]) -> ChainHash {
     hasher.finalize().into()
 }
 
-/// Why the history could not be read or written.
 #[derive(Debug, Error)]
 pub enum HistoryError {
-    /// The directory cannot be opened.
-    #[error("cannot {action} history directory {}", path.display())]
+    #[error("failed to {action} audit log directory {}", path.display())]
     Io {
-        /// What was attempted.
         action: &'static str,
-        /// The directory.
         path: PathBuf,
-        /// The reason.
         #[source]
         source: io::Error,
     },
-    /// sled reported an error.
-    #[error("cannot access the history")]
+    #[error("failed to access the audit log")]
     Store(#[from] sled::Error),
-    /// sled panicked, which it does on some damage.
-    #[error("the history database is damaged")]
+    /// sled panics on some kinds of corruption.
+    #[error("the audit log database is corrupt")]
     Panicked,
-    /// A stored row is cut short or lacks a part.
-    #[error("history row {0} is damaged")]
+    /// A stored row is truncated or incomplete.
+    #[error("audit log row {0} is corrupt")]
     Row(u64),
-    /// A row does not fit its neighbours or the row already stored under its number.
-    #[error("history row {0} contradicts the hash chain")]
+    /// A row conflicts with its neighbours or with the stored row of the same number.
+    #[error("audit log row {0} does not match the hash chain")]
     Contradiction(u64),
     /// A row cannot be verified because its predecessor is not stored.
-    #[error("history row {0} cannot be verified: the row before it is missing")]
+    #[error("cannot verify audit log row {0}: the previous row is missing")]
     Unverifiable(u64),
-    /// The page lies too far down a list sorted by a text column.
-    #[error("more than {SORTED_MAX} rows cannot be sorted by this column")]
+    /// The requested page is too deep for sorting by a text column.
+    #[error("cannot sort more than {SORTED_MAX} rows by this column")]
     TooManyToSort,
-    /// The writer thread has ended.
-    #[error("the history is closed")]
+    /// The writer thread has exited.
+    #[error("the audit log is closed")]
     Closed,
 }
 
-/// What the writer noticed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HistoryStatus {
-    /// Number up to which no row is missing.
+    /// Highest row number with no gap before it.
     pub complete: u64,
-    /// Rows refused because they contradicted the chain.
+    /// Number of rows rejected because they did not match the hash chain.
     pub contradictions: u64,
-    /// Number of the last row refused; 0 if none.
+    /// The last rejected row, or 0 if none.
     pub last_contradiction: u64,
     /// Batches that could not be written.
     pub failures: u64,
@@ -194,7 +180,7 @@ pub struct HistoryReader {
     index: Arc<Index>,
 }
 
-/// The history of this node, with the thread that writes it.
+/// The local history store. Owns the writer and indexer threads.
 #[derive(Debug)]
 pub struct History {
     reader: HistoryReader,
@@ -210,10 +196,7 @@ fn shielded<T>(call: impl FnOnce() -> Result<T, HistoryError>) -> Result<T, Hist
 }
 
 impl History {
-    /// Opens the history of a directory. A damaged one is moved aside, because its rows can be fetched from peers.
-    ///
-    /// # Errors
-    /// When the directory cannot be created, read or locked.
+    /// Opens the history in `dir`. A corrupt database is moved aside, because its rows can be fetched from peers.
     pub fn open(dir: &Path) -> Result<Self, HistoryError> {
         let Opened { db, reader, meta, moved_aside } = open::open(dir)?;
         let tail = reader.tail()?;
@@ -232,28 +215,24 @@ impl History {
         let thread = std::thread::Builder::new()
             .name("history-writer".to_owned())
             .spawn(move || writer.run())
-            .map_err(|source| io_error("start the writer of", dir, source))?;
+            .map_err(|source| io_error("start the writer for", dir, source))?;
         let indexer = Some(follow(reader.clone(), dir)?);
         Ok(Self { reader, requests, thread: Some(thread), indexer, moved_aside })
     }
 
-    /// Where a damaged history was moved at start, if there was one.
+    /// Returns the path to which a corrupt database was moved at startup, if any.
     #[must_use]
     pub fn moved_aside(&self) -> Option<&Path> {
         self.moved_aside.as_deref()
     }
 
-    /// A reader.
     #[must_use]
     pub fn reader(&self) -> HistoryReader {
         self.reader.clone()
     }
 
-    /// Hands rows to the writer. A row that is already stored is skipped, so the log may be applied again. Blocks while
-    /// [`QUEUE`] requests are waiting.
-    ///
-    /// # Errors
-    /// When the writer has ended.
+    /// Queues rows for writing, blocking while the queue is full. Rows that are already stored are skipped, so log
+    /// replay is safe.
     pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
         match self.requests.try_send(Request::Append(rows)) {
             Ok(()) => Ok(()),
@@ -262,45 +241,35 @@ impl History {
         }
     }
 
-    /// Hands the writer a request that should not wait while it gathers rows.
+    /// Sends a request and wakes the writer if it is waiting for more rows.
     fn urge(&self, request: Request) -> Result<(), HistoryError> {
         let wake = || self.thread.iter().for_each(|writer| writer.thread().unpark());
-        // First for room in the queue, then for the request itself.
+        // Wake the writer once to make room in the queue, and again to handle the request.
         wake();
         self.requests.send(request).map_err(|_| HistoryError::Closed)?;
         wake();
         Ok(())
     }
 
-    /// Stores rows fetched from a peer, after checking them against the chain, and waits until that is done.
-    ///
-    /// # Errors
-    /// When a row contradicts the chain or cannot be verified; then none of the rows is stored.
+    /// Verifies rows from a peer against the hash chain and stores them synchronously. If any row fails, none is
+    /// stored.
     pub fn insert_verified(&self, rows: Vec<ChainedRow>) -> Result<(), HistoryError> {
         self.ask(|answer| Request::Insert(rows, answer))
     }
 
-    /// Removes the rows up to an anchor from the replicated state. The anchor takes effect at once; the rows are
-    /// deleted little by little.
+    /// Removes the rows up to `anchor`. They become invisible immediately and are deleted incrementally.
     ///
-    /// # Errors
-    /// [`HistoryError::Contradiction`] when the row stored here has another hash; then nothing is removed.
+    /// Fails without removing anything if the stored row's hash differs from the anchor's.
     pub fn trim(&self, anchor: HistoryHead) -> Result<(), HistoryError> {
         self.ask(|answer| Request::Trim(anchor, answer))
     }
 
-    /// Waits until everything handed over so far can be read.
-    ///
-    /// # Errors
-    /// When the writer has ended.
+    /// Waits until all queued rows are readable.
     pub fn settle(&self) -> Result<(), HistoryError> {
         self.ask(Request::Settle)
     }
 
-    /// Writes everything handed over so far to the file system.
-    ///
-    /// # Errors
-    /// When it cannot be written.
+    /// Flushes all queued rows to the file system.
     pub fn flush(&self) -> Result<(), HistoryError> {
         self.ask(Request::Flush)
     }
@@ -321,7 +290,7 @@ impl Drop for History {
         if let Some((running, thread)) = self.indexer.take() {
             drop(running);
             if thread.join().is_err() {
-                tracing::error!("the indexer of the history panicked");
+                tracing::error!("the audit log indexer panicked");
             }
         }
         // This fails only when the thread has already ended.
@@ -329,7 +298,7 @@ impl Drop for History {
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
-            tracing::error!("the history writer panicked");
+            tracing::error!("the audit log writer panicked");
         }
     }
 }
@@ -347,11 +316,10 @@ fn follow(reader: HistoryReader, dir: &Path) -> Result<(SyncSender<()>, JoinHand
         }
     };
     let thread = std::thread::Builder::new().name("history-index".to_owned()).spawn(work);
-    Ok((running, thread.map_err(|source| io_error("start the indexer of", dir, source))?))
+    Ok((running, thread.map_err(|source| io_error("start the indexer for", dir, source))?))
 }
 
 impl HistoryReader {
-    /// What the writer noticed.
     #[must_use]
     pub fn status(&self) -> HistoryStatus {
         HistoryStatus {
@@ -362,16 +330,13 @@ impl HistoryReader {
         }
     }
 
-    /// The last row removed; number 0 if none ever was.
+    /// Returns the last removed row, or row 0 if none has been removed.
     #[must_use]
     pub fn anchor(&self) -> HistoryHead {
         *locked(&self.counters.anchor)
     }
 
-    /// Number and hash of the stored row with the highest number; the anchor if there is none.
-    ///
-    /// # Errors
-    /// When the database cannot be read.
+    /// Returns the position of the last stored row, or the anchor if there are no rows.
     pub fn tail(&self) -> Result<HistoryHead, HistoryError> {
         let block = self.undisturbed(|| self.block_at_or_before(u64::MAX))?.unwrap_or_default();
         let last = block.last().map(|row| HistoryHead { number: row.number, hash: row.hash });
@@ -379,10 +344,7 @@ impl HistoryReader {
         Ok(last.filter(|last| last.number > anchor.number).unwrap_or(anchor))
     }
 
-    /// The rows of a range in order, at most `limit`; missing and removed rows are left out.
-    ///
-    /// # Errors
-    /// When the database cannot be read or a row is damaged.
+    /// Returns up to `limit` rows of `from..=to` in order, skipping missing and removed rows.
     pub fn range(&self, from: u64, to: u64, limit: usize) -> Result<Vec<ChainedRow>, HistoryError> {
         let from = from.max(self.anchor().number.saturating_add(1));
         if from > to {
@@ -404,16 +366,13 @@ impl HistoryReader {
         })
     }
 
-    /// A row, decoded; `None` if it is missing or removed.
-    ///
-    /// # Errors
-    /// When the database cannot be read or the row is damaged.
+    /// Returns a decoded row, or `None` if it is missing or removed.
     pub fn row(&self, number: u64) -> Result<Option<HistoryRow>, HistoryError> {
         let row = self.range(number, number, 1)?.into_iter().next();
         row.map(|row| row.read()).transpose()
     }
 
-    /// Reads, and reads again if a block was removed between finding and reading it, which looks like damage.
+    /// Retries `read` if retention deleted a block mid-read, which would otherwise look like corruption.
     fn undisturbed<T>(&self, read: impl Fn() -> Result<T, HistoryError>) -> Result<T, HistoryError> {
         for _ in 0..REMOVALS_MAX {
             match shielded(&read) {
@@ -424,7 +383,7 @@ impl HistoryReader {
         shielded(read)
     }
 
-    /// The block that begins with this row, or else the last one that begins before it.
+    /// Returns the last block that starts at or before row `number`.
     fn block_at_or_before(&self, number: u64) -> Result<Option<Vec<ChainedRow>>, HistoryError> {
         let last_part = self.rows.range(..=key(number, u16::MAX)).next_back().transpose()?;
         let Some(first) = last_part.and_then(|(key, _)| number_of(&key)) else {
@@ -435,10 +394,7 @@ impl HistoryReader {
         read_block(&first_key, &value, &mut parts).map(Some)
     }
 
-    /// The first gap below the head of the replicated history: rows to be fetched from a peer.
-    ///
-    /// # Errors
-    /// When the database cannot be read.
+    /// Returns the first range of missing rows up to `head`.
     pub fn missing(&self, head: u64) -> Result<Option<RangeInclusive<u64>>, HistoryError> {
         let complete = self.counters.complete.load(Ordering::Acquire).max(self.anchor().number);
         let first = complete.saturating_add(1);
@@ -448,14 +404,11 @@ impl HistoryReader {
         let next = shielded(|| Ok(self.rows.range(key(first, 0)..).next().transpose()?))?;
         let next = next.and_then(|(key, _)| number_of(&key));
         let last = next.map_or(head, |next| head.min(next.saturating_sub(1)));
-        // If the row has arrived meanwhile, nothing is missing before it.
+        // The range is empty if the row has arrived in the meantime.
         Ok((first <= last).then_some(first..=last))
     }
 
-    /// The hash of a stored row, or of the anchor.
-    ///
-    /// # Errors
-    /// When the database cannot be read or the row is damaged.
+    /// Returns the hash of a stored row or of the anchor.
     pub fn hash(&self, number: u64) -> Result<Option<ChainHash>, HistoryError> {
         let anchor = self.anchor();
         if number <= anchor.number {
@@ -465,7 +418,7 @@ impl HistoryReader {
         Ok(block.into_iter().find(|row| row.number == number).map(|row| row.hash))
     }
 
-    /// Advances from a number for as long as the next row exists.
+    /// Returns the last row of the contiguous run that follows `complete`.
     fn complete_from(&self, complete: u64) -> Result<u64, HistoryError> {
         let mut complete = complete;
         loop {

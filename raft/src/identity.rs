@@ -1,10 +1,11 @@
-//! Who a data directory belongs to, and whether it has been admitted to a cluster.
+//! The identity file, which records a data directory's owner and its admission to a cluster.
 //!
-//! Every new data directory gets a random *incarnation*, and the cluster remembers that of every member. A node whose
-//! directory was emptied has forgotten the entries it acknowledged and the votes it cast; its new incarnation keeps it
-//! from passing for the old member. Until a directory is admitted, its node answers no other node and votes for nobody.
-//! The *genesis* is drawn when a cluster is made and travels with every message: two clusters made under the same
-//! cluster id refuse each other instead of mixing their logs.
+//! Every new data directory gets a random *incarnation* ID, which the cluster stores for each member. A wiped node has
+//! lost its acknowledged entries and votes, and its new incarnation stops it from posing as the old member. Until the
+//! directory is admitted, the node rejects peer requests and does not vote.
+//!
+//! The random *genesis* ID is generated with the cluster and sent in every message. Two clusters created with the same
+//! cluster ID therefore reject each other instead of mixing their logs.
 
 use std::{
     fmt::Write as _,
@@ -29,35 +30,25 @@ use crate::{
 /// Name of the file in the data directory.
 const FILE: &str = "identity";
 const FIRST_LINE: &str = "tessera-identity 1";
-/// A longer file is not an identity file.
 const BYTES_MAX: u64 = 4096;
 
-/// 16 random bytes.
 pub type Unique = [u8; 16];
 
-/// Why a data directory was not opened.
 #[derive(Debug, Error)]
 pub enum IdentityError {
-    /// The operating system refused.
-    #[error("cannot {action} {}", path.display())]
+    #[error("failed to {action} {}", path.display())]
     Io {
-        /// What was attempted.
         action: &'static str,
-        /// On which file or directory.
         path: PathBuf,
-        /// The reason.
         #[source]
         source: io::Error,
     },
-    /// The file is damaged.
     #[error(
-        "{} is damaged ({problem}): this node may have forgotten what it acknowledged; wipe its data directory and let it \
-         join as a new node (`tessera cluster replace`)", path.display()
+        "{} is corrupt ({problem}), so this node may have lost acknowledged writes; wipe its data directory and \
+         rejoin as a new node (`tessera cluster replace`)", path.display()
     )]
     Damaged {
-        /// The file.
         path: PathBuf,
-        /// What is wrong with it.
         problem: &'static str,
     },
     /// The directory belongs to another cluster or node.
@@ -66,52 +57,40 @@ pub enum IdentityError {
          correct the configuration or the mount; do not copy data directories between nodes", path.display()
     )]
     WrongOwner {
-        /// The file that says so.
         path: PathBuf,
-        /// Configured cluster.
         cluster: ClusterId,
-        /// Configured node.
         node: NodeId,
-        /// Cluster found.
         found_cluster: ClusterId,
-        /// Node found.
         found_node: NodeId,
     },
-    /// There is data, but nothing that says whose it is.
+    /// The directory contains data but no identity file.
     #[error(
-        "{} is incomplete, its file `identity` is missing: if a restore was interrupted, wipe the directory and restore again; \
-         otherwise this node has forgotten what it acknowledged and must not vote again: wipe the directory and let the node join \
-         as a new one (`tessera cluster replace {node}`)", path.display()
+        "{} is incomplete: the `identity` file is missing; if a restore was interrupted, wipe the directory and \
+         restore again; otherwise this node has lost state and must not vote, so wipe the directory and rejoin as a \
+         new node (`tessera cluster replace {node}`)", path.display()
     )]
     NoIdentity {
-        /// The data directory.
         path: PathBuf,
-        /// The node.
         node: NodeId,
     },
-    /// One part of the directory is there, another is missing.
+    /// Part of the data directory is missing.
     #[error(
-        "{} is incomplete: {missing} is missing, so this node has forgotten what it acknowledged and must not vote again; \
-         wipe the whole directory and let the node join as a new one (`tessera cluster replace {node}`)", path.display()
+        "{} is incomplete: {missing} is missing, so this node has lost acknowledged writes and must not vote; \
+         wipe the whole directory and rejoin as a new node (`tessera cluster replace {node}`)", path.display()
     )]
     Incomplete {
-        /// The data directory.
         path: PathBuf,
-        /// What is not there.
         missing: &'static str,
-        /// The node.
         node: NodeId,
     },
-    /// The operating system gave no random bytes.
-    #[error("the operating system gave no random bytes")]
+    #[error("failed to get random bytes from the operating system")]
     NoRandomness,
 }
 
-/// How a directory was admitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Admission {
     genesis: Unique,
-    /// Whether this directory's node made the cluster.
+    /// Whether this node created the cluster.
     founder: bool,
 }
 
@@ -123,7 +102,7 @@ pub(crate) struct OwnIdentity {
     node: NodeId,
     incarnation: Unique,
     admission: OnceLock<Admission>,
-    /// Whether a member of another cluster has called this node a member.
+    /// Whether another cluster has contacted this node as one of its members.
     claimed: AtomicBool,
 }
 
@@ -156,7 +135,7 @@ impl OwnIdentity {
         Self { path, cluster, node, incarnation, admission, claimed: AtomicBool::new(false) }
     }
 
-    /// Turns a directory that holds a cluster's data into the founder's. Until then [`Self::open`] calls it incomplete.
+    /// Writes a founder identity into a restored directory. Until then, [`Self::open`] rejects it as incomplete.
     pub(crate) fn found(dir: &Path, cluster: ClusterId, node: NodeId) -> Result<(), IdentityError> {
         Self::new(dir.join(FILE), cluster, node, random()?, OnceLock::new()).admit(random()?, true)
     }
@@ -217,28 +196,28 @@ impl OwnIdentity {
     }
 
     fn parse(path: PathBuf, text: &str) -> Result<Self, &'static str> {
-        let (body, check) = text.rsplit_once("check ").ok_or("its last line is missing")?;
+        let (body, check) = text.rsplit_once("check ").ok_or("missing checksum line")?;
         if check.trim_end() != format!("{:08x}", crc32fast::hash(body.as_bytes())) {
-            return Err("its checksum is wrong");
+            return Err("checksum mismatch");
         }
         let mut lines = body.lines();
         if lines.next() != Some(FIRST_LINE) {
-            return Err("it was written by another version");
+            return Err("unsupported format version");
         }
         let mut next = |word: &str| lines.next()?.strip_prefix(word)?.strip_prefix(' ');
-        let cluster = next("cluster").and_then(parse_cluster_id).ok_or("it names no cluster")?;
-        let node = next("node").and_then(|text| text.parse().ok()).ok_or("it names no node")?;
-        let incarnation = next("incarnation").and_then(unhex).ok_or("it has no incarnation")?;
+        let cluster = next("cluster").and_then(parse_cluster_id).ok_or("missing or invalid cluster id")?;
+        let node = next("node").and_then(|text| text.parse().ok()).ok_or("missing or invalid node id")?;
+        let incarnation = next("incarnation").and_then(unhex).ok_or("missing or invalid incarnation")?;
         let admission = OnceLock::new();
         if let Some(genesis) = next("genesis") {
-            let genesis = unhex(genesis).ok_or("its genesis is unusable")?;
-            let founder = next("role").ok_or("it has no role")? == "founder";
+            let genesis = unhex(genesis).ok_or("invalid genesis id")?;
+            let founder = next("role").ok_or("missing role")? == "founder";
             let _ = admission.set(Admission { genesis, founder });
         }
         Ok(Self::new(path, cluster, node, incarnation, admission))
     }
 
-    /// Replaces the file, durably.
+    /// Replaces the file atomically and durably.
     fn write(&self, admission: Option<Admission>) -> Result<(), IdentityError> {
         let draft = self.path.with_extension("new");
         let attempt = || {
@@ -252,14 +231,14 @@ impl OwnIdentity {
         attempt().map_err(io_error("write", &self.path))
     }
 
-    /// Records that the directory belongs to a cluster from now on. Durable on return; a second call changes nothing.
+    /// Durably records admission to a cluster. Later calls have no effect.
     pub(crate) fn admit(&self, genesis: Unique, founder: bool) -> Result<(), IdentityError> {
         if self.admission.get().is_some() {
             return Ok(());
         }
         let admission = Admission { genesis, founder };
         self.write(Some(admission))?;
-        // Only one task admits; a second one would write the same.
+        // Only one task calls this, and a concurrent call would set the same value.
         let _ = self.admission.set(admission);
         Ok(())
     }
@@ -268,12 +247,12 @@ impl OwnIdentity {
         self.incarnation
     }
 
-    /// The random id of the cluster; `None` until the directory is admitted.
+    /// Returns the cluster's genesis ID, or `None` before admission.
     pub(crate) fn genesis(&self) -> Option<Unique> {
         self.admission.get().map(|admission| admission.genesis)
     }
 
-    /// Notes that a member of another cluster has sent this node a message.
+    /// Records that a member of another cluster has contacted this node.
     pub(crate) fn note_claim(&self) {
         self.claimed.store(true, Ordering::Relaxed);
     }
@@ -287,7 +266,7 @@ impl OwnIdentity {
     }
 }
 
-/// Whether there is a write-ahead log or a snapshot.
+/// Returns true if `dir` contains a write-ahead log or a snapshot.
 fn has_log(dir: &Path) -> io::Result<bool> {
     let filled = |name: &str| match fs::read_dir(dir.join(name)) {
         Ok(mut entries) => Ok(entries.next().is_some()),
@@ -350,7 +329,7 @@ mod tests {
         }
         let path = dir.path().join("identity");
         let good = fs::read(&path).unwrap();
-        // The line end after the checksum carries no information.
+        // Skip the trailing newline, which the checksum does not cover.
         for at in 0..good.len() - 1 {
             let mut bad = good.clone();
             bad[at] ^= 1;

@@ -1,4 +1,4 @@
-//! Jobs that a node does beside requests, and can do without for a while.
+//! Supervision of non-critical background jobs.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -6,17 +6,17 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use tokio::time::sleep;
 
-/// The pause after a first panic. It doubles with each one, because the same data may well cause the next.
+/// Initial restart delay. It doubles after each panic, because the same data is likely to cause another.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// Does a job to its end, and starts it anew after each panic. The log calls it by this name.
+/// Runs a job to completion, restarting it after each panic. `name` identifies it in the log.
 ///
-/// Ending the node would be no cure: most jobs are the leader's, so they would end every leader in turn.
+/// Stopping the node would not help: most jobs run on the leader, so the panic would take down each new leader in turn.
 pub async fn keep_at<Job: Future<Output = ()>>(name: &'static str, mut start: impl FnMut() -> Job) {
     let mut pause = PAUSE_MIN;
     while AssertUnwindSafe(start()).catch_unwind().await.is_err() {
-        tracing::error!(job = name, pause_ms = pause.as_millis(), "a job has panicked and starts anew");
+        tracing::error!(job = name, pause_ms = pause.as_millis(), "background job panicked; restarting it");
         sleep(pause).await;
         pause = (pause * 2).min(PAUSE_MAX);
     }
@@ -37,7 +37,7 @@ mod tests {
             let round = starts.len();
             async move {
                 yield_now().await;
-                assert!(round >= 3, "a panic on demand");
+                assert!(round >= 3, "injected panic");
             }
         })
         .await;

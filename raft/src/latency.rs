@@ -1,4 +1,4 @@
-//! The measured round trip between two nodes, and the timeouts and intervals that follow from it.
+//! Round-trip time estimation, and the timeouts and intervals derived from it.
 
 use std::time::Duration;
 
@@ -6,16 +6,16 @@ use tokio::time::Instant;
 
 use crate::batcher::IN_FLIGHT_MAX;
 
-/// A sample counts for one to two such periods.
+/// Sampling window. Each sample is retained for one to two windows.
 const PERIOD: Duration = Duration::from_secs(30);
 /// An election timeout leaves room for a few lost packets, each of which costs a round trip or more.
 const ROUND_TRIPS_PER_TIMEOUT: u32 = 6;
-/// A congested line must not suspend failover.
+/// Caps the derived timeout, so that a congested link cannot block failover.
 const DERIVED_TIMEOUT_MAX: Duration = Duration::from_secs(3);
-/// Below this, one entry at a time is as fast as several, and takes less processor time.
+/// Below this round trip, pipelining is no faster and uses more CPU.
 const PIPELINING_FROM: Duration = Duration::from_millis(4);
 
-/// The shortest recent round trip, which leaves out queues and busy processors.
+/// The minimum recent round trip, which filters out queueing and scheduling delays.
 #[derive(Debug, Default)]
 pub(crate) struct RoundTrip {
     /// The start of the current period, and its shortest sample.
@@ -31,20 +31,20 @@ impl RoundTrip {
         }
     }
 
-    /// Zero without a sample.
+    /// Returns the estimate, or zero if there are no samples.
     pub(crate) fn get(&self) -> Duration {
         self.current.map(|(_, shortest)| shortest).into_iter().chain(self.previous).min().unwrap_or_default()
     }
 }
 
-/// The election timeout for a line with this round trip; never less than the configured one.
+/// Returns the election timeout for a link with this round trip. It is never less than `configured`.
 pub(crate) fn election_timeout(configured: Duration, round_trip: Duration) -> Duration {
     round_trip.saturating_mul(ROUND_TRIPS_PER_TIMEOUT).min(DERIVED_TIMEOUT_MAX).max(configured)
 }
 
-/// The time between two entries in flight; `None` if an entry should wait for the commit of the previous one.
+/// Returns the interval between pipelined entries, or `None` if each entry must wait for the previous commit.
 ///
-/// Every entry costs each node a sync, so entries must not come faster than the disks can take them.
+/// Every entry costs each node an fsync, so the interval is at least the fsync latency.
 pub(crate) fn entry_interval(round_trip: Duration, sync: impl FnOnce() -> Duration) -> Option<Duration> {
     (round_trip >= PIPELINING_FROM).then(|| (round_trip / u32::from(IN_FLIGHT_MAX)).max(sync()))
 }

@@ -1,9 +1,9 @@
-//! Format levels: how nodes of different versions work together during a rolling upgrade.
+//! Format levels, which let nodes of different versions interoperate during a rolling upgrade.
 //!
-//! Every new form of stored or sent data has a level. A node supports all levels up to its own. The cluster's active
-//! level is part of the replicated state; it starts at 1, and a transaction raises it once every member supports more.
-//! Nobody writes data that needs a higher level than the active one. A node that meets a level above its own stops, and
-//! incompatible nodes say so in their first message.
+//! Every storage or wire format change has a level, and a node supports all levels up to its own. The cluster's active
+//! level is replicated. It starts at 1 and is raised by a transaction once every member supports a higher one. No node
+//! writes data above the active level. A node stops if it encounters an unsupported level, and incompatible peers are
+//! detected on their first message.
 
 use std::sync::Arc;
 
@@ -13,22 +13,22 @@ use crate::{state_store::Published, status::VERSION, transport::proto, type_conf
 
 /// The highest level this version supports. It grows with every new kind of record, key, command or message.
 ///
-/// | level | what it brings |
+/// | level | adds |
 /// |---|---|
 /// | 1 | the first release |
 /// | 2 | the list of upgrades |
-/// | 3 | setting the state's time back |
-/// | 4 | tokens of phones and security keys; sessions of users; RADIUS clients, cached logins |
-/// | 5 | origins of challenges; counters of prompts and messages; sign-outs of administrators |
+/// | 3 | rewinding the state's time |
+/// | 4 | push and security key tokens; user sessions; RADIUS clients, cached logins |
+/// | 5 | challenge origins; prompt and message counters; administrator sign-outs |
 pub const FORMAT_LEVEL: u32 = 5;
 
-/// From this level on, the state's time can be set back.
+/// The level that introduced `Command::SetTimeBack`.
 pub(crate) const TIME_LEVEL: u32 = 3;
 
-/// The level of a cluster that was never raised.
+/// The initial level of every cluster.
 pub const FIRST_LEVEL: u32 = 1;
 
-/// The levels of this node.
+/// The supported and active format levels.
 #[derive(Clone, Debug)]
 pub(crate) struct Levels {
     supported: u32,
@@ -40,12 +40,11 @@ impl Levels {
         Self { supported, published }
     }
 
-    /// What this node supports.
     pub(crate) const fn supported(&self) -> u32 {
         self.supported
     }
 
-    /// What the cluster writes, as far as this node has applied the log.
+    /// Returns the cluster's level according to the locally applied state.
     pub(crate) fn active(&self) -> u32 {
         self.published.format_level()
     }
@@ -57,7 +56,7 @@ impl Levels {
         VERSION.clone_into(&mut header.version);
     }
 
-    /// Refuses a node that cannot work with this one.
+    /// Rejects a peer with an incompatible format level.
     pub(crate) fn check(&self, sender: NodeId, header: &proto::Header) -> Result<(), Status> {
         let (level, active) = (header.level.max(FIRST_LEVEL), self.active());
         if level < active {
@@ -78,7 +77,7 @@ impl Levels {
     }
 }
 
-/// Why a node stops at an entry that raises the level.
+/// Returns the error message for a cluster level that this node does not support.
 pub(crate) fn too_high(found: u32, supported: u32) -> String {
     format!(
         "the cluster is at format level {found}, but this version ({VERSION}) supports only level {supported}: upgrade \

@@ -1,4 +1,4 @@
-//! Locks around data that no panic leaves half changed.
+//! Mutex locking that ignores poisoning. Use it only for data that a panic cannot leave inconsistent.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -1,11 +1,11 @@
-//! Adapter: openraft's log storage on the write-ahead log.
+//! Implements openraft's log storage on top of the write-ahead log.
 //!
-//! All live entries are kept in memory, so replication and apply never read the disk. The records on disk have a format
-//! of our own, because openraft's types may change with an upgrade.
+//! All live entries are kept in memory, so replication and the state machine never read from disk. The on-disk format
+//! is independent of openraft's types, which may change between releases.
 //!
-//! A leader sends its entries while it writes them, so after a crash the others may have an entry that it lacks. If it went on
-//! in its term, as openraft does after a restart, it would give that entry's id to another one. So the disk never says that this
-//! node has won an election: whichever version opens it has to stand again.
+//! The leader replicates entries while writing them, so after a crash its followers may have an entry that it lacks. If
+//! it resumed its term, as openraft does after a restart, it would reuse that log ID. A node's vote for itself is
+//! therefore never stored as committed, which forces a new election whichever version opens the log.
 
 #[cfg(test)]
 pub(crate) mod memory;
@@ -38,41 +38,35 @@ use crate::{
     },
 };
 
-/// Bytes of entries sent to a follower in one message. The connection's keep-alive ping waits behind it, so a line must carry
-/// that much within two seconds.
+/// Maximum bytes of entries per message. Keep-alive pings queue behind the message, so the link must transfer this much
+/// within two seconds.
 pub(crate) const READ_BUDGET: usize = 256 * 1024;
-/// What an entry occupies in a message besides its payload, roughly.
+/// Approximate per-entry overhead in a message, in bytes.
 const ENTRY_OVERHEAD: usize = 64;
-/// What a membership entry occupies, roughly.
+/// Approximate size of a membership entry, in bytes.
 const MEMBERSHIP_SIZE: usize = 4096;
 
-/// Why a log could not be opened.
 #[derive(Debug, Error)]
 pub enum LogOpenError {
-    /// The write-ahead log refused.
     #[error(transparent)]
     Wal(#[from] OpenError),
-    /// The members stored in an entry are unreadable.
-    #[error("cannot decode the membership in log entry {index}")]
+    #[error("failed to decode the membership in log entry {index}")]
     Membership {
-        /// Index of the entry.
         index: u64,
-        /// The reason.
         #[source]
         source: CodecError,
     },
 }
 
-/// Why openraft's request was not carried out.
 #[derive(Debug, Error)]
 enum LogStoreError {
     #[error("entry {found} cannot follow entry {last}")]
     Hole { last: u64, found: u64 },
     #[error("entry {index} is not in the log, which has {first:?} to {last:?}")]
     Missing { index: u64, first: Option<u64>, last: Option<u64> },
-    #[error("cannot delete entries from {from} on: entries up to {purged} are already purged")]
+    #[error("cannot truncate the log at index {from}: entries up to {purged} are already purged")]
     TruncatePurged { from: u64, purged: u64 },
-    #[error("the writer thread ended without an answer")]
+    #[error("the log writer thread exited without replying")]
     NoAnswer,
     #[error(transparent)]
     Codec(#[from] CodecError),
@@ -85,7 +79,7 @@ enum LogStoreError {
 pub struct LogStats {
     /// Number of live entries.
     pub entries: usize,
-    /// Their size in bytes, roughly.
+    /// Approximate total size of the entries.
     pub bytes: usize,
 }
 
@@ -97,7 +91,7 @@ struct Cache {
     vote: Option<Vote>,
 }
 
-/// Bytes of an entry, roughly.
+/// Returns the approximate size of an entry in bytes.
 pub(crate) fn size(entry: &Entry) -> usize {
     ENTRY_OVERHEAD
         + match &entry.payload {
@@ -112,7 +106,7 @@ impl Cache {
         self.entries.back().map(|entry| entry.log_id).or(self.purged)
     }
 
-    /// The vote that made this node the leader, while it is that.
+    /// Returns the current vote if it makes `node` the leader.
     fn won_by(&self, node: NodeId) -> Option<Vote> {
         self.vote.filter(|vote| vote.committed && vote.leader_id.node_id == node)
     }
@@ -146,7 +140,7 @@ impl Cache {
         }
     }
 
-    /// The entries of `start..end` that exist.
+    /// Iterates over the existing entries in `start..end`.
     fn range(&self, start: u64, end: u64) -> impl Iterator<Item = &Entry> {
         let first = self.entries.front().map_or(0, |entry| entry.log_id.index);
         let skip = usize::try_from(start.saturating_sub(first)).unwrap_or(usize::MAX);
@@ -161,7 +155,7 @@ pub struct LogReader {
     cache: Arc<Mutex<Cache>>,
 }
 
-/// Takes a leader's new entry to the members before it is durable here.
+/// Replicates a leader's new entry before it is durable locally.
 type SendAhead = Box<dyn Fn(AppendEntriesRequest<TypeConfig>) + Send + Sync>;
 
 /// The Raft log and vote of this node.
@@ -178,10 +172,7 @@ impl Debug for LogStore {
 }
 
 impl LogStore {
-    /// Opens the log of a data directory.
-    ///
-    /// # Errors
-    /// When the write-ahead log refuses, see [`Wal::open`], or an entry's members cannot be decoded.
+    /// Opens the write-ahead log and loads its entries. See [`Wal::open`].
     pub fn open(config: WalConfig) -> Result<Self, LogOpenError> {
         let node = config.node;
         let (wal, contents) = Wal::open(config)?;
@@ -205,7 +196,7 @@ impl LogStore {
         self.send_ahead = send;
     }
 
-    /// The request for an entry that is about to be appended, if it is a batch of this node as the leader.
+    /// Builds the early replication request for `entry`, if it is a batch proposed by this node as the current leader.
     fn request_for(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
         let vote = cache.won_by(self.reader.node)?;
         let is_own_batch =
@@ -218,13 +209,11 @@ impl LogStore {
         })
     }
 
-    /// Measurements of the writer thread.
     #[must_use]
     pub fn metrics(&self) -> Arc<WalMetrics> {
         self.wal.metrics()
     }
 
-    /// Another reader of the entries in memory.
     #[must_use]
     pub fn reader(&self) -> LogReader {
         self.reader.clone()
@@ -232,15 +221,14 @@ impl LogStore {
 }
 
 impl LogReader {
-    /// Size of the log in memory.
     #[must_use]
     pub fn stats(&self) -> LogStats {
         let cache = locked(&self.cache);
         LogStats { entries: cache.entries.len(), bytes: cache.bytes }
     }
 
-    /// The last entry to purge, none after `covered`, to bring the log down to so many bytes or as close as possible;
-    /// `None` if none need go.
+    /// Returns the index to purge up to in order to shrink the log to `bytes`, capped at the snapshot index `covered`.
+    /// Returns `None` if there is nothing to purge.
     pub(crate) fn surplus(&self, bytes: u64, covered: u64) -> Option<u64> {
         let cache = locked(&self.cache);
         let mut surplus = cache.bytes.saturating_sub(usize::try_from(bytes).unwrap_or(usize::MAX));
@@ -255,20 +243,20 @@ impl LogReader {
         last
     }
 
-    /// The last entry, purged or not.
+    /// Returns the last log ID, even if that entry has been purged.
     #[must_use]
     pub fn last_log_id(&self) -> Option<LogId> {
         locked(&self.cache).last()
     }
 
-    /// Whether a later entry changes the members.
+    /// Returns true if there is a membership entry after `index`.
     pub(crate) fn changes_members_after(&self, index: u64) -> bool {
         let cache = locked(&self.cache);
         let mut later = cache.range(index.saturating_add(1), u64::MAX);
         later.any(|entry| matches!(entry.payload, EntryPayload::Membership(_)))
     }
 
-    /// This node's vote, if it is later than that one. It is saved before a later leader changes the log.
+    /// Returns this node's vote if it is higher than `former`. The vote is saved before a new leader modifies the log.
     pub(crate) fn vote_after(&self, former: Vote) -> Option<Vote> {
         locked(&self.cache).vote.filter(|vote| *vote > former)
     }
@@ -308,7 +296,8 @@ impl RaftLogReader<TypeConfig> for LogReader {
             found.push(entry.clone());
         }
         if found.first().is_none_or(|entry| entry.log_id.index != start) {
-            // A task that has outlived this node's leadership may ask for what is gone. An error would stop the node.
+            // A replication task that outlives this node's leadership may request deleted entries. An error would stop
+            // the node.
             if cache.won_by(self.node).is_none() {
                 return Ok(Vec::new());
             }
@@ -422,8 +411,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             }
             cache.purge(log_id);
         }
-        // A purge need not be durable: entries that come back are purged again. A failure ends the log and is reported
-        // by the next write.
+        // A purge need not be durable, because entries that reappear are purged again. A failure is fatal to the log
+        // and is reported by the next write.
         self.wal.purge(log_position(&log_id), Box::new(|_| {}));
         Ok(())
     }
@@ -432,7 +421,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 fn answer() -> (Done, oneshot::Receiver<Result<(), WalFailure>>) {
     let (sender, receiver) = oneshot::channel();
     let done: Done = Box::new(|outcome| {
-        // If the caller was cancelled, nobody waits for the answer.
+        // The caller may have been cancelled.
         let _ = sender.send(outcome);
     });
     (done, receiver)
@@ -454,7 +443,7 @@ fn vote_record(vote: &Vote) -> VoteRecord {
     VoteRecord { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
 }
 
-/// A node's vote for itself, as it was before the others agreed.
+/// Clears the committed flag if the vote is for `node` itself.
 fn not_won_by(node: NodeId, vote: VoteRecord) -> VoteRecord {
     VoteRecord { committed: vote.committed && vote.node != node, ..vote }
 }

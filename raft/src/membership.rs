@@ -1,4 +1,4 @@
-//! Who belongs to the cluster. One change at a time; node ids are never used again.
+//! Membership changes and leadership transfer. Only one change runs at a time, and node IDs are never reused.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,81 +24,67 @@ use crate::{
     type_config::{NodeId, NodeInfo, TypeConfig},
 };
 
-/// Time limit of a change.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often a hand-over is tried.
 const HAND_OVER_ATTEMPTS: u32 = 3;
-/// How long to wait for a new leader between two attempts.
+/// How long to wait for a leader between transfer attempts.
 const LEADERLESS: Duration = Duration::from_secs(1);
-/// How long the target of a hand-over or a removal may need to catch up.
+/// How long to wait for the target of a transfer or removal to catch up.
 const CATCH_UP: Duration = Duration::from_secs(1);
-/// A learner this close to the leader's log may become a voter.
+/// A learner can be promoted when its lag is below this many entries.
 pub const PROMOTION_LAG: u64 = 100;
 
-/// Why the members were not changed.
+/// An error from a cluster management operation.
 #[derive(Debug, Error)]
 pub enum ClusterError {
     /// This node has a log or a snapshot already.
     #[error("this node already belongs to a cluster")]
     AlreadyInitialized,
-    /// The members do not include this node.
-    #[error("the first members must include node {0}, which initialises the cluster")]
+    #[error("the initial membership must include the bootstrapping node {0}")]
     NotAMember(u64),
     /// Two members have the same address, which would make a node replicate to itself.
     #[error("nodes {0} and {1} have the same address")]
     SameAddress(u64, u64),
-    /// Only the leader changes members.
     #[error("this node is not the leader{}", leader.map(|id| format!("; the leader is node {id}")).unwrap_or_default())]
     NotLeader {
         /// The leader, if known.
         leader: Option<u64>,
     },
-    /// The node is not a member.
     #[error("node {0} is not a member")]
     UnknownNode(u64),
-    /// The node was a member with another address.
-    #[error("node {0} is already a member; node ids are never used again")]
+    /// The ID belongs to a member with a different address.
+    #[error("node {0} is already a member; node ids cannot be reused")]
     AlreadyAMember(u64),
-    /// The node's log is too far behind for a vote.
-    #[error("node {node} is {lag} entries behind; it may vote when it is less than {PROMOTION_LAG} behind")]
+    /// The learner is too far behind to be promoted.
+    #[error("node {node} is {lag} entries behind; promotion to voter requires a lag below {PROMOTION_LAG}")]
     Lagging {
-        /// The learner.
         node: u64,
-        /// Entries it does not have.
         lag: u64,
     },
     /// The leader cannot remove itself.
-    #[error("node {0} is the leader; hand over leadership first")]
+    #[error("node {0} is the leader; transfer leadership first")]
     IsLeader(u64),
     /// The last voter cannot be removed.
     #[error("node {0} is the only voter")]
     LastVoter(u64),
-    /// The target did not take over.
-    #[error("node {0} did not take over leadership in time")]
+    #[error("leadership transfer to node {0} did not complete before the timeout")]
     NotTakenOver(u64),
-    /// Another change is under way.
-    #[error("another change of members is under way")]
+    #[error("another membership change is in progress")]
     InProgress,
-    /// There was no majority in time; the change may still happen.
-    #[error("the change was not confirmed in time; it may still happen")]
+    #[error("timeout waiting for a quorum to commit the membership change; it may still take effect")]
     TimedOut,
-    /// The member that would have to do it refuses or cannot be reached.
+    /// The remote node rejected the command or is unreachable.
     #[error("node {node}: {reason}")]
     Refused {
-        /// The member.
         node: u64,
-        /// What it says.
         reason: String,
     },
     /// The identity of the data directory could not be written.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The node is stopping.
     #[error("the node is stopping")]
     Stopping,
 }
 
-/// Changes the members.
 pub(crate) struct Membership {
     node: NodeId,
     timing: Timing,
@@ -106,7 +92,7 @@ pub(crate) struct Membership {
     batcher: Batcher,
     log: LogReader,
     peers: Arc<Peers>,
-    /// One change at a time.
+    /// Serializes membership changes.
     changing: tokio::sync::Mutex<()>,
 }
 
@@ -136,7 +122,7 @@ impl Membership {
         Self { node, timing, raft, batcher, log, peers, changing: tokio::sync::Mutex::default() }
     }
 
-    /// Sets the first members. Exactly one node of a new cluster does this, once.
+    /// Sets the initial membership. Call this once, on one node of a new cluster.
     pub(crate) async fn bootstrap(&self, members: BTreeMap<NodeId, Member>) -> Result<(), ClusterError> {
         if !members.contains_key(&self.node) {
             return Err(ClusterError::NotAMember(self.node));
@@ -158,7 +144,7 @@ impl Membership {
         let metrics = server_metrics(&self.raft);
         let members = metrics.membership_config.membership();
         if let Some(known) = members.get_node(&node) {
-            // A repeated request after a lost answer.
+            // Allow retries after a lost response.
             let same = *known == info(member);
             return if same { Ok(()) } else { Err(ClusterError::AlreadyAMember(node)) };
         }
@@ -168,7 +154,7 @@ impl Membership {
         self.change(ChangeMembers::AddNodes(BTreeMap::from([(node, info(member))]))).await
     }
 
-    /// How many entries of the leader's log a member lacks; `None` when the member has not answered yet.
+    /// Returns a member's replication lag in entries, or `None` if it is not a replication target.
     pub(crate) fn lag(&self, node: NodeId) -> Option<u64> {
         let metrics = self.raft.data_metrics().borrow().clone();
         let last = metrics.last_log.map_or(0, |id| id.index.saturating_add(1));
@@ -176,7 +162,7 @@ impl Membership {
         Some(last.saturating_sub(matching))
     }
 
-    /// Gives a learner a vote, if its log is nearly complete.
+    /// Promotes a learner to voter if it has nearly caught up.
     pub(crate) async fn promote(&self, node: NodeId) -> Result<(), ClusterError> {
         let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
         let metrics = self.leading()?;
@@ -194,7 +180,7 @@ impl Membership {
         self.change(ChangeMembers::AddVoterIds(BTreeSet::from([node]))).await
     }
 
-    /// Removes a node for good. Its id must not be used again.
+    /// Removes a node permanently. Its ID must not be reused.
     pub(crate) async fn remove(&self, node: NodeId) -> Result<(), ClusterError> {
         let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
         let metrics = self.leading()?;
@@ -212,12 +198,12 @@ impl Membership {
             }
             self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node]))).await?;
         }
-        // It stays a learner for a moment, so that it learns of its removal and does not call elections. It may be dead, though.
+        // Keep the node as a learner briefly, so that it sees its removal and starts no elections. This is best effort,
+        // because the node may be down.
         self.catches_up(node).await;
         self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node]))).await
     }
 
-    /// Gives a member another address.
     pub(crate) async fn set_address(&self, node: NodeId, member: Member) -> Result<(), ClusterError> {
         let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
         let metrics = self.leading()?;
@@ -232,7 +218,7 @@ impl Membership {
         self.change(ChangeMembers::SetNodes(BTreeMap::from([(node, info(member))]))).await
     }
 
-    /// Completes a change that the former leader left half done. Call it on becoming leader.
+    /// Leaves a joint consensus that the previous leader did not finish. Call this on becoming leader.
     pub(crate) async fn complete_joint_change(&self) -> Result<(), ClusterError> {
         let one = self.changing.lock().await;
         let metrics = self.leading()?;
@@ -240,17 +226,17 @@ impl Membership {
             return Ok(());
         };
         if target.contains(&self.node) {
-            tracing::info!(voters = ?target, "completing the change of members of the former leader");
+            tracing::info!(voters = ?target, "completing the previous leader's membership change");
             return self.change(ChangeMembers::ReplaceAllVoters(target.clone())).await;
         }
-        // With the last entry only in its own log, a leader that is being removed could neither vote nor stand again.
+        // This leader is being removed, so transfer leadership first. If the final entry reached only its own log, it
+        // could neither vote nor become a candidate.
         drop(one);
         let successor = target.iter().min_by_key(|id| self.lag(**id).unwrap_or(u64::MAX));
         self.transfer_leadership(*successor.ok_or(ClusterError::LastVoter(self.node))?).await
     }
 
-    /// Moves the vote of one member to another in a single step, so that the cluster never temporarily needs a larger
-    /// majority, then removes the first one.
+    /// Swaps voter `old` for learner `new` in one change, so that the quorum size never grows, then removes `old`.
     pub(crate) async fn replace(&self, old: NodeId, new: NodeId) -> Result<(), ClusterError> {
         {
             let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
@@ -272,13 +258,12 @@ impl Membership {
         self.remove(old).await
     }
 
-    /// Makes a snapshot soon.
     pub(crate) async fn snapshot(&self) -> Result<(), ClusterError> {
         self.raft.trigger().snapshot().await.map_err(|_| ClusterError::Stopping)
     }
 
-    /// Hands leadership over to a voter. Any entry that reaches the log while the target asks for votes makes it fail,
-    /// so the attempt is repeated for as long as this node leads.
+    /// Transfers leadership to a voter. An entry appended during the target's campaign makes the attempt fail, so it is
+    /// retried while this node remains leader.
     pub(crate) async fn transfer_leadership(&self, target: NodeId) -> Result<(), ClusterError> {
         let mut attempt = 1;
         loop {
@@ -310,15 +295,15 @@ impl Membership {
             return Ok(());
         }
         let _one = self.changing.try_lock().map_err(|_| ClusterError::InProgress)?;
-        // Nothing may enter the log from here on: the target cannot win with a shorter one, and once it has stood for
-        // election it accepts no entries from this leader.
+        // Block new entries. The target cannot win with a shorter log, and as a candidate it rejects entries from this
+        // leader.
         let Ok(_paused) = timeout(CATCH_UP, self.batcher.pause()).await else {
             return Err(ClusterError::NotTakenOver(target));
         };
         self.hand_over(target, &address).await
     }
 
-    /// Waits briefly until a member has what is in the log now.
+    /// Waits for a member to replicate the current log. Returns false on timeout.
     async fn catches_up(&self, member: NodeId) -> bool {
         let last = self.log.last_log_id();
         let mut data = self.raft.data_metrics();

@@ -1,11 +1,10 @@
-//! An ordered map of byte strings that holds millions of small entries in little more memory than their bytes.
+//! A compact copy-on-write B+ tree of byte strings, for millions of small entries.
 //!
-//! The entries lie packed in pages, in order, and the pages are the leaves of a tree. A change copies its page and the branches
-//! above it unless no other version shares them, so a clone of the map is a pinned version and costs nothing. A list that walks
-//! through all entries reads memory from front to back.
+//! Entries are packed in key order into leaf pages, so scans read memory sequentially. A write copies its page and the
+//! branches above it only if they are shared, which makes a clone a cheap immutable snapshot.
 //!
-//! The tree is our own because every login searches and changes it: general persistent maps allocate to find the page of a key,
-//! and count a reference to every key of a branch that they copy.
+//! The tree is custom because every login reads and writes it. General-purpose persistent maps allocate to find a key's
+//! page, and update a reference count for every key of a copied branch.
 
 mod borders;
 mod page;
@@ -18,18 +17,17 @@ use self::borders::Borders;
 pub(crate) use self::page::Entry;
 use self::page::{Border, Entries, PAGE_BYTES, Page};
 
-/// A page with fewer bytes joins one beside it, if both fit.
+/// A smaller page is merged with a sibling if the result fits.
 const PAGE_BYTES_MIN: usize = PAGE_BYTES / 4;
-/// A branch with more children is divided. Few in tests, so that small maps are deep.
+/// A branch with more children is split. The limit is low in tests to produce deep trees.
 const CHILDREN_MAX: usize = if cfg!(test) { 8 } else { 24 };
-/// A branch with no more children joins one beside it, if both fit.
+/// A branch with at most this many children is merged with a sibling if the result fits.
 const CHILDREN_MIN: usize = CHILDREN_MAX / 4;
-/// Pages that a walk through the map fetches at once.
+/// Maximum number of pages that a scan prefetches.
 const PAGES_AHEAD: usize = 16;
-/// A line of the processor's cache.
 const LINE_BYTES: usize = 64;
 
-/// The map. Keys are ordered as bytes.
+/// A map ordered lexicographically by key bytes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PagedMap {
     root: Node,
@@ -48,21 +46,19 @@ impl Default for Node {
     }
 }
 
-/// Children that are all pages, or all branches of the same depth.
+/// An internal node. All children have the same height.
 #[derive(Clone, Debug)]
 struct Branch {
-    /// One between each two children. They change far less often than these.
+    /// One key between each pair of children. Shared separately because separators change far less often.
     borders: Arc<Borders>,
     children: Vec<Node>,
 }
 
 impl PagedMap {
-    /// Number of entries.
     pub(crate) const fn len(&self) -> usize {
         self.len
     }
 
-    /// The value under a key.
     pub(crate) fn get(&self, key: &[u8]) -> Option<&[u8]> {
         let mut node = &self.root;
         loop {
@@ -73,7 +69,7 @@ impl PagedMap {
         }
     }
 
-    /// The same to be changed in place. The way there is no longer shared with other versions, even if there is no value.
+    /// Returns the value for in-place modification. Copies shared nodes on the path even if the key is absent.
     pub(crate) fn get_mut(&mut self, key: &[u8]) -> Option<&mut [u8]> {
         let mut node = &mut self.root;
         loop {
@@ -90,19 +86,18 @@ impl PagedMap {
         }
     }
 
-    /// The entries from a key on, in order.
+    /// Iterates over the entries in order, starting at `key`.
     pub(crate) fn from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Entry<'a>> + use<'a> {
         let (page, behind) = Pages::from(&self.root, key);
         let here = page.get(page::place(page, key).start..).unwrap_or_default();
         Entries(here).chain(fetched(behind).flat_map(Entries))
     }
 
-    /// All entries, in order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = Entry<'_>> {
         self.from(&[])
     }
 
-    /// Puts a value under a key, in place of a former one.
+    /// Inserts or replaces the value for `key`.
     pub(crate) fn insert(&mut self, key: &[u8], value: &[u8]) {
         let (is_new, next) = self.root.insert(key, value);
         self.len += usize::from(is_new);
@@ -111,7 +106,6 @@ impl PagedMap {
         }
     }
 
-    /// Removes a key and its value, if there are any.
     pub(crate) fn remove(&mut self, key: &[u8]) {
         self.len -= usize::from(self.root.remove(key));
         while let Node::Branch(branch) = &self.root
@@ -127,7 +121,7 @@ impl Node {
         Self::Branch(Arc::new(Branch { borders: Arc::new(Borders::new(borders)), children }))
     }
 
-    /// Says whether the key is new, and returns what follows this node if it had to be divided.
+    /// Returns whether the key is new and, if this node was split, the separator and right sibling.
     fn insert(&mut self, key: &[u8], value: &[u8]) -> (bool, Option<(Border, Self)>) {
         match self {
             Self::Page(page) => {
@@ -143,7 +137,7 @@ impl Node {
         }
     }
 
-    /// Says whether the key was there.
+    /// Returns true if the key was present.
     fn remove(&mut self, key: &[u8]) -> bool {
         match self {
             Self::Page(page) => page::remove(page, key),
@@ -166,7 +160,7 @@ impl Node {
         }
     }
 
-    /// This node and the next one as one, if they fit.
+    /// Returns this node merged with `next`, if the result fits.
     fn joined(&self, border: &Border, next: &Self) -> Option<Self> {
         match (self, next) {
             (Self::Page(page), Self::Page(next)) => {
@@ -186,12 +180,12 @@ impl Node {
 }
 
 impl Branch {
-    /// The position of the child that a key belongs to.
+    /// Returns the index of the child that covers `key`.
     fn place(&self, key: &[u8]) -> usize {
         self.borders.up_to(key)
     }
 
-    /// Adds a child behind another one. Returns the second half of this branch if that has made it too large.
+    /// Inserts a child after index `at`. Returns the right half if the branch had to be split.
     fn add_behind(&mut self, at: usize, border: Border, child: Node) -> Option<(Border, Node)> {
         self.children.insert(at + 1, child);
         let half = self.children.len() / 2;
@@ -203,7 +197,7 @@ impl Branch {
         })
     }
 
-    /// Joins a child with the next one, if both fit into one. Says whether it did.
+    /// Merges child `at` with its right sibling. Returns false if they do not fit.
     fn join(&mut self, at: usize) -> bool {
         let (Some([child, next]), Some(border)) = (self.children.get(at..at + 2), self.borders.get(at))
         else {
@@ -216,11 +210,11 @@ impl Branch {
     }
 }
 
-/// A walk through pages: what is left of each branch on the way down.
+/// Iterates over pages, using a stack of the remaining children at each level.
 struct Pages<'a>(Vec<slice::Iter<'a, Node>>);
 
 impl<'a> Pages<'a> {
-    /// The page that a key belongs to, and those behind it.
+    /// Returns the page that covers `key` and an iterator over the following pages.
     fn from(root: &'a Node, key: &[u8]) -> (&'a [u8], Self) {
         let mut behind = Self(Vec::new());
         (behind.descend(root, |branch| branch.place(key)).unwrap_or_default(), behind)
@@ -253,8 +247,10 @@ impl<'a> Iterator for Pages<'a> {
     }
 }
 
-/// Hands on pages, and reads a byte of every line of some at once, so that the processor waits for many lines together. A
-/// list would spend a third of its time waiting for one after the other. As most walks are short, it begins with one page.
+/// Prefetches pages by touching each cache line, so that cache misses overlap.
+///
+/// Without this, a scan spends a third of its time stalled on memory. The window starts at one page because most scans
+/// are short.
 fn fetched<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = &'a [u8]> {
     let mut near = Vec::new().into_iter();
     let mut ahead = 1;
@@ -278,7 +274,7 @@ mod tests {
 
     use super::*;
 
-    /// Few keys, so that they meet; values that need both forms of a length, and some that fill a page alone.
+    /// Uses few keys so that they collide. Values cover both length encodings and include some larger than a page.
     fn any_change() -> impl Strategy<Value = (Vec<u8>, Option<Vec<u8>>)> {
         let key = proptest::collection::vec(0..4u8, 0..5);
         let length = prop_oneof![4 => 0..100usize, 2 => 240..270usize, 1 => 1000..3000usize];
@@ -293,11 +289,11 @@ mod tests {
         depth(&map.root, &[], None);
     }
 
-    /// Also checks sizes, and that all keys lie between their borders.
+    /// Returns the tree depth, checking node sizes and that all keys lie between their separators.
     fn depth(node: &Node, first: &[u8], end: Option<&[u8]>) -> usize {
         match node {
             Node::Page(page) => {
-                // Half a page, and what is left of it when the longest entries stand in the middle.
+                // A split can leave a page oversized if the largest entries are near the middle.
                 assert!(page.len() < PAGE_BYTES + 2 * 3010, "a page of {} bytes", page.len());
                 assert!(Entries(page).all(|(key, _)| key >= first && end.is_none_or(|end| key < end)));
                 0
@@ -366,7 +362,7 @@ mod tests {
         for number in 0..10_000 {
             map.insert(&key(number), &[7; 94]);
         }
-        // Ten entries of a hundred bytes.
+        // Each page holds ten 100-byte entries.
         assert_eq!(pages(&map), 1000);
         for number in (0..10_000).filter(|number| number % 50 != 0) {
             map.remove(&key(number));

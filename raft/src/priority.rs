@@ -1,14 +1,14 @@
-//! Threads for work that nothing waits for.
+//! Scheduling priority for background threads.
 
 use rustix::process::setpriority_process;
 use rustix::thread::gettid;
 
-/// The nice value of such a thread; 0 is that of all others, 19 the least favoured.
+/// Nice value for background threads, between 0 (default) and 19 (lowest priority).
 const NICENESS: i32 = 10;
 
-/// Leaves the processor to others: the calling thread gets what time the requests do not need.
+/// Lowers the calling thread's priority, so that it does not compete with requests.
 pub(crate) fn lower() {
     if let Err(error) = setpriority_process(Some(gettid()), NICENESS) {
-        tracing::debug!(%error, "a background thread keeps its priority");
+        tracing::debug!(%error, "failed to lower the thread priority");
     }
 }

@@ -1,4 +1,4 @@
-//! Brings a command to the leader, whoever that is, and finds out what became of it.
+//! Routes a command to the current leader and retries until its outcome is known.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
@@ -18,30 +18,29 @@ use crate::{
     type_config::{NodeId, NodeInfo, TypeConfig},
 };
 
-/// Between two attempts, unless the leader changes first.
+/// Delay between attempts, cut short by a leader change.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// What became of a command after all attempts.
+/// The final outcome of a proposal, after all retries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
-    /// Applied, with this result.
+    /// The command was applied.
     Reply {
-        /// The result.
         reply: CommandReply,
-        /// Whether an earlier attempt had ended without one.
+        /// Whether an earlier attempt had an unknown outcome.
         retried: bool,
     },
     /// No attempt reached the log.
     NotProposed,
-    /// No attempt reached the log: the leader has too much to do.
+    /// No attempt reached the log: the leader is overloaded.
     Busy,
-    /// An attempt may be applied, now or later.
+    /// The command may have been applied, or may still be.
     Unknown,
     /// No attempt reached the log: this node is stopping.
     Stopping,
 }
 
-/// Who leads, from this node's point of view.
+/// The current leader as seen by this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Leader {
     Here,
@@ -67,12 +66,12 @@ pub(crate) fn leader_of(metrics: &ServerMetrics) -> Leader {
     }
 }
 
-/// Waits until the leader that was just read from the metrics is no longer the one, or Raft has stopped.
+/// Waits until the leader changes or Raft stops.
 async fn replaced(metrics: &mut watch::Receiver<ServerMetrics>, leader: &Leader) {
     while metrics.changed().await.is_ok() && leader_of(&metrics.borrow_and_update()) == *leader {}
 }
 
-/// Proposes commands at this node or at the leader.
+/// Proposes commands locally or forwards them to the leader.
 #[derive(Clone)]
 pub(crate) struct Proposer {
     pub(crate) raft: Raft<TypeConfig>,
@@ -81,8 +80,7 @@ pub(crate) struct Proposer {
 }
 
 impl Proposer {
-    /// Proposes an encoded command until its fate is known or the deadline has passed. The command must be safe to
-    /// propose more than once.
+    /// Proposes a command until its outcome is known or the deadline passes. The command must be idempotent.
     pub(crate) async fn propose(&self, command: Bytes, deadline: Instant) -> Fate {
         let mut metrics = self.raft.server_metrics();
         let mut unknown = false;
@@ -97,7 +95,8 @@ impl Proposer {
                 proposed = timeout_at(deadline, attempt) => {
                     proposed.unwrap_or(if leader == Leader::Nobody { Proposed::NotLeader(None) } else { Proposed::Unknown })
                 }
-                // The command may be in the former leader's log; its successor knows or takes it anew.
+                // The command may be in the old leader's log. A retry is either deduplicated or applied for the first
+                // time.
                 () = replaced(&mut metrics, &leader) => Proposed::Unknown,
             };
             match proposed {
@@ -109,7 +108,7 @@ impl Proposer {
             if Instant::now() + RETRY >= deadline {
                 return if unknown { Fate::Unknown } else { Fate::NotProposed };
             }
-            // Woken by a new leader, or after a while.
+            // Wait for a leader change or the retry delay.
             let _ = timeout(RETRY, reached(&mut metrics, |metrics| leader_of(metrics) != leader)).await;
         }
     }
@@ -121,7 +120,7 @@ impl Proposer {
                 forward::Answer::Result(bytes) => match codec::decode_plain(&bytes) {
                     Ok(reply) => Proposed::Reply(reply),
                     Err(error) => {
-                        tracing::error!(leader = node, error = %error, "cannot read the leader's answer");
+                        tracing::error!(leader = node, error = %error, "failed to decode the leader's response");
                         Proposed::Unknown
                     }
                 },
@@ -131,7 +130,7 @@ impl Proposer {
                     Proposed::Unknown
                 }
             },
-            // Until somebody is elected.
+            // The caller cancels this once a leader is elected.
             Leader::Nobody => std::future::pending().await,
         }
     }

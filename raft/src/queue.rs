@@ -1,8 +1,8 @@
-//! A bounded queue whose reader is woken once for all requests that arrived together.
+//! A bounded queue that coalesces reader wakeups.
 //!
-//! The reader of an ordinary channel wakes for the first item. On a busy node it then takes the processor from the thread that
-//! was about to decide the next request, and sends each command in a message of its own. Here the first writer rings only when
-//! its thread has nothing else to do, which on an idle node is at once.
+//! An ordinary channel wakes its reader for the first item. On a busy node, the reader then preempts the thread that
+//! would produce the next item, and every command is sent separately. Here, the first writer defers the wakeup until
+//! its thread has no other ready tasks, which adds no delay on an idle node.
 
 use crate::lock::locked;
 use std::collections::VecDeque;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::task::yield_now;
 
-/// After this long, other writers stop relying on the first one, whose thread may be busy with something slow.
+/// After this delay any writer wakes the reader, in case the first writer's thread is busy.
 const GATHERING_MAX: Duration = Duration::from_millis(2);
 
 #[derive(Debug)]
@@ -36,11 +36,11 @@ impl<T> Shared<T> {
     }
 }
 
-/// The end that is written to. When it is dropped, the reader ends behind what is queued.
+/// The sending half. After it is dropped, the reader can still drain the queue.
 #[derive(Debug)]
 pub(crate) struct Writer<T>(Arc<Shared<T>>);
 
-/// The end that is read. When it is dropped, so is everything queued.
+/// The receiving half. Dropping it discards all queued items.
 #[derive(Debug)]
 pub(crate) struct Reader<T>(Arc<Shared<T>>);
 
@@ -51,12 +51,12 @@ pub(crate) enum Refused<T> {
     Closed(T),
 }
 
-/// Wakes the reader when it is dropped, unless another writer does.
+/// Wakes the reader on drop, unless an earlier writer is responsible for the wakeup.
 #[derive(Debug)]
 pub(crate) struct Bell<'a>(Option<&'a Notify>);
 
 impl Bell<'_> {
-    /// Rings when the other tasks that are ready on this thread have had their turn.
+    /// Yields to the other ready tasks on this thread, then wakes the reader.
     pub(crate) async fn ring_behind_others(self) {
         if self.0.is_some() {
             yield_now().await;
@@ -72,7 +72,7 @@ impl Drop for Bell<'_> {
     }
 }
 
-/// A queue of at most so many items.
+/// Creates a queue that holds up to `limit` items.
 pub(crate) fn queue<T>(limit: usize) -> (Writer<T>, Reader<T>) {
     let items = Mutex::new(Items { waiting: VecDeque::new(), since: Instant::now(), is_closed: false });
     let shared = Arc::new(Shared { items, filled: Notify::new(), limit });
@@ -113,7 +113,7 @@ impl<T> Drop for Writer<T> {
 }
 
 impl<T> Reader<T> {
-    /// Waits until there is something to take; false if there never will be.
+    /// Waits until the queue is non-empty. Returns false if it is empty and closed.
     pub(crate) async fn filled(&self) -> bool {
         loop {
             {
@@ -126,7 +126,7 @@ impl<T> Reader<T> {
         }
     }
 
-    /// Takes the oldest items, until they are so many or have reached so many bytes.
+    /// Dequeues items until `count_max` or `bytes_max` is reached.
     pub(crate) fn take(&self, count_max: usize, bytes_max: usize, size: impl Fn(&T) -> usize) -> Vec<T> {
         let waiting = &mut self.0.items().waiting;
         let mut bytes = 0;

@@ -1,8 +1,8 @@
-//! Errors in the log.
+//! Error formatting for log messages.
 
 use std::error::Error;
 
-/// An error with what is behind it, which its own text leaves out.
+/// Formats an error followed by its immediate source.
 pub(crate) fn reason(error: &dyn Error) -> String {
     match error.source() {
         Some(source) => format!("{error}: {source}"),

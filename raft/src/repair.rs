@@ -1,7 +1,7 @@
-//! Fetches rows of the history that this node lacks: after a crash, after a snapshot, after damage.
+//! Fetches missing history rows from peers after a crash, a snapshot install or corruption.
 //!
-//! The head of the chain is part of the replicated state, so what is missing is known exactly and what a peer sends is
-//! checked before it is stored.
+//! The head of the hash chain is replicated, so the missing rows are known exactly. Fetched rows are verified before
+//! they are stored.
 
 use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
@@ -17,9 +17,9 @@ use crate::{
     type_config::{NodeId, TypeConfig},
 };
 
-/// Between two looks at the history.
+/// Interval between checks for gaps.
 const INTERVAL: Duration = Duration::from_secs(2);
-/// Time limit for the next message with rows.
+/// Timeout for each message in the row stream.
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Keeps the history complete.
@@ -35,7 +35,7 @@ pub(crate) struct HistoryRepair {
 impl HistoryRepair {
     pub(crate) async fn run(self) {
         let mut applied = self.published.applied();
-        // A node that has applied nothing knows no head.
+        // The head is unknown until the first entry has been applied.
         if !reached(&mut applied, |applied| applied.log_id.is_some()).await {
             return;
         }
@@ -43,7 +43,7 @@ impl HistoryRepair {
         loop {
             ticks.tick().await;
             if let Err(error) = self.repair().await {
-                tracing::warn!(error = %error, "cannot complete the history");
+                tracing::warn!(error = %error, "failed to repair the audit log");
             }
         }
     }
@@ -62,7 +62,7 @@ impl HistoryRepair {
                 tracing::warn!(
                     first = gap.start(),
                     last = gap.end(),
-                    "rows of the history are missing here and no other node could send them"
+                    "audit log rows are missing and no peer could provide them"
                 );
                 return Ok(());
             }
@@ -70,7 +70,7 @@ impl HistoryRepair {
         Ok(())
     }
 
-    /// The first gap up to `head`, once everything handed to the writer before is written.
+    /// Flushes pending rows and returns the first gap up to `head`.
     async fn missing(&self, head: u64) -> Result<Option<RangeInclusive<u64>>, HistoryError> {
         let history = self.history.clone();
         let missing = spawn_blocking(move || {
@@ -80,7 +80,7 @@ impl HistoryRepair {
         missing.await.unwrap_or(Err(HistoryError::Closed))
     }
 
-    /// Asks the members one after the other; true when one of them had rows.
+    /// Tries each peer in turn. Returns true if any rows were fetched.
     async fn fetch(&self, gap: &RangeInclusive<u64>) -> bool {
         let metrics = server_metrics(&self.raft);
         let others = metrics.membership_config.membership().nodes().filter(|(id, _)| **id != self.node);
@@ -88,10 +88,10 @@ impl HistoryRepair {
             match self.fetch_from(*peer, &info.raft_addr, gap).await {
                 Ok(0) => {}
                 Ok(rows) => {
-                    tracing::info!(peer, rows, first = gap.start(), "fetched missing rows of the history");
+                    tracing::info!(peer, rows, first = gap.start(), "fetched missing audit log rows");
                     return true;
                 }
-                Err(error) => tracing::debug!(peer, error = %error, "cannot fetch rows of the history"),
+                Err(error) => tracing::debug!(peer, error = %error, "failed to fetch audit log rows"),
             }
         }
         false
@@ -108,7 +108,7 @@ impl HistoryRepair {
         loop {
             let message = timeout(MESSAGE_TIMEOUT, messages.message())
                 .await
-                .map_err(|_| Status::deadline_exceeded("the peer sends no more rows"))??;
+                .map_err(|_| Status::deadline_exceeded("timeout waiting for rows from the peer"))??;
             let Some(message) = message else { return Ok(fetched) };
             let rows = message.rows.iter().map(row).collect::<Result<Vec<_>, _>>()?;
             let count = u64::try_from(rows.len()).unwrap_or(u64::MAX);
@@ -127,6 +127,6 @@ fn row(row: &proto::history_rows::Row) -> Result<ChainedRow, Status> {
         .hash
         .as_ref()
         .try_into()
-        .map_err(|_| Status::invalid_argument("a row's hash is not 32 bytes long"))?;
+        .map_err(|_| Status::invalid_argument("row hash must be 32 bytes long"))?;
     Ok(ChainedRow { number: row.number, bytes: row.row.to_vec(), hash })
 }

@@ -1,10 +1,10 @@
-//! Turns an archive into the data directory of the first node of a new cluster.
+//! Restores an archive into the data directory of a new cluster's first node.
 //!
-//! The directory looks as if its node had created a cluster of itself alone, with a first log entry followed by a
-//! snapshot. It is admitted as the founder's, with a new genesis; the log is empty and purged up to that entry, and the
-//! snapshot holds the restored state. Other nodes join as they join any new cluster, and get the snapshot from this
-//! node. The identity is written last: without it a node refuses to start from the directory, and
-//! `tessera cluster provision` treats it as one that belongs to no cluster, so an interrupted restore does no harm.
+//! The result looks like a single-node cluster with a new genesis ID, one purged log entry, and a snapshot of the
+//! restored state. Other nodes join as usual and receive that snapshot.
+//!
+//! The identity file is written last, which makes an interrupted restore harmless: without it the node does not start,
+//! and `tessera cluster provision` treats the directory as belonging to no cluster.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -31,64 +31,49 @@ use crate::{
     wal::{LogPosition, OpenError, Wal, WalConfig, WalFailure},
 };
 
-/// Index of the entry that is said to have made the cluster.
+/// Index of the synthetic initial membership entry.
 const FIRST_INDEX: u64 = 1;
 
-/// The node whose directory is made.
+/// The node to restore into.
 #[derive(Clone, Debug)]
 pub struct RestoreTarget {
     /// The data directory, which must be empty or not exist.
     pub data_dir: PathBuf,
-    /// The new cluster, a UUID as text; not the one the archive comes from.
+    /// UUID of the new cluster. Must differ from the archive's cluster ID.
     pub cluster_id: String,
-    /// The node.
     pub node_id: u64,
-    /// Where it is reached.
+    /// The addresses that the node advertises.
     pub place: Member,
 }
 
-/// Why a backup was not restored.
 #[derive(Debug, Error)]
 pub enum RestoreError {
-    /// The archive.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// The directory is in use, or was used.
-    #[error("{} is not empty: restore into a new directory only, and never beside a running node", .0.display())]
+    #[error("{} is not empty; restore into a new directory that no running node uses", .0.display())]
     NotEmpty(PathBuf),
-    /// The old cluster's id.
     #[error(
-        "the cluster id {0} is that of the cluster the backup was taken from: give the new cluster an id and \
-         certificates of its own, so that nodes of the old one cannot mix with it"
+        "cluster id {0} belongs to the cluster that the backup was taken from; give the new cluster its own id and \
+         certificates, so that old nodes cannot connect to it"
     )]
     SameCluster(String),
-    /// The target cannot be used.
     #[error("{0}")]
     Target(&'static str),
-    /// The directory cannot be written.
-    #[error("cannot {action} {}", path.display())]
+    #[error("failed to {action} {}", path.display())]
     Io {
-        /// What was attempted.
         action: &'static str,
-        /// The file or directory.
         path: PathBuf,
-        /// The reason.
         #[source]
         source: io::Error,
     },
-    /// The directory cannot be made this node's.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The log cannot be made.
     #[error(transparent)]
     Log(#[from] OpenError),
-    /// The log cannot be written.
     #[error(transparent)]
     LogWrite(#[from] WalFailure),
-    /// The audit trail cannot be written.
     #[error(transparent)]
     History(#[from] HistoryError),
-    /// The snapshot cannot be written.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
     /// The state in the backup cannot be used.
@@ -97,10 +82,7 @@ pub enum RestoreError {
 }
 
 impl RestoreTarget {
-    /// Whether a directory may be made for this node from such an archive. To be called early: nothing is changed.
-    ///
-    /// # Errors
-    /// [`RestoreError::NotEmpty`], [`RestoreError::SameCluster`], [`RestoreError::Target`], [`RestoreError::Io`].
+    /// Validates the target against the archive header without modifying anything.
     pub fn check(&self, header: &ArchiveHeader) -> Result<(), RestoreError> {
         let Some(cluster) = parse_cluster_id(&self.cluster_id) else {
             return Err(RestoreError::Target("the cluster id must be a UUID"));
@@ -117,10 +99,7 @@ impl RestoreTarget {
         }
     }
 
-    /// Makes the directory. `adapt` sees the state as it was and says what is changed in it before it is stored.
-    ///
-    /// # Errors
-    /// As [`Self::check`]; when the archive is damaged; when `adapt` refuses; when the directory cannot be written.
+    /// Creates the data directory. `adapt` returns a transaction to apply to the archived state before it is stored.
     pub fn restore<R: Read>(
         &self,
         archive: ArchiveReader<R>,
@@ -132,13 +111,13 @@ impl RestoreTarget {
         let mut rows = Vec::new();
         let txn = adapt(&state).map_err(RestoreError::Unfit)?;
         if !matches!(state.adapt(txn, &mut rows), Outcome::Committed(_)) {
-            return Err(RestoreError::Unfit("the changes do not fit the state".to_owned()));
+            return Err(RestoreError::Unfit("the restore transaction conflicts with the backup's state".to_owned()));
         }
         self.write(cluster, &state, rows)?;
         Ok(OwnIdentity::found(&self.data_dir, cluster, self.node_id)?)
     }
 
-    /// Everything but the identity.
+    /// Writes everything except the identity file.
     fn write(&self, cluster: ClusterId, state: &State, rows: Vec<ChainedRow>) -> Result<(), RestoreError> {
         let io = |source| RestoreError::Io { action: "create", path: self.data_dir.clone(), source };
         fs::create_dir_all(&self.data_dir).map_err(io)?;
@@ -165,7 +144,7 @@ fn first_entry() -> LogId {
     LogId::new(CommittedLeaderId::new(0, 0), FIRST_INDEX)
 }
 
-/// An empty log behind the first entry.
+/// Creates an empty log that is purged up to the first entry.
 fn make_log(config: WalConfig) -> Result<(), RestoreError> {
     let (wal, _) = Wal::open(config)?;
     let (done, purged) = sync_channel(1);
@@ -176,7 +155,7 @@ fn make_log(config: WalConfig) -> Result<(), RestoreError> {
             let _ = done.send(outcome);
         }),
     );
-    purged.recv().map_err(|_| RestoreError::Target("the log was closed early"))??;
+    purged.recv().map_err(|_| RestoreError::Target("the write-ahead log closed unexpectedly"))??;
     Ok(())
 }
 
@@ -203,13 +182,13 @@ mod tests {
         assert!(open().unwrap_err().to_string().contains("restore again"));
         assert!(
             !target.data_dir.join("identity").exists(),
-            "`tessera cluster provision` would take it for a member's"
+            "`tessera cluster provision` would treat the node as a member"
         );
         OwnIdentity::found(&target.data_dir, cluster, 1).unwrap();
         assert!(open().unwrap().is_founder());
     }
 
-    /// The least that can be left.
+    /// Simulates the earliest possible interruption.
     fn make_log_only(target: &RestoreTarget, cluster: ClusterId) {
         fs::create_dir_all(&target.data_dir).unwrap();
         make_log(WalConfig::new(&target.data_dir, cluster, 1)).unwrap();

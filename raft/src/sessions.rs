@@ -1,15 +1,14 @@
-//! At most once: every transaction of this node has an identity and is proposed under it until its fate is known.
+//! Client sessions, which make transactions apply at most once.
 //!
-//! The state remembers the outcomes of a session's transactions. If the leader is gone or its answer was lost, the
-//! transaction is proposed again under the same id: either it is applied now, or its first outcome comes back. Every
-//! command says what the state may forget: `acked_below`, the lowest number still awaited here. The state refuses a
-//! late copy of a forgotten transaction that was still queued somewhere.
+//! The state machine caches the outcomes of each session's transactions. After a leader failure or a lost response, the
+//! transaction is retried with the same ID and is either applied or answered from the cache. Every command carries
+//! `acked_below`, the lowest pending sequence number. Outcomes below it are discarded, and delayed duplicates below it
+//! are rejected.
 //!
-//! **Unknown session.** Sessions expire after ten minutes (of replicated time) without use, and their outcomes go with
-//! them. If the very first attempt is refused this way, the transaction was never applied and is proposed anew in a new
-//! session. If an earlier attempt ended without an answer, it may have been applied while the session still existed.
-//! Proposing it under a new id could apply it twice, so the answer is [`CommitError::OutcomeUnknown`]. A commit takes
-//! at most five seconds, so this is a theoretical case.
+//! **Expired sessions.** A session and its outcomes expire after ten idle minutes of replicated time. If the first
+//! attempt finds the session expired, the transaction is retried in a new session. If an earlier attempt had an unknown
+//! outcome, a new ID could apply it twice, so the commit fails with [`CommitError::OutcomeUnknown`]. This is unlikely
+//! in practice, because commits time out after five seconds.
 
 use std::{
     collections::BTreeSet,
@@ -28,27 +27,24 @@ use crate::{
     type_config::NodeId,
 };
 
-/// A session takes no new transactions when its oldest open one is this far behind: the state remembers 4,096 outcomes.
+/// Maximum distance from the oldest pending sequence number. The state machine caches only 4,096 outcomes per session.
 const SPAN_MAX: u64 = 4000;
-/// Longest accepted command in bytes.
 pub(crate) const COMMAND_MAX: usize = 4 * 1024 * 1024;
 
-/// Why a commit has no outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum CommitError {
-    /// There was no leader, or no majority, in time. The transaction was not and will not be applied.
+    /// No leader with a quorum was available in time. The transaction was not and will not be applied.
     #[error("no leader could be reached in time; nothing was written")]
     Unavailable,
-    /// The transaction may be applied or not, now or later.
+    /// The transaction may have been applied, or may still be.
     #[error("the outcome of the transaction is unknown")]
     OutcomeUnknown,
-    /// The leader has too much to do. The transaction was not applied.
+    /// The leader is overloaded. The transaction was not applied.
     #[error("too many transactions are waiting; nothing was written")]
     Busy,
     /// The transaction is too large to be replicated, or cannot be encoded. It was not applied.
     #[error("the transaction is too large to be replicated")]
     TooLarge,
-    /// This node is stopping.
     #[error("the node is stopping")]
     Stopping,
 }
@@ -59,14 +55,14 @@ struct Numbers {
     open: BTreeSet<u64>,
 }
 
-/// A session and the numbers of its transactions.
+/// A session and its sequence numbers.
 #[derive(Debug)]
 struct Session {
     id: u64,
     numbers: Mutex<Numbers>,
 }
 
-/// A transaction's number, open until this is dropped.
+/// Keeps a sequence number pending until dropped.
 struct Number {
     session: Arc<Session>,
     number: u64,
@@ -77,7 +73,7 @@ impl Session {
         Self { id, numbers: Mutex::default() }
     }
 
-    /// The next number; `None` when the oldest open one is too far behind.
+    /// Allocates the next sequence number. Returns `None` if the oldest pending one is too far behind.
     fn next(self: &Arc<Self>) -> Option<Number> {
         let mut numbers = locked(&self.numbers);
         let number = numbers.last.saturating_add(1);
@@ -119,7 +115,7 @@ impl Sessions {
         self.session(None, Instant::now() + limit).await.is_ok()
     }
 
-    /// Commits a transaction, or finds out that it was not.
+    /// Commits a transaction, retrying until its outcome is known or the deadline passes.
     pub(crate) async fn commit(&self, txn: Txn, deadline: Instant) -> Result<Outcome, CommitError> {
         let mut unusable = None;
         let mut command = Command::Txn { id: TxnId { session: 0, sequence: 0 }, acked_below: 0, txn };
@@ -159,7 +155,7 @@ impl Sessions {
         }
     }
 
-    /// The current session, or a new one if there is none or it is the one that cannot be used.
+    /// Returns the current session, or opens a new one if there is none or it is `unusable`.
     async fn session(
         &self,
         unusable: Option<Arc<Session>>,
@@ -167,7 +163,7 @@ impl Sessions {
     ) -> Result<Arc<Session>, CommitError> {
         match self.usable(unusable.as_ref()) {
             Some(session) => Ok(session),
-            // On the heap, so that not every commit carries room for it.
+            // Boxed to keep the future of every commit small.
             None => Box::pin(self.new_session(unusable, deadline)).await,
         }
     }
@@ -187,7 +183,7 @@ impl Sessions {
         getrandom::fill(&mut incarnation).map_err(|_| CommitError::Unavailable)?;
         let command = Command::OpenSession { node: self.node, incarnation };
         let bytes = encode_command(&command).map_err(|_| CommitError::Unavailable)?;
-        // Opening is idempotent and changes no record, so that its fate does not matter to the caller.
+        // Opening a session is idempotent and changes no record, so an unknown outcome is harmless.
         match self.proposer.propose(bytes, deadline).await {
             Fate::Reply { reply: CommandReply::Session(id), .. } => {
                 let session = Arc::new(Session::new(id));

@@ -1,10 +1,11 @@
-//! Snapshot files: writing, verifying, reading and keeping them. What the sections contain is the state's business.
+//! Snapshot file format and directory management. Section contents are defined in `state_snapshot`.
 //!
-//! `header envelope | block* | footer envelope | footer length u32 | end marker`. A block is `'B' | section u8 | record
-//! count u32 | raw length u32 | stored length u32 | crc32 u32 | zstd level 1`. Its raw bytes are records of `length u32
-//! | bytes`, at most 1 MiB unless a single record is longer. The footer has the number of records and the checksum of
-//! all checksums, so a truncated file or a missing block is noticed. A file gets its name only once it is complete and
-//! durable. Memory use is bounded by one block.
+//! The layout is `header envelope | block* | footer envelope | footer length u32 | end marker`. A block is
+//! `'B' | section u8 | record count u32 | raw length u32 | stored length u32 | crc32 u32 | zstd level 1`. Its
+//! uncompressed data is a sequence of `length u32 | bytes` records, up to 1 MiB unless a single record is larger.
+//!
+//! The footer holds the record count and a checksum of the block checksums, to detect truncation and missing blocks. A
+//! file is renamed into place only once it is complete and durable. Only one block is in memory at a time.
 
 use std::{
     ffi::OsStr,
@@ -33,7 +34,7 @@ pub use self::{
     writer::SnapshotWriter,
 };
 
-/// Raw bytes after which a block is written.
+/// Target block size before compression.
 const BLOCK_BYTES: usize = 1024 * 1024;
 /// Longest accepted record in bytes, which also bounds the block.
 const MAX_RECORD: usize = 64 * 1024 * 1024;
@@ -41,20 +42,18 @@ const ZSTD_LEVEL: i32 = 1;
 const BLOCK_TAG: u8 = b'B';
 const BLOCK_HEAD: usize = 18;
 const END_MARKER: [u8; 8] = *b"TSSREND\n";
-/// Length of the footer and end marker.
+/// Size of the footer length field plus the end marker.
 const TAIL: u64 = 12;
-/// Snapshots kept.
 const KEEP: usize = 2;
 const EXTENSION: &str = "snapshot";
 
-/// Position in the log, as stored in a snapshot: term, node, index.
+/// A log ID as stored in a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StoredLogId {
     /// Term of the leader that proposed the entry.
     pub term: u64,
-    /// That leader.
+    /// ID of the leader that proposed the entry.
     pub node: u64,
-    /// Index of the entry.
     pub index: u64,
 }
 
@@ -70,14 +69,12 @@ impl From<StoredLogId> for LogId {
     }
 }
 
-/// What a snapshot says about itself.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct SnapshotHeader {
-    /// The cluster whose state it is.
     pub cluster: ClusterId,
-    /// Last entry contained in the state.
+    /// The last applied entry.
     pub last_log_id: Option<StoredLogId>,
-    /// Entry that established the members.
+    /// The entry that set `membership`.
     pub membership_log_id: Option<StoredLogId>,
     /// Members of the cluster at that point.
     pub membership: MembershipV1,
@@ -97,91 +94,69 @@ struct Footer {
 /// A handle to a snapshot; the bytes stay in the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct SnapshotFile {
-    /// Where it is; empty for the placeholder openraft asks for before a snapshot has arrived.
+    /// Empty in the placeholder that openraft requests before a snapshot is received.
     pub path: PathBuf,
-    /// What it says about itself.
     pub header: SnapshotHeader,
 }
 
 impl SnapshotFile {
-    /// Identifier, the same on every node that holds this file.
+    /// Returns the snapshot ID, which is the same on every node.
     #[must_use]
     pub fn id(&self) -> String {
         self.path.file_stem().and_then(OsStr::to_str).unwrap_or_default().to_owned()
     }
 }
 
-/// Why a snapshot could not be written or read.
 #[derive(Debug, Error)]
 pub enum SnapshotError {
-    /// The operating system refused.
-    #[error("cannot {action} snapshot file {}", path.display())]
+    #[error("failed to {action} snapshot file {}", path.display())]
     Io {
-        /// What was attempted.
         action: &'static str,
-        /// On which file.
         path: PathBuf,
-        /// The reason.
         #[source]
         source: io::Error,
     },
-    /// Header or footer are unreadable.
     #[error("snapshot {} has an unreadable {part}", path.display())]
     Envelope {
-        /// The file.
         path: PathBuf,
         /// `header` or `footer`.
         part: &'static str,
-        /// The reason.
         #[source]
         source: CodecError,
     },
-    /// The file is damaged.
-    #[error("snapshot {} is damaged: {what}", path.display())]
+    #[error("snapshot {} is corrupt: {what}", path.display())]
     Damaged {
-        /// The file.
         path: PathBuf,
-        /// What is wrong.
         what: &'static str,
     },
-    /// The snapshot belongs to another cluster.
-    #[error("snapshot {} belongs to cluster {found}, this is cluster {expected}", path.display())]
+    #[error("snapshot {} belongs to cluster {found}, but this is cluster {expected}", path.display())]
     WrongCluster {
-        /// The file.
         path: PathBuf,
-        /// This cluster.
         expected: ClusterId,
-        /// The cluster in the header.
         found: ClusterId,
     },
-    /// A record of the state cannot be encoded or is of another version.
-    #[error("cannot convert a record of the state")]
+    /// A record cannot be encoded, or was written by an incompatible version.
+    #[error("failed to encode or decode a snapshot record")]
     Record(#[source] CodecError),
-    /// Written by a newer version of the program.
     #[error(
-        "the snapshot has format level {found}, this program reads up to level {expected}: upgrade this node"
+        "the snapshot has format level {found}, but this version supports up to level {expected}; upgrade this node"
     )]
     Newer {
-        /// Level in the header.
         found: u32,
-        /// Highest level this program reads.
         expected: u32,
     },
-    /// A record is longer than a snapshot can hold.
     #[error("snapshot record of {0} bytes exceeds the limit of {MAX_RECORD}")]
     RecordTooLong(usize),
-    /// The numbers of records differ from those in the header.
-    #[error("snapshot header announces {announced:?} records per section, {written:?} were written")]
+    /// The record counts do not match the header.
+    #[error("snapshot header declares {announced:?} records per section, but {written:?} were written")]
     Counts {
-        /// From the header.
         announced: Vec<(u8, u64)>,
-        /// Counted.
         written: Vec<(u8, u64)>,
     },
 }
 
 impl SnapshotError {
-    /// Whether it may work later, with more disk space or fewer open files.
+    /// Returns true if the error is caused by a full disk or a lack of file descriptors.
     pub(crate) fn is_passing(&self) -> bool {
         matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull || lacks_files(source))
     }
@@ -195,7 +170,7 @@ fn damaged(path: &Path, what: &'static str) -> SnapshotError {
     SnapshotError::Damaged { path: path.to_owned(), what }
 }
 
-/// Counts records per section and checks that each section is contiguous.
+/// Record counts per section, in file order.
 #[derive(Clone, Default, Debug)]
 struct Counter(Vec<(u8, u64)>);
 
@@ -211,7 +186,7 @@ impl Counter {
         self.0.iter().map(|(_, count)| count).sum()
     }
 
-    /// Sections without records leave no trace in the file.
+    /// Compares the counts with the header, ignoring empty sections.
     fn check(&self, announced: &[(u8, u64)]) -> Result<(), SnapshotError> {
         if announced.iter().filter(|(_, count)| *count > 0).eq(self.0.iter()) {
             return Ok(());
@@ -228,10 +203,7 @@ pub struct SnapshotDir {
 }
 
 impl SnapshotDir {
-    /// Opens the directory, creating it if needed, and deletes what interrupted writers left behind.
-    ///
-    /// # Errors
-    /// When the directory cannot be created or listed.
+    /// Opens or creates the directory and deletes leftover temporary files.
     pub fn open(dir: &Path, cluster: ClusterId) -> Result<Self, SnapshotError> {
         fs::create_dir_all(dir).map_err(io_error("create the directory of", dir))?;
         for path in paths(dir, "tmp")? {
@@ -240,79 +212,64 @@ impl SnapshotDir {
         Ok(Self { dir: dir.to_owned(), cluster })
     }
 
-    /// The cluster whose snapshots these are.
     #[must_use]
     pub const fn cluster(&self) -> ClusterId {
         self.cluster
     }
 
-    /// An empty header for this cluster, to be filled in.
+    /// Returns an empty header for this cluster.
     #[must_use]
     pub fn header(&self) -> SnapshotHeader {
         SnapshotHeader { cluster: self.cluster, ..SnapshotHeader::default() }
     }
 
-    /// All snapshots with a readable header and footer, newest first.
-    ///
-    /// # Errors
-    /// When the directory cannot be listed.
+    /// Lists the snapshots with a readable header and footer, newest first.
     pub fn list(&self) -> Result<Vec<SnapshotFile>, SnapshotError> {
         let mut found = Vec::new();
         for path in paths(&self.dir, EXTENSION)? {
             match SnapshotReader::open(&path, self.cluster) {
                 Ok(reader) => found.push(reader.file),
-                // Left out, a good snapshot would be deleted as a bad one.
+                // Skipping the file would make `prune` delete a valid snapshot.
                 Err(error) if error.is_passing() => return Err(error),
                 Err(error) => {
-                    tracing::warn!(path = %path.display(), error = %error, "ignored a bad snapshot");
+                    tracing::warn!(path = %path.display(), error = %error, "ignoring an unreadable snapshot");
                 }
             }
         }
         Ok(found)
     }
 
-    /// The newest snapshot whose blocks all have good checksums.
-    ///
-    /// # Errors
-    /// When the directory cannot be listed.
+    /// Returns the newest snapshot that passes checksum verification.
     pub fn newest(&self) -> Result<Option<SnapshotFile>, SnapshotError> {
         Ok(self.list()?.into_iter().find(|file| match verify(&file.path, self.cluster) {
             Ok(_) => true,
             Err(error) => {
-                tracing::warn!(path = %file.path.display(), error = %error, "ignored a damaged snapshot");
+                tracing::warn!(path = %file.path.display(), error = %error, "ignoring a corrupt snapshot");
                 false
             }
         }))
     }
 
-    /// Begins a snapshot.
-    ///
-    /// # Errors
-    /// When the file cannot be created.
     pub fn begin(&self, header: SnapshotHeader) -> Result<SnapshotWriter, SnapshotError> {
         SnapshotWriter::begin(self.clone(), header)
     }
 
-    /// Begins to receive a snapshot from a peer.
-    ///
-    /// # Errors
-    /// When the file cannot be created.
     pub fn receive(&self) -> Result<SnapshotReceiver, SnapshotError> {
         let temporary = self.temporary_path("receive")?;
         let file = File::create_new(&temporary).map_err(io_error("create", &temporary))?;
         Ok(SnapshotReceiver { dir: self.clone(), file, temporary: Temporary(temporary) })
     }
 
-    /// Moves a complete, synced temporary file to its name and deletes all but the two newest snapshots.
+    /// Renames a synced temporary file into place and prunes old snapshots.
     fn publish(&self, temporary: &Temporary, header: SnapshotHeader) -> Result<SnapshotFile, SnapshotError> {
         let id = header.last_log_id.unwrap_or(StoredLogId { term: 0, node: 0, index: 0 });
         let name = format!("{:020}-{:020}-{:020}.{EXTENSION}", id.index, id.term, id.node);
         let path = self.dir.join(name);
         fs::rename(&temporary.0, &path).map_err(io_error("rename", &path))?;
         sync_dir(&self.dir).map_err(io_error("sync the directory of", &path))?;
-        // The next snapshot deletes what could not be deleted now.
+        // On failure, pruning is retried after the next snapshot.
         if let Err(error) = self.prune() {
-            tracing::warn!(error = %error, "cannot delete old snapshots");
+            tracing::warn!(error = %error, "failed to delete old snapshots");
         }
         Ok(SnapshotFile { path, header })
     }
@@ -335,7 +292,7 @@ impl SnapshotDir {
     }
 }
 
-/// Files with an extension, greatest name first.
+/// Lists the files with the given extension in descending name order.
 fn paths(dir: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).map_err(io_error("list the directory of", dir))? {
@@ -354,7 +311,7 @@ struct Temporary(PathBuf);
 
 impl Drop for Temporary {
     fn drop(&mut self) {
-        // After the rename this name no longer exists; if deleting fails, the next start does it.
+        // The path no longer exists after a rename. Any other leftover is deleted at the next startup.
         let _ = fs::remove_file(&self.0);
     }
 }
@@ -376,17 +333,11 @@ pub struct SnapshotReceiver {
 
 impl SnapshotReceiver {
     /// Appends the next bytes of the file.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), SnapshotError> {
         self.file.write_all(chunk).map_err(io_error("write", &self.temporary.0))
     }
 
-    /// Verifies the file, makes it durable and gives it its name.
-    ///
-    /// # Errors
-    /// When the bytes received are not a complete snapshot of this cluster.
+    /// Syncs and verifies the file, then renames it into place.
     pub fn finish(self) -> Result<SnapshotFile, SnapshotError> {
         self.file.sync_all().map_err(io_error("sync", &self.temporary.0))?;
         let header = verify(&self.temporary.0, self.dir.cluster)?.header;

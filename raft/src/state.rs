@@ -1,8 +1,8 @@
-//! The replicated state: records, their revisions and indexes, sessions, and the head of the history.
+//! The replicated state: records, revisions, indexes, sessions and the head of the history.
 //!
-//! [`State::apply`] is the only writer. It compares revisions and stores records. It knows no token type, no policy and
-//! no clock, cannot fail, and depends on nothing but the state and the command, so all nodes reach the same state. The
-//! maps are persistent: a clone is a pinned version and costs nothing.
+//! [`State::apply`] is the only writer. It compares revisions and stores records, with no knowledge of token types,
+//! policies or clocks. It is infallible and deterministic, so all nodes reach the same state. The maps are persistent
+//! data structures, so a clone is a cheap immutable snapshot.
 
 use std::sync::Arc;
 
@@ -35,16 +35,15 @@ pub struct State {
     history: HistoryHead,
 }
 
-/// The state's own counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counters {
     /// Revision of the newest change.
     pub revision: u64,
     /// Number of records ever created.
     pub created: u64,
-    /// Number of sessions ever opened; the newest one's id.
+    /// Number of sessions ever opened, which is also the latest session ID.
     pub sessions: u64,
-    /// The replicated time: the latest of any batch. Only [`Command::SetTimeBack`] makes it earlier.
+    /// The maximum time of any applied batch. Only [`Command::SetTimeBack`] decreases it.
     pub time: UnixMillis,
 }
 
@@ -64,7 +63,7 @@ impl State {
         )
     }
 
-    /// The same for a command from the log.
+    /// Like [`Self::apply`], for a command whose history rows are already encoded.
     pub(crate) fn apply_received(
         &mut self,
         time: UnixMillis,
@@ -94,14 +93,14 @@ impl State {
                 self.set_time_back(time);
                 CommandReply::Done
             }
-            // Changes nothing: the state store pins the state behind this entry, for its digest.
+            // A no-op here. The state machine captures the state after this entry to compute its digest.
             Command::Checkpoint => CommandReply::Done,
         }
     }
 
     fn set_time_back(&mut self, time: UnixMillis) {
         self.counters.time = self.counters.time.min(time);
-        // Otherwise they would not expire before the wrong time is reached.
+        // Rewind the sessions too, or they would not expire until the incorrect time is reached.
         let ahead = |session: &Session| session.last_used > time;
         let ids: Vec<u64> =
             self.sessions.iter().filter(|(_, session)| ahead(session)).map(|(id, _)| *id).collect();
@@ -186,7 +185,7 @@ impl State {
         self.records.replace(key, old.as_ref(), new.as_ref(), revision);
     }
 
-    /// Chains the encoded rows of a transaction, if it was committed just now.
+    /// Appends the transaction's rows to the hash chain if it was newly committed.
     fn append_history(
         &mut self,
         outcome: &Outcome,
@@ -204,25 +203,23 @@ impl State {
         }
     }
 
-    /// Records that may be removed at `now`, oldest first.
+    /// Returns the keys of up to `limit` expired records, oldest first.
     #[must_use]
     pub fn expired(&self, now: UnixMillis, limit: usize) -> Vec<Key> {
         self.records.expired(now).take(limit).cloned().collect()
     }
 
-    /// Revision of the newest change.
     #[must_use]
     pub const fn revision(&self) -> Revision {
         Revision(self.counters.revision)
     }
 
-    /// Head of the history.
     #[must_use]
     pub const fn history(&self) -> HistoryHead {
         self.history
     }
 
-    /// The last row removed from the history on all nodes; number 0 if none was.
+    /// Returns the last history row removed by retention, or row 0 if none.
     #[must_use]
     pub fn history_anchor(&self) -> HistoryHead {
         match self.records.get(&Key::HistoryAnchor).map(|slot| slot.record) {
@@ -231,7 +228,7 @@ impl State {
         }
     }
 
-    /// The format level the cluster writes; 1 if it was never raised.
+    /// Returns the cluster's active format level.
     #[must_use]
     pub fn format_level(&self) -> u32 {
         match self.records.get(&Key::FormatLevel).map(|slot| slot.record) {
@@ -240,19 +237,17 @@ impl State {
         }
     }
 
-    /// Number of records.
+    /// Returns the number of records.
     #[must_use]
     pub fn len(&self) -> usize {
         self.records.len()
     }
 
-    /// Whether there is no record.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.records.len() == 0
     }
 
-    /// The sessions by id.
     pub fn sessions(&self) -> impl Iterator<Item = (&u64, &Session)> {
         self.sessions.iter()
     }
@@ -261,37 +256,37 @@ impl State {
         self.counters
     }
 
-    /// The records in the order of their keys.
+    /// Iterates over the records in key order.
     pub(crate) fn records(&self) -> impl Iterator<Item = Encoded<'_>> {
         self.records.iter()
     }
 
-    /// The indexes that have members, in order.
+    /// Iterates over the non-empty indexes in key order.
     pub(crate) fn index_revisions(&self) -> impl Iterator<Item = (IndexKey, Revision)> {
         self.records.indexes()
     }
 
-    /// An empty state with these counters and history head, to be filled from a snapshot.
+    /// Creates an empty state to be populated from a snapshot.
     pub(crate) fn restore(counters: Counters, history: HistoryHead) -> Self {
         Self { counters, history, ..Self::default() }
     }
 
-    /// Restores a record from a snapshot with its indexes; their revisions follow with [`Self::restore_index`].
+    /// Restores a record and its index entries. Call [`Self::restore_index`] afterwards to set the index revisions.
     pub(crate) fn restore_record(&mut self, key: &Key, slot: &Slot) {
         self.records.replace(key, None, Some(slot), slot.revision);
     }
 
-    /// As [`Self::restore_record`], but for encoded bytes; its indexes must follow with [`Self::restore_index`].
+    /// Like [`Self::restore_record`], for an encoded record. [`Self::restore_index`] must be called afterwards.
     pub(crate) fn restore_encoded(&mut self, record: &[u8]) -> Result<(), Unreadable> {
         self.records.restore(record)
     }
 
-    /// Gives an index the revision it had when the snapshot was taken.
+    /// Restores the revision of an index.
     pub(crate) fn restore_index(&mut self, index: &IndexKey, revision: Revision) {
         self.records.restore_index(index, revision);
     }
 
-    /// Changes a state that no node holds yet because it is being restored from a backup.
+    /// Applies a transaction outside the log, while restoring from a backup.
     pub(crate) fn adapt(&mut self, mut txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
         // The backup may come from a cluster whose clock was ahead.
         self.counters.time = txn.now;
@@ -306,7 +301,8 @@ impl State {
     }
 }
 
-/// Takes the rows out of a transaction, encoded. Every row can be encoded; even an empty one would keep the chain intact.
+/// Removes and encodes the transaction's history rows. Encoding cannot fail, and the empty fallback would still keep
+/// the chain intact.
 fn take_rows(txn: &mut Txn) -> Vec<Vec<u8>> {
     txn.history.drain(..).map(|row| codec::encode_plain(&row).unwrap_or_default()).collect()
 }

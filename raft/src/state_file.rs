@@ -1,7 +1,7 @@
-//! The state in a snapshot file: what its sections contain.
+//! Serializes the state to and from snapshot sections.
 //!
-//! Index members and expiries are not stored, because they follow from the records. The revisions of the indexes are,
-//! because transactions in the log compare them.
+//! Index members and expiries are rebuilt from the records. Index revisions must be stored, because transactions in the
+//! log compare against them.
 
 use std::sync::Arc;
 
@@ -42,9 +42,6 @@ struct SessionV1 {
 }
 
 /// Writes a state as a snapshot.
-///
-/// # Errors
-/// When the file cannot be written.
 pub(crate) fn store(
     dir: &SnapshotDir,
     state: &State,
@@ -103,10 +100,7 @@ pub(crate) fn store(
     writer.finish()
 }
 
-/// Reads a snapshot back: the state, the last entry in it, and the members.
-///
-/// # Errors
-/// When the file is damaged or was written by a newer version.
+/// Loads a snapshot and returns the state, the last applied log ID and the membership.
 pub(crate) fn load(
     dir: &SnapshotDir,
     file: &SnapshotFile,
@@ -141,7 +135,7 @@ fn add(state: &mut State, section: u8, bytes: &[u8]) -> Result<(), codec::CodecE
         }
         RECORDS => {
             if state.restore_encoded(bytes).is_err() {
-                // The general decoder says what is wrong.
+                // Fall back to the general decoder for a detailed error.
                 let (key, revision, created, record): (Key, Revision, u64, Record) =
                     codec::decode_plain(bytes)?;
                 state.restore_record(&key, &Slot { revision, created, record });
@@ -151,7 +145,7 @@ fn add(state: &mut State, section: u8, bytes: &[u8]) -> Result<(), codec::CodecE
             let (index, revision): (IndexKey, Revision) = codec::decode_plain(bytes)?;
             state.restore_index(&index, revision);
         }
-        // The feature level was checked, so there is no other section.
+        // The format level has been checked, so this must be `SESSIONS`.
         _ => {
             let stored: SessionV1 = codec::decode_plain(bytes)?;
             let session = Session {
@@ -178,7 +172,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
-        /// Replay from a snapshot and the log behind it equals replay from the log alone.
+        /// A snapshot plus the rest of the log must produce the same state as the full log.
         #[test]
         fn snapshot_in_the_middle_changes_nothing(
             decisions in proptest::collection::vec(any_decision(), 2..30),

@@ -1,7 +1,7 @@
-//! openraft's state machine: applies committed entries to the [`State`], publishes each new version, and keeps snapshots.
+//! The Raft state machine: applies committed entries to the [`State`], publishes each version, and handles snapshots.
 //!
-//! The state lives in memory and is rebuilt at start from the newest snapshot and the log. Readers use the published
-//! version, which is pinned and never changes, while apply builds the next one.
+//! The state is kept in memory and rebuilt at startup from the latest snapshot and the log. Readers use the immutable
+//! published version while the next one is being built.
 
 use std::io;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
@@ -35,22 +35,22 @@ use crate::type_config::{
     BatchReply, Entry, LogId, NodeId, NodeInfo, Payload, StorageError, StoredMembership, TypeConfig,
 };
 
-/// Wait before retrying a snapshot that failed for lack of space or file handles.
+/// Delay before retrying a snapshot that failed for lack of disk space or file descriptors.
 const SNAPSHOT_PAUSE: Duration = Duration::from_secs(5);
 
 /// Receives the history rows of applied transactions, in order; called again with the same rows after a restart.
 pub type HistorySink = Box<dyn Fn(Vec<ChainedRow>) + Send + Sync>;
 
-/// How far this node has applied the log.
+/// The state machine's position in the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Applied {
-    /// The newest applied entry.
+    /// The last applied entry.
     pub log_id: Option<LogId>,
-    /// Revision of the state after it.
+    /// The state's revision after that entry.
     pub revision: Revision,
 }
 
-/// What the rest of the crate sees of the state machine: the published state and how far the log is applied.
+/// Read access to the state machine: the latest state and the applied position.
 #[derive(Debug)]
 pub struct Published {
     state: ArcSwap<State>,
@@ -61,7 +61,7 @@ pub struct Published {
     checkpoint: Pin,
 }
 
-/// Snapshots since the start of the node.
+/// Snapshot statistics since startup.
 #[derive(Debug, Default)]
 pub(crate) struct SnapshotCounters {
     pub(crate) made: AtomicU64,
@@ -71,24 +71,22 @@ pub(crate) struct SnapshotCounters {
 }
 
 impl Published {
-    /// The newest applied version of the state, pinned.
+    /// Returns the latest applied state.
     #[must_use]
     pub fn state(&self) -> Arc<State> {
         self.state.load_full()
     }
 
-    /// Follows how far the log is applied. Once a position is announced, [`Self::state`] already contains it.
+    /// Subscribes to the applied position. [`Self::state`] is always updated before subscribers are notified.
     #[must_use]
     pub fn applied(&self) -> watch::Receiver<Applied> {
         self.applied.subscribe()
     }
 
-    /// Index of the newest applied entry.
     pub(crate) fn applied_index(&self) -> Option<u64> {
         self.applied.borrow().log_id.map(|id| id.index)
     }
 
-    /// The newest snapshot of this node.
     #[must_use]
     pub fn snapshot(&self) -> Option<SnapshotFile> {
         locked(&self.snapshot).clone()
@@ -98,12 +96,10 @@ impl Published {
         &self.snapshots
     }
 
-    /// The format level of the newest applied state.
     pub(crate) fn format_level(&self) -> u32 {
         self.format_level.load(Ordering::Relaxed)
     }
 
-    /// Where apply leaves the state of the newest checkpoint.
     pub(crate) const fn checkpoint(&self) -> &Pin {
         &self.checkpoint
     }
@@ -113,7 +109,7 @@ impl Published {
     }
 }
 
-/// The state machine as openraft drives it.
+/// Implements openraft's `RaftStateMachine`.
 pub struct StateStore {
     state: State,
     last_applied: Option<LogId>,
@@ -131,11 +127,10 @@ impl std::fmt::Debug for StateStore {
 }
 
 impl StateStore {
-    /// Loads the newest good snapshot, or starts empty. The caller checks that the log reaches back to it. States above
-    /// format level `supported_level` are refused, now and later.
+    /// Loads the latest valid snapshot, or starts empty.
     ///
-    /// # Errors
-    /// When the snapshot directory cannot be read, or a snapshot with good checksums cannot be decoded.
+    /// The caller must check that the log continues from the snapshot. A format level above `supported_level` is an
+    /// error, both here and when applying entries.
     pub fn open(
         snapshots: SnapshotDir,
         history: HistorySink,
@@ -157,13 +152,12 @@ impl StateStore {
         Ok(Self { state, last_applied, membership, published, snapshots, history, supported_level })
     }
 
-    /// The handle for readers.
     #[must_use]
     pub fn published(&self) -> Arc<Published> {
         self.published.clone()
     }
 
-    /// The last entry contained in the loaded snapshot.
+    /// Returns the last applied log ID, which initially comes from the snapshot.
     #[must_use]
     pub const fn last_applied(&self) -> Option<LogId> {
         self.last_applied
@@ -203,11 +197,11 @@ impl StateStore {
         rows: &mut Vec<ChainedRow>,
     ) -> io::Result<BatchReply> {
         let (time, commands) = Batch::read(payload).map_err(io::Error::other)?;
-        // All are decoded before the first is applied: a node that meets something unknown stops, it never skips.
+        // Decode all commands before applying any. An unknown command must stop the node rather than be skipped.
         let commands: Result<Vec<_>, _> = commands.into_iter().map(Received::from_log).collect();
         let commands = commands.map_err(|source| {
             io::Error::other(format!(
-                "the log holds a command that this version cannot read ({source}); it was written by a newer version: \
+                "the log contains a command that this version cannot read ({source}); a newer version wrote it, so \
                  upgrade this node"
             ))
         })?;
@@ -238,7 +232,7 @@ impl StateStore {
 }
 
 fn apply_error(log_id: LogId, error: &io::Error) -> StorageError {
-    tracing::error!(index = log_id.index, error = %error, "cannot apply a log entry; this node stops");
+    tracing::error!(index = log_id.index, error = %error, "failed to apply a log entry; stopping the node");
     StorageIOError::new(ErrorSubject::Apply(log_id), ErrorVerb::Write, AnyError::new(error)).into()
 }
 
@@ -258,8 +252,8 @@ async fn blocking<T: Send + 'static>(
     }
 }
 
-/// As [`blocking`], but on a low-priority thread of its own: a large state takes many seconds to write, and nothing
-/// waits for it.
+/// Like [`run_snapshot_io`], but on a dedicated low-priority thread. Writing a large state takes many seconds and is
+/// not urgent.
 async fn beside_requests<T: Send + 'static>(
     verb: ErrorVerb,
     work: impl FnOnce() -> Result<T, SnapshotError> + Send + 'static,
@@ -270,9 +264,9 @@ async fn beside_requests<T: Send + 'static>(
     thread::Builder::new()
         .name("snapshot".to_owned())
         .spawn(move || {
-            // If this fails, the snapshot is written faster and requests wait longer.
+            // Best effort: on failure, the snapshot competes with requests for CPU time.
             priority::lower();
-            // Nobody waits if Raft has stopped.
+            // The receiver is gone if Raft has stopped.
             let _ = done.send(work());
         })
         .map_err(|error| failed(AnyError::new(&error)))?;
@@ -282,7 +276,7 @@ async fn beside_requests<T: Send + 'static>(
     }
 }
 
-/// Repeats work on a snapshot while it lacks space or file handles and the store is open. An error would end the node.
+/// Retries `work` on transient errors while the store is open, because returning an error would stop the node.
 fn until_possible<T>(
     open: &Weak<Published>,
     verb: &str,
@@ -291,7 +285,7 @@ fn until_possible<T>(
     loop {
         match work() {
             Err(error) if error.is_passing() && open.strong_count() > 0 => {
-                tracing::warn!(error = %reason(&error), "no snapshot could be {verb}, it will be tried again");
+                tracing::warn!(error = %reason(&error), "failed to {verb} a snapshot; retrying");
                 fault::pause(SNAPSHOT_PAUSE);
             }
             done => return done,
@@ -299,7 +293,7 @@ fn until_possible<T>(
     }
 }
 
-/// openraft's description of a snapshot file.
+/// Wraps a snapshot file in openraft's `Snapshot`.
 pub(crate) fn snapshot_of(file: SnapshotFile) -> Snapshot<TypeConfig> {
     let header = &file.header;
     let membership =
@@ -312,7 +306,7 @@ pub(crate) fn snapshot_of(file: SnapshotFile) -> Snapshot<TypeConfig> {
     Snapshot { meta, snapshot: Box::new(file) }
 }
 
-/// Builds a snapshot of one pinned version of the state.
+/// Builds a snapshot from an immutable copy of the state.
 #[derive(Debug)]
 pub struct SnapshotBuilder {
     state: State,
@@ -330,7 +324,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             (self.snapshots.clone(), self.last_applied, self.membership.clone());
         let open = Arc::downgrade(&self.published);
         let file = beside_requests(ErrorVerb::Write, move || {
-            until_possible(&open, "made", || state_file::store(&snapshots, &state, last_applied, &membership))
+            until_possible(&open, "build", || state_file::store(&snapshots, &state, last_applied, &membership))
         })
         .await?;
         let counters = &self.published.snapshots;
@@ -384,7 +378,6 @@ impl RaftStateMachine<TypeConfig> for StateStore {
         let open = Arc::downgrade(&self.published);
         let load = move || until_possible(&open, "read", || state_file::load(&snapshots, &file, level));
         let loaded = blocking(ErrorVerb::Read, load).await?;
-        // The state is replaced completely; nothing of the old one survives.
         let old = std::mem::take(&mut self.state);
         (self.state, self.last_applied, self.membership) = loaded;
         self.published.snapshots.received.fetch_add(1, Ordering::Relaxed);
@@ -437,7 +430,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut store = store(&folder);
         let mut commands = raise(1);
-        // The first number that no command has.
+        // An unassigned variant index.
         commands.push(bytes::Bytes::from_static(&[250]));
         let error = store.apply(vec![entry(1, commands)]).await.unwrap_err().to_string();
         assert!(error.contains("cannot read") && error.contains("upgrade this node"), "{error}");

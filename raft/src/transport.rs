@@ -1,8 +1,8 @@
-//! How nodes talk to each other: gRPC over mutual TLS. It only translates; decisions are made elsewhere.
+//! Node-to-node transport: gRPC over mutual TLS.
 //!
-//! A node's certificate carries the DNS name `node-<id>.<cluster id>.tessera`. The client accepts only the exact name
-//! of the node it wants to talk to, so a node that has taken over another's address cannot vote in its place. The
-//! server accepts only names of this cluster, and takes the sender's id from the certificate, not from the message.
+//! A node's certificate carries the DNS name `node-<id>.<cluster id>.tessera`. The client requires the exact name of
+//! its target, so a node that takes over another's address cannot vote in its place. The server accepts only names from
+//! this cluster, and takes the sender's ID from the certificate rather than the message.
 
 pub(crate) mod client;
 mod connection;
@@ -41,27 +41,26 @@ pub(crate) mod proto {
     include!("../proto/tessera.raft.v1.rs");
 }
 
-/// Longest message in either direction, in bytes. An append request holds at most 256 KiB of entries unless a single
-/// entry is longer, and a batch ends at 128 KiB unless a single command is longer.
+/// Maximum message size in bytes. Append requests are capped at 256 KiB and batches at 128 KiB, unless a single entry
+/// or command is larger.
 pub(crate) const MESSAGE_MAX: usize = 16 * 1024 * 1024;
-/// Bytes of a snapshot in one message.
+/// Snapshot chunk size in bytes.
 pub(crate) const SNAPSHOT_FRAME: usize = 256 * 1024;
-/// Time limit for opening a connection.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
-/// How often an idle connection is checked, and how long an answer may take.
+/// HTTP/2 keep-alive interval and timeout.
 pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(2);
 
-/// The DNS name in a node's certificate.
+/// Returns the DNS name in a node's certificate.
 pub(crate) fn node_name(node: NodeId, cluster: &str) -> String {
     format!("node-{node}.{cluster}.tessera")
 }
 
-/// A DNS name that every node's certificate also carries, for nodes that look for the cluster and know no ids yet.
+/// Returns the DNS name shared by all node certificates. Joining nodes use it because they know no peer IDs yet.
 pub(crate) fn member_name(cluster: &str) -> String {
     format!("member.{cluster}.tessera")
 }
 
-/// The node that a name in a certificate stands for, if it belongs to this cluster.
+/// Parses the node ID from a certificate name, if the name belongs to this cluster.
 pub(crate) fn node_of_name(name: &str, cluster: &str) -> Option<NodeId> {
     let id =
         name.strip_prefix("node-")?.strip_suffix(".tessera")?.strip_suffix(cluster)?.strip_suffix('.')?;
@@ -70,14 +69,13 @@ pub(crate) fn node_of_name(name: &str, cluster: &str) -> Option<NodeId> {
     if canonical { id.parse().ok() } else { None }
 }
 
-/// Reads the text form of a cluster id: 32 hexadecimal digits, dashes ignored.
+/// Parses a cluster ID of 32 hex digits, ignoring dashes.
 pub(crate) fn parse_cluster_id(text: &str) -> Option<ClusterId> {
     let digits: String = text.chars().filter(|c| *c != '-').collect();
     let hexadecimal = digits.len() == 32 && digits.bytes().all(|b| b.is_ascii_hexdigit());
     if hexadecimal { u128::from_str_radix(&digits, 16).ok().map(ClusterId) } else { None }
 }
 
-/// The header of every message.
 pub(crate) fn header(cluster: ClusterId, genesis: Option<Unique>, from: NodeId, to: NodeId) -> proto::Header {
     proto::Header {
         cluster_id: cluster.0.to_be_bytes().to_vec().into(),
@@ -116,9 +114,9 @@ impl From<proto::VoteValue> for Vote {
     }
 }
 
-/// A part of a message that must be present.
+/// Unwraps a required protobuf field.
 pub(crate) fn required<T>(part: Option<T>, name: &'static str) -> Result<T, Status> {
-    part.ok_or_else(|| Status::invalid_argument(format!("the message has no {name}")))
+    part.ok_or_else(|| Status::invalid_argument(format!("missing {name} in message")))
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
-//! The types openraft is instantiated with.
+//! openraft type configuration.
 //!
-//! Everything here stays inside this crate: the facade in `cluster.rs` speaks in types of the core.
+//! These types are internal. The public interface in `cluster.rs` uses types from `core` instead.
 
 use std::fmt;
 
@@ -10,13 +10,12 @@ use serde::{Deserialize, Serialize};
 use crate::batch::CommandReply;
 use crate::snapshot::SnapshotFile;
 
-/// Number of a node, given once and never used again.
+/// Node IDs are never reused.
 pub type NodeId = u64;
 
-/// Identity of a cluster, drawn at random when it is initialised.
+/// Random cluster ID, generated when the cluster is initialized.
 ///
-/// Every file of the data directory contains it, so that a disk attached to the wrong machine is noticed before the
-/// node votes with it.
+/// It is stored in the data files, so that a disk attached to the wrong machine is detected before the node votes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct ClusterId(pub u128);
 
@@ -26,20 +25,18 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// A batch of transactions, already encoded.
+/// An encoded batch of commands.
 ///
-/// The leader encodes once; the log cache, the write-ahead log, the network and apply share the same bytes.
+/// The leader encodes it once. The log cache, write-ahead log, transport and state machine share the same bytes.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Payload(pub Bytes);
 
 impl Payload {
-    /// Length in bytes.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there are no bytes at all, which no encoded batch ever is.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -52,13 +49,11 @@ impl fmt::Debug for Payload {
     }
 }
 
-/// One answer per transaction of a batch, in the order of the transactions.
-///
-/// This is the only place that names the type of an answer.
+/// One reply per command in a batch, in order.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct BatchReply(pub Vec<CommandReply>);
 
-/// How the other nodes and the clients reach a node.
+/// A node's addresses for peers and clients.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct NodeInfo {
     /// `host:port` of the node's Raft listener.
@@ -74,7 +69,6 @@ impl fmt::Display for NodeInfo {
 }
 
 openraft::declare_raft_types!(
-    /// The instantiation of openraft this crate uses.
     pub TypeConfig:
         D = Payload,
         R = BatchReply,
@@ -83,15 +77,9 @@ openraft::declare_raft_types!(
         SnapshotData = SnapshotFile,
 );
 
-/// Position of an entry in the log.
 pub type LogId = openraft::LogId<NodeId>;
-/// A node's vote.
 pub type Vote = openraft::Vote<NodeId>;
-/// A log entry as openraft handles it in memory.
 pub type Entry = openraft::Entry<TypeConfig>;
-/// The members of the cluster.
 pub type Membership = openraft::Membership<NodeId, NodeInfo>;
-/// The members and the log position that established them.
 pub type StoredMembership = openraft::StoredMembership<NodeId, NodeInfo>;
-/// The error openraft expects from storage.
 pub type StorageError = openraft::StorageError<NodeId>;

@@ -1,8 +1,8 @@
-//! The write-ahead log: the Raft log and the vote on disk.
+//! The write-ahead log, which persists the Raft log and vote.
 //!
-//! A data directory holds `wal/` with the segments, `wal.mark` (the high-water mark) and `wal.lock`. [`record`] defines
-//! the bytes of a record, [`segment`] the files, [`writer`] the only thread that writes, [`recovery`] the rules at
-//! start. Nothing here knows openraft; `log_store.rs` translates.
+//! The data directory contains the segments in `wal/`, the high-water mark in `wal.mark`, and `wal.lock`. [`record`]
+//! defines the record format, [`segment`] the files, [`writer`] the writer thread and [`recovery`] the startup checks.
+//! This module is independent of openraft; `log_store.rs` is the adapter.
 
 use std::{
     fmt, fs,
@@ -47,13 +47,12 @@ pub(crate) use activity::{Activity, allowance_for};
 
 /// Size at which a segment is full, in bytes.
 pub const SEGMENT_BYTES: u64 = 16 * 1024 * 1024;
-/// Requests that may wait for the writer thread.
 const QUEUE: usize = 1024;
 
-/// Called once the request is durable, or can never become durable.
+/// Called once the request is durable or has failed permanently.
 pub type Done = Box<dyn FnOnce(Result<(), WalFailure>) + Send>;
 
-/// The error after which the log accepts nothing more; the node must stop.
+/// A fatal error. The log rejects all further requests, and the node must stop.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("the write-ahead log failed: {0}")]
 pub struct WalFailure(Arc<str>);
@@ -64,7 +63,7 @@ impl From<WalFailure> for io::Error {
     }
 }
 
-/// Called before each sync, so that tests can delay it or let it fail.
+/// Called before each sync, so that tests can inject delays or failures.
 #[derive(Clone)]
 pub struct SyncHook(pub Arc<dyn Fn() -> io::Result<()> + Send + Sync>);
 
@@ -74,14 +73,11 @@ impl fmt::Debug for SyncHook {
     }
 }
 
-/// Where a log is and whom it belongs to.
 #[derive(Clone, Debug)]
 pub struct WalConfig {
     /// The data directory.
     pub dir: PathBuf,
-    /// The cluster the node is a member of.
     pub cluster: ClusterId,
-    /// The node.
     pub node: NodeId,
     /// Size at which a segment is full, in bytes.
     pub segment_bytes: u64,
@@ -90,7 +86,7 @@ pub struct WalConfig {
 }
 
 impl WalConfig {
-    /// A log with segments of the usual size.
+    /// Creates a configuration with the default segment size.
     #[must_use]
     pub fn new(dir: &Path, cluster: ClusterId, node: NodeId) -> Self {
         Self { dir: dir.to_owned(), cluster, node, segment_bytes: SEGMENT_BYTES, before_sync: None }
@@ -118,7 +114,6 @@ impl WalConfig {
     }
 }
 
-/// Measurements of the writer thread.
 #[derive(Debug)]
 pub struct WalMetrics {
     sync_last_nanos: AtomicU64,
@@ -145,42 +140,41 @@ impl Default for WalMetrics {
 }
 
 impl WalMetrics {
-    /// How long the syncs took, in microseconds.
+    /// Returns the fsync latency histogram, in microseconds.
     pub(crate) fn sync_times(&self) -> Distribution {
         self.sync_times.read()
     }
 
-    /// Duration of the last sync.
     #[must_use]
     pub fn sync_last(&self) -> Duration {
         Duration::from_nanos(self.sync_last_nanos.load(Ordering::Relaxed))
     }
 
-    /// Longest sync since the last call.
+    /// Returns and resets the maximum fsync latency.
     pub fn take_sync_max(&self) -> Duration {
         Duration::from_nanos(self.sync_max_nanos.swap(0, Ordering::Relaxed))
     }
 
-    /// Number of syncs since the log was opened.
+    /// Returns the number of fsyncs since the log was opened.
     #[must_use]
     pub fn syncs(&self) -> u64 {
         self.syncs.load(Ordering::Relaxed)
     }
 
-    /// Bytes of records written since the log was opened.
+    /// Returns the record bytes written since the log was opened.
     #[must_use]
     pub fn bytes_written(&self) -> u64 {
         self.bytes_written.load(Ordering::Relaxed)
     }
 
-    /// Number of segment files.
+    /// Returns the number of segment files.
     #[must_use]
     pub fn segments(&self) -> u64 {
         self.segments.load(Ordering::Relaxed)
     }
 }
 
-/// What the handle and the writer thread share.
+/// State shared between the handle and the writer thread.
 #[derive(Debug, Default)]
 struct Shared {
     committed: Mutex<Option<LogPosition>>,
@@ -194,10 +188,10 @@ impl Shared {
     }
 }
 
-/// An open log. Dropping it writes what is queued and ends the writer thread.
+/// An open log. Dropping it flushes queued requests and stops the writer thread.
 ///
-/// Requests are carried out in call order. A call blocks only while [`QUEUE`] requests are waiting, which never happens
-/// with openraft because it awaits each write.
+/// Requests are processed in order. Calls block only when the queue is full, which does not happen with openraft
+/// because it awaits each write.
 #[derive(Debug)]
 pub struct Wal {
     requests: SyncSender<Request>,
@@ -208,10 +202,9 @@ pub struct Wal {
 }
 
 impl Wal {
-    /// Opens the log of a data directory, or creates it in an empty one, and returns what it contains.
+    /// Opens or creates the log and returns its contents.
     ///
-    /// # Errors
-    /// When the directory belongs to another node, is in use, cannot be written, or is not provably complete.
+    /// Fails if the directory belongs to another node, is locked, or cannot be proven complete.
     pub fn open(config: WalConfig) -> Result<(Self, LogContents), OpenError> {
         let dir = config.segment_dir();
         fs::create_dir_all(&dir).map_err(|source| io_error("create", &dir, source))?;
@@ -219,7 +212,7 @@ impl Wal {
         let recovered = recovery::recover(&config)?;
         let contents = recovered.contents;
         if contents.torn_bytes > 0 {
-            tracing::warn!(bytes = contents.torn_bytes, "cut off the torn end of an unacknowledged write");
+            tracing::warn!(bytes = contents.torn_bytes, "discarded a torn, unacknowledged log write");
         }
         let position = Position {
             next_sequence: recovered.next_sequence,
@@ -240,7 +233,7 @@ impl Wal {
                 (active, create_mark()?)
             }
             None => {
-                // The mark comes first: segments without a mark are refused.
+                // Create the mark first, because recovery rejects segments without one.
                 let mark = create_mark()?;
                 let header = SegmentHeader {
                     cluster: config.cluster,
@@ -273,7 +266,7 @@ impl Wal {
         let thread = std::thread::Builder::new()
             .name("wal-writer".to_owned())
             .spawn(move || writer.run())
-            .map_err(|source| io_error("start the writer thread of", &dir, source))?;
+            .map_err(|source| io_error("start the writer thread for", &dir, source))?;
         Ok((Self { requests, shared, thread: Some(thread), _lock: lock }, contents))
     }
 
@@ -282,39 +275,37 @@ impl Wal {
         self.send(Request::Append { entries, done });
     }
 
-    /// Changes the vote.
+    /// Persists the vote.
     pub fn save_vote(&self, vote: VoteRecord, done: Done) {
         self.send(Request::Vote { vote, done });
     }
 
-    /// Deletes the entries from an index on; `last` is the last entry that remains, purged or not.
+    /// Deletes the entries starting at index `from`. `last` is the last remaining entry, which may be purged.
     pub fn truncate(&self, from: u64, last: Option<LogPosition>, done: Done) {
         self.send(Request::Truncate { from, last, done });
     }
 
-    /// Deletes the entries up to one that a durable snapshot contains.
+    /// Deletes the entries up to and including `upto`, which a durable snapshot must cover.
     pub fn purge(&self, upto: LogPosition, done: Done) {
         self.send(Request::Purge { upto, done });
     }
 
-    /// Notes a committed position; it is written together with the next request.
+    /// Sets the committed position. It is persisted with the next write.
     pub fn set_committed(&self, position: LogPosition) {
         *locked(&self.shared.committed) = Some(position);
     }
 
-    /// The last committed position noted.
     #[must_use]
     pub fn committed(&self) -> Option<LogPosition> {
         self.shared.committed()
     }
 
-    /// Whether an error has ended the log.
+    /// Returns true after a fatal error.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.shared.failed.load(Ordering::Acquire)
     }
 
-    /// Measurements of the writer thread.
     #[must_use]
     pub fn metrics(&self) -> Arc<WalMetrics> {
         Arc::clone(&self.shared.metrics)
@@ -322,7 +313,7 @@ impl Wal {
 
     fn send(&self, request: Request) {
         if let Err(unsent) = self.requests.send(request) {
-            let failure = WalFailure(Arc::from("the writer thread has ended"));
+            let failure = WalFailure(Arc::from("the writer thread has exited"));
             match unsent.0 {
                 Request::Append { done, .. }
                 | Request::Vote { done, .. }
@@ -349,7 +340,7 @@ fn io_error(action: &'static str, path: &Path, source: io::Error) -> OpenError {
     OpenError::Io { action, path: path.to_owned(), source }
 }
 
-/// Two processes on one log would both vote.
+/// Locks the data directory. Two processes sharing a log could vote twice.
 fn lock(config: &WalConfig) -> Result<File, OpenError> {
     let path = config.dir.join("wal.lock");
     let file = OpenOptions::new()

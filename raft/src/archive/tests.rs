@@ -81,7 +81,7 @@ fn every_changed_byte_is_noticed() {
     }
     let mut longer = bytes;
     longer.push(0);
-    assert!(matches!(read(&longer), Err(ArchiveError::Damaged("something follows its end"))));
+    assert!(matches!(read(&longer), Err(ArchiveError::Damaged("unexpected trailing data"))));
 }
 
 #[test]
@@ -113,5 +113,5 @@ fn an_archive_of_a_newer_format_is_refused() {
     let mut bytes = Vec::new();
     write(&state, &newer, &mut bytes).unwrap();
     let error = read(&bytes).unwrap_err();
-    assert!(error.to_string().contains("use a newer one"), "{error}");
+    assert!(error.to_string().contains("upgrade Tessera"), "{error}");
 }

@@ -1,4 +1,4 @@
-//! Coming into a cluster: making one, presenting oneself to one, and orders to other members.
+//! Creating and joining a cluster, and sending admin commands to other members.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -14,61 +14,57 @@ use crate::{
     type_config::NodeId,
 };
 
-/// Time limit for an answer to a node that presents itself; longer than the other side takes to decide.
+/// Must exceed the time that the remote node may take to decide on a join request.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time limit for an order; longer than three attempts at a hand-over take.
+/// Must exceed the duration of three leadership transfer attempts.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// What a node is told that presents itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JoinAnswer {
-    /// It belongs to the cluster, which has this genesis: [`Store::admit`] may be called with it.
+    /// The node was admitted. Pass this genesis ID to [`Store::admit`].
     Admitted(Unique),
-    /// It must not take part; the text is for its operator.
+    /// The node was rejected, with a message for the operator.
     Refused(String),
-    /// The node asked does not belong to a cluster.
+    /// The remote node does not belong to a cluster.
     NoCluster,
-    /// It belongs to a cluster that cannot decide now.
+    /// The remote cluster is temporarily unable to decide.
     TryAgain,
-    /// There was no answer; the text says why.
+    /// The request failed for the given reason.
     Unreachable(String),
 }
 
 impl Store {
-    /// What was drawn when this node's data directory was made.
+    /// Returns the random ID generated when the data directory was created.
     #[must_use]
     pub fn incarnation(&self) -> Unique {
         self.inner.own.incarnation()
     }
 
-    /// Whether this node's data directory belongs to a cluster. As long as it does not, the node answers no other node.
+    /// Returns true if the data directory has been admitted to a cluster. Until then, the node rejects peer requests.
     #[must_use]
     pub fn is_admitted(&self) -> bool {
         self.inner.own.genesis().is_some()
     }
 
-    /// Whether this node made the cluster.
+    /// Returns true if this node created the cluster.
     #[must_use]
     pub fn is_founder(&self) -> bool {
         self.inner.own.is_founder()
     }
 
-    /// Whether members of a cluster that this node's data directory does not belong to take this node for one of theirs.
+    /// Returns true if a cluster that has not admitted this data directory treats this node as a member.
     #[must_use]
     pub fn is_claimed_by_others(&self) -> bool {
         self.inner.own.is_claimed()
     }
 
-    /// Where this node says it is reached.
+    /// Returns the addresses that this node advertises.
     #[must_use]
     pub fn place(&self) -> &Member {
         &self.inner.place
     }
 
-    /// Makes a new cluster of this node alone. The caller has made sure that there is none.
-    ///
-    /// # Errors
-    /// When this node has a log or belongs to a cluster already, or the disk fails.
+    /// Creates a single-node cluster. The caller must ensure that no cluster exists yet.
     pub async fn found(&self) -> Result<(), ClusterError> {
         if self.is_admitted() || self.is_initialized() {
             return Err(ClusterError::AlreadyInitialized);
@@ -77,10 +73,7 @@ impl Store {
         self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.place.clone())])).await
     }
 
-    /// Goes on with a founding that was interrupted between its two steps.
-    ///
-    /// # Errors
-    /// When Raft refuses.
+    /// Completes cluster creation if it was interrupted between admission and bootstrap.
     pub async fn complete_founding(&self) -> Result<(), ClusterError> {
         if !self.is_founder() || self.is_initialized() {
             return Ok(());
@@ -88,10 +81,7 @@ impl Store {
         self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.place.clone())])).await
     }
 
-    /// This node belongs to the cluster from now on, and takes part.
-    ///
-    /// # Errors
-    /// When the disk fails.
+    /// Persists this node's admission to the cluster, which lets it participate in Raft.
     pub async fn admit(&self, genesis: Unique) -> Result<(), ClusterError> {
         self.admit_as(genesis, false).await
     }
@@ -102,7 +92,7 @@ impl Store {
         Ok(written.map_err(|_| ClusterError::Stopping)??)
     }
 
-    /// Presents this node to whichever node listens at `address`.
+    /// Sends a join request to the node at `address`.
     pub async fn ask_to_join(&self, address: &str, token: Option<SecretText>) -> JoinAnswer {
         let (peers, place) = (self.inner.peers.clone(), self.inner.place.clone());
         let address = address.to_owned();
@@ -114,37 +104,32 @@ impl Store {
             Ok(Ok(Ok(reply))) => match reply.reply {
                 Some(Reply::Admitted(genesis)) => match Unique::try_from(genesis.as_ref()) {
                     Ok(genesis) => JoinAnswer::Admitted(genesis),
-                    Err(_) => JoinAnswer::Unreachable("the answer has no genesis".to_owned()),
+                    Err(_) => JoinAnswer::Unreachable("invalid genesis ID in the response".to_owned()),
                 },
                 Some(Reply::Refused(text)) => JoinAnswer::Refused(text),
                 Some(Reply::NoCluster(_)) => JoinAnswer::NoCluster,
                 Some(Reply::TryAgain(_)) | None => JoinAnswer::TryAgain,
             },
             Ok(Ok(Err(status))) => JoinAnswer::Unreachable(status.message().to_owned()),
-            Ok(Err(_)) => JoinAnswer::Unreachable("no answer in time".to_owned()),
+            Ok(Err(_)) => JoinAnswer::Unreachable("request timed out".to_owned()),
             Err(_) => JoinAnswer::Unreachable("this node is stopping".to_owned()),
         }
     }
 
-    /// The nodes that present themselves here, for whoever decides about them; once.
+    /// Takes the receiver of incoming join requests. Only the first call returns `Some`.
     #[must_use]
     pub fn take_join_requests(&self) -> Option<mpsc::Receiver<JoinRequest>> {
         locked(&self.inner.join_requests).take()
     }
 
-    /// Gives the vote of a member to a learner in one step and removes the member for ever. Only on the leader, which
-    /// cannot be replaced itself.
+    /// Atomically promotes the learner `new` and permanently removes `old`. Leader only.
     ///
-    /// # Errors
-    /// When the learner is behind, a node is not known, or the change is not confirmed.
+    /// The learner must have caught up, and the leader cannot replace itself.
     pub async fn replace(&self, old: u64, new: u64) -> Result<(), ClusterError> {
         self.on_raft_runtime(move |membership| async move { membership.replace(old, new).await }).await
     }
 
-    /// Hands leadership over to a voter, whichever node leads.
-    ///
-    /// # Errors
-    /// As [`Store::transfer_leadership`], and when the leader is not known or cannot be reached.
+    /// Asks the current leader, local or remote, to transfer leadership to `target`.
     pub async fn hand_over_to(&self, target: u64) -> Result<(), ClusterError> {
         match server_metrics(&self.inner.raft).current_leader {
             Some(leader) if leader == target => Ok(()),
@@ -154,10 +139,7 @@ impl Store {
         }
     }
 
-    /// Lets a member make a snapshot soon, whatever the policy says.
-    ///
-    /// # Errors
-    /// When the member is not known or cannot be reached.
+    /// Triggers a snapshot on `node` regardless of the snapshot policy.
     pub async fn snapshot_of(&self, node: u64) -> Result<(), ClusterError> {
         if node == self.inner.node {
             self.snapshot().await
@@ -180,7 +162,7 @@ impl Store {
             Ok(Ok(Ok(reason))) if reason.is_empty() => return Ok(()),
             Ok(Ok(Ok(reason))) => reason,
             Ok(Ok(Err(status))) => status.message().to_owned(),
-            Ok(Err(_)) => "no answer in time".to_owned(),
+            Ok(Err(_)) => "request timed out".to_owned(),
             Err(_) => return Err(ClusterError::Stopping),
         };
         Err(ClusterError::Refused { node, reason })

@@ -1,4 +1,4 @@
-//! What an operator can have checked: that the nodes hold the same state, and that the history was not tampered with.
+//! On-demand integrity checks: state comparison across nodes, and verification of the history hash chain.
 
 use std::time::Duration;
 
@@ -8,21 +8,21 @@ use crate::history::Verified;
 
 use super::{CommitError, ComparedState, HistoryError, HistoryFault, HistoryHead, StateCheckpoint, Store};
 
-/// How far a node has recomputed its chain of history rows.
+/// The result of verifying the local history hash chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HistoryCheck {
-    /// The last row removed by the retention; the chain begins behind it.
+    /// The last row removed by retention. Verification starts after it.
     pub anchor: HistoryHead,
-    /// The newest row as the replicated state has it.
+    /// The latest row according to the replicated state.
     pub head: HistoryHead,
-    /// The last row that was found good.
+    /// The last row that passed verification.
     pub verified: HistoryHead,
-    /// What is wrong behind it.
+    /// The error that stopped verification, if any.
     pub fault: Option<HistoryFault>,
 }
 
 impl HistoryCheck {
-    /// Whether there is nothing more to check: the newest row was reached, or a bad one.
+    /// Returns true if verification reached the latest row or found an error.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
         self.fault.is_some() || self.verified.number >= self.head.number
@@ -30,11 +30,8 @@ impl HistoryCheck {
 }
 
 impl Store {
-    /// Puts a checkpoint into the log and compares the states of all members behind it. Members that do not answer
-    /// within `limit` have no digest in the result.
-    ///
-    /// # Errors
-    /// [`CommitError`] when there is no checkpoint, or this node did not get there in time.
+    /// Commits a checkpoint and compares the states of all members at that index. Members that do not respond within
+    /// `limit` have no digest in the result.
     pub async fn compare_states(&self, limit: Duration) -> Result<Vec<ComparedState>, CommitError> {
         let comparison = self.inner.comparison.clone();
         let deadline = Instant::now() + limit;
@@ -42,48 +39,39 @@ impl Store {
         compared.await.unwrap_or(Err(CommitError::Stopping))
     }
 
-    /// The digests of this node's state that it remembers, the oldest first.
+    /// Returns this node's retained state digests, oldest first.
     #[must_use]
     pub fn checkpoints(&self) -> Vec<StateCheckpoint> {
         self.inner.comparison.checkpoints.own()
     }
 
-    /// The format level the cluster could be raised to: the lowest that all members support, if that is higher than the
-    /// active one. `None` as well while a member does not answer.
+    /// Returns the highest format level that all members support, if it is above the active level and all members are
+    /// reachable.
     pub async fn raisable_level(&self) -> Option<u32> {
         let lowest = self.cluster_status().await.iter().map(|node| node.supported_level).min()?;
         (lowest > self.status().format_level).then_some(lowest)
     }
 
-    /// Waits until the rows of everything applied here can be read.
-    ///
-    /// # Errors
-    /// When they cannot be written.
+    /// Waits until all locally applied history rows are readable and flushed.
     pub async fn flush_history(&self) -> Result<(), HistoryError> {
         let history = self.inner.history.clone();
         spawn_blocking(move || history.flush()).await.unwrap_or(Err(HistoryError::Closed))
     }
 
-    /// Waits until the rows of everything applied here can be read, without writing them to the file system.
-    ///
-    /// # Errors
-    /// When the node is stopping.
+    /// Waits until all locally applied history rows are readable, without flushing them.
     pub async fn settle_history(&self) -> Result<(), HistoryError> {
         let history = self.inner.history.clone();
         spawn_blocking(move || history.settle()).await.unwrap_or(Err(HistoryError::Closed))
     }
 
-    /// Recomputes the chain of this node's history rows from a row on, at most `limit` rows. The newest row must have
-    /// the hash that the replicated state has; the rows in front of `from` are taken for granted.
-    ///
-    /// # Errors
-    /// When the rows cannot be read.
+    /// Verifies up to `limit` rows of the local hash chain, starting at `from`. Earlier rows are trusted. The hash of
+    /// the latest row must match the replicated state.
     pub async fn verify_history(&self, from: u64, limit: usize) -> Result<HistoryCheck, HistoryError> {
         let (state, history) = (self.view(), self.inner.history.clone());
         let (anchor, head) = (state.history_anchor(), state.history());
         drop(state);
         let verified = spawn_blocking(move || {
-            // What was applied a moment ago may still be on its way to the disk.
+            // Recently applied rows may not have been written yet.
             history.flush()?;
             if anchor.number > history.reader().anchor().number {
                 match history.trim(anchor) {

@@ -1,5 +1,5 @@
-//! What a running node does by itself: keep the cluster's time, make snapshots, forget idle sessions, complete a
-//! change of members that a former leader left half done.
+//! Background tasks: clock synchronization, snapshots, checkpoints, session expiry, and completion of interrupted
+//! membership changes.
 
 use std::{sync::Arc, time::Duration};
 
@@ -29,20 +29,18 @@ use crate::{
     wal::WalMetrics,
 };
 
-/// Between two readings of the leader's time, and of the members' clocks by the leader.
+/// Interval between clock synchronization rounds.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
-/// The same while the cluster's time is not known yet: requests wait for it.
+/// Shorter interval used until the cluster time is known, because requests are blocked until then.
 const FIRST_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
-/// A state that is less ahead of the cluster's time is left alone: it will be right in that time.
+/// The state's time may be this far ahead without being rewound, because the cluster time soon catches up.
 const AHEAD_MS: u64 = 2000;
-/// Between two attempts to complete a change of members.
 const CHANGE_RETRY: Duration = Duration::from_secs(1);
-/// How often the snapshot policy is looked at.
 const SNAPSHOT_INTERVAL: Duration = Duration::from_secs(1);
-/// Followers wait up to this long, by their node id, so that not all nodes make their snapshot at once.
+/// Maximum delay, derived from the node ID, that keeps nodes from building snapshots at the same time.
 const SNAPSHOT_SPREAD: Duration = Duration::from_secs(20);
 
-/// Starts the tasks on the current runtime. They hold parts of the store, never the store itself, which ends them.
+/// Spawns the tasks on the current runtime. They must not hold the `Store`, because dropping it is what stops them.
 pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forwarder>, proposer: &Proposer) {
     let raft = &inner.raft;
     let timekeeper = Timekeeper {
@@ -69,17 +67,16 @@ pub(super) fn start(inner: &Inner, config: &StoreConfig, forwarder: &Arc<Forward
         comparison: inner.comparison.clone(),
     });
     parts.start("snapshots", make_snapshots);
-    parts.start("expiry of sessions", expire_sessions);
-    parts.start("first session", open_session);
-    parts.start("change of members", complete_changes);
+    parts.start("session expiry", expire_sessions);
+    parts.start("initial session", open_session);
+    parts.start("membership change", complete_changes);
     parts.start("checkpoints", make_checkpoints);
     parts.start("digests", |parts| {
         checkpoint::compute(parts.published.clone(), parts.comparison.checkpoints.clone())
     });
-    parts.start("comparison of digests", |parts| parts.comparison.clone().run());
+    parts.start("digest comparison", |parts| parts.comparison.clone().run());
 }
 
-/// What the jobs work with.
 struct Parts {
     node: NodeId,
     raft: Raft<TypeConfig>,
@@ -104,7 +101,7 @@ impl Parts {
     }
 }
 
-/// Keeps the cluster's time: a follower asks the leader for it, the leader compares it with the members' clocks.
+/// Maintains the cluster time. Followers poll the leader, and the leader tracks the members' wall clocks.
 struct Timekeeper {
     raft: Raft<TypeConfig>,
     clock: Arc<Clock>,
@@ -112,12 +109,12 @@ struct Timekeeper {
     published: Arc<Published>,
     proposer: Proposer,
     commit_timeout: Duration,
-    /// Machines that have just been started may all have wrong clocks, until NTP has put them right.
+    /// Right after boot, all clocks may be wrong until NTP corrects them.
     distrust_until: Instant,
 }
 
 impl Timekeeper {
-    /// Looks every second, and at once when the leader changes.
+    /// Synchronizes every second, and immediately after a leader change.
     async fn run(self) {
         let mut metrics = self.raft.server_metrics();
         loop {
@@ -153,8 +150,8 @@ impl Timekeeper {
         StateRead::time(&*self.published.state())
     }
 
-    /// Puts a state right whose time is ahead: one of a version that believed the leader's clock, or of a time when most
-    /// clocks were wrong.
+    /// Rewinds the state's time if it is in the future. This can happen if an older version trusted the leader's clock,
+    /// or if a majority of the clocks were wrong.
     async fn set_back(&self) {
         let (time, ahead) = (self.clock.now(), self.state_time());
         if Instant::now() < self.distrust_until
@@ -165,17 +162,17 @@ impl Timekeeper {
         }
         tracing::warn!(
             ahead_ms = ahead.0 - time.0,
-            "the time in the replicated state is ahead and is set back"
+            "the time in the replicated state is in the future; rewinding it"
         );
-        // A failure is no matter: the next look does it again.
+        // On failure, the next tick retries.
         if let Ok(command) = encode_command(&Command::SetTimeBack { time }) {
             let _ = self.proposer.propose(command, Instant::now() + self.commit_timeout).await;
         }
     }
 }
 
-/// Makes a snapshot when enough has happened since the last one, and shortens a log that is long although few entries are
-/// kept: all of it is in memory, and is read at the next start.
+/// Triggers snapshots according to the policy. Also purges the log when it exceeds the byte limit, because the whole
+/// log is kept in memory and read at startup.
 async fn make_snapshots(parts: Arc<Parts>) {
     let Parts { node, raft, config, published, wal, log, .. } = &*parts;
     let policy = config.snapshot;
@@ -198,7 +195,7 @@ async fn make_snapshots(parts: Arc<Parts>) {
         }
         let (bytes_now, revision_now) = (wal.bytes_written(), published.applied().borrow().revision.0);
         let written = bytes_now.saturating_sub(bytes);
-        // An import writes more in a minute than is wanted in memory.
+        // Snapshot sooner during bulk writes such as imports, to bound memory use.
         let hurry = if written >= policy.log_bytes.saturating_mul(2) { 4 } else { 1 };
         let due = written >= policy.log_bytes
             || revision_now.saturating_sub(revision) >= policy.transactions
@@ -214,7 +211,7 @@ async fn make_snapshots(parts: Arc<Parts>) {
     }
 }
 
-/// The leader puts a checkpoint into the log when the last one is old enough and something was applied behind it.
+/// Periodically commits a checkpoint on the leader, if anything was applied since the last one.
 async fn make_checkpoints(parts: Arc<Parts>) {
     let Parts { config, published, comparison, .. } = &*parts;
     let mut ticks = interval(config.checkpoint_interval);
@@ -231,14 +228,14 @@ async fn make_checkpoints(parts: Arc<Parts>) {
         if applied == comparison.checkpoints.newest().map(|newest| newest.index) {
             continue;
         }
-        // A failure is no matter: the next leader, or this one a little later, does it again.
+        // On failure, the next tick or the next leader retries.
         if let Err(error) = comparison.checkpoint(Instant::now() + config.commit_timeout).await {
-            tracing::debug!(error = %error, "no checkpoint was made");
+            tracing::debug!(error = %error, "failed to commit a checkpoint");
         }
     }
 }
 
-/// The leader forgets sessions that were not used for long. Nothing is proposed while there are none.
+/// Expires idle sessions on the leader. Proposes nothing if no session is idle.
 async fn expire_sessions(parts: Arc<Parts>) {
     let Parts { raft, config, clock, published, proposer, .. } = &*parts;
     let idle = config.session_idle;
@@ -258,7 +255,7 @@ async fn expire_sessions(parts: Arc<Parts>) {
         if !published.state().sessions().any(|(_, session)| session.last_used < idle_since) {
             continue;
         }
-        // A failure is no matter: the next leader, or this one a little later, does it again.
+        // On failure, the next tick or the next leader retries.
         if let Ok(command) = encode_command(&Command::ExpireSessions { idle_since }) {
             let _ = proposer.propose(command, Instant::now() + config.commit_timeout).await;
         }
@@ -275,12 +272,12 @@ async fn open_session(parts: Arc<Parts>) {
     }
 }
 
-/// On becoming leader: a change that stopped half way is completed.
+/// Completes any interrupted membership change when this node becomes leader.
 async fn complete_changes(parts: Arc<Parts>) {
     let mut metrics = parts.raft.server_metrics();
     while reached(&mut metrics, |metrics| metrics.state == ServerState::Leader).await {
         if let Err(error) = parts.membership.complete_joint_change().await {
-            tracing::warn!(error = %error, "cannot complete the change of members");
+            tracing::warn!(error = %error, "failed to complete the membership change");
             sleep(CHANGE_RETRY).await;
             if !is_running(&parts.raft) {
                 return;

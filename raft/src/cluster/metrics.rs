@@ -1,4 +1,4 @@
-//! What the monitoring is told about the store, which knows no metrics library.
+//! Store metrics, independent of any metrics library.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -8,7 +8,7 @@ use std::{
 use super::{Store, StoreDistributions, StoreMetrics};
 use crate::histogram::{self, Histogram};
 
-/// Commits asked for on this node.
+/// Counters for commits requested on this node.
 #[derive(Debug)]
 pub(super) struct CommitCounters {
     pub(super) commits: AtomicU64,
@@ -31,7 +31,7 @@ impl Default for CommitCounters {
 }
 
 impl Store {
-    /// Numbers for the monitoring. Maxima are since the last call.
+    /// Returns the current counters and gauges, and resets the maximums.
     #[must_use]
     pub fn metrics(&self) -> StoreMetrics {
         let inner = &self.inner;
@@ -85,7 +85,6 @@ impl Store {
         }
     }
 
-    /// Distributions for the monitoring.
     #[must_use]
     pub fn distributions(&self) -> StoreDistributions {
         let batches = self.inner.batcher.counters();

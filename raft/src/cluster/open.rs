@@ -1,4 +1,4 @@
-//! Starting a node's store.
+//! Store startup.
 
 use std::{
     collections::BTreeMap,
@@ -48,47 +48,36 @@ use crate::{
     wal::{WalConfig, WalMetrics},
 };
 
-/// Why a store could not be opened.
 #[derive(Debug, Error)]
 pub enum OpenError {
-    /// The configuration cannot be used.
     #[error(transparent)]
     Config(#[from] InvalidConfig),
-    /// The certificates cannot be used.
-    #[error("cannot use the certificates for connections between nodes")]
+    #[error("failed to load the cluster TLS certificates")]
     Certificates(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// No threads could be started.
-    #[error("cannot start the threads of the store")]
+    #[error("failed to start the Raft runtime")]
     Runtime(#[source] io::Error),
-    /// The address for other nodes is not available.
-    #[error("cannot listen on {address} for other nodes")]
+    #[error("failed to listen for peers on {address}")]
     Listen {
-        /// The address.
         address: SocketAddr,
-        /// The reason.
         #[source]
         source: io::Error,
     },
     /// The node would stop at its first write.
     #[error(
-        "the disk of {} is full ({free} bytes are free): make space and start the node again, nothing is lost", path.display()
+        "the disk holding {} is full ({free} bytes free); no data was lost, so free up space and \
+         restart the node", path.display()
     )]
     DiskFull {
-        /// The data directory.
         path: PathBuf,
-        /// What can still be written.
         free: u64,
     },
-    /// The log refuses to open.
     #[error(transparent)]
     Log(#[from] LogOpenError),
-    /// The data directory is not this node's, or not complete.
+    /// The data directory is incomplete or belongs to another node.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// A snapshot cannot be read.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
-    /// The history cannot be opened.
     #[error(transparent)]
     History(#[from] HistoryError),
     /// Entries between the newest readable snapshot and the log are missing.
@@ -97,17 +86,16 @@ pub enum OpenError {
          missing; wipe the data directory and join again under a new node id"
     )]
     Gap {
-        /// Last entry of the snapshot; 0 without one.
+        /// Last log index in the snapshot, or 0 if there is no snapshot.
         snapshot: u64,
-        /// Entries up to this one were removed from the log.
+        /// Last purged log index.
         purged: u64,
     },
-    /// openraft refused.
-    #[error("cannot start Raft: {0}")]
+    #[error("failed to start Raft: {0}")]
     Raft(String),
 }
 
-/// What is on the disk.
+/// The components loaded from the data directory.
 struct Disk {
     own: Arc<OwnIdentity>,
     log: LogStore,
@@ -140,7 +128,7 @@ fn open_disk(config: &StoreConfig, cluster: ClusterId) -> Result<Disk, OpenError
     })
 }
 
-/// The log must reach back to the newest snapshot.
+/// Checks that there is no gap between the latest snapshot and the log.
 async fn check_continuity(disk: &mut Disk) -> Result<(), OpenError> {
     let log = disk.log.get_log_state().await.map_err(|error| OpenError::Raft(error.to_string()))?;
     match (log.last_purged_log_id, disk.state.last_applied()) {
@@ -153,9 +141,9 @@ async fn check_continuity(disk: &mut Disk) -> Result<(), OpenError> {
 
 fn sink(history: Arc<History>) -> HistorySink {
     Box::new(move |rows| {
-        // The rows are numbered; what is not written now is noticed and fetched from another node.
+        // Rows are numbered, so the repair task will detect the gap and fetch them from a peer.
         if let Err(error) = history.append(rows) {
-            tracing::error!(error = %error, "cannot write the history");
+            tracing::error!(error = %error, "failed to write to the audit log");
         }
     })
 }
@@ -170,21 +158,21 @@ fn raft_config(config: &StoreConfig) -> Result<Arc<Config>, OpenError> {
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: fault::keep_entries().unwrap_or(config.snapshot.keep_entries),
         replication_lag_threshold: config.snapshot.keep_entries.max(1),
-        // Our own election driver asks around first.
+        // `ElectionDriver` starts elections instead, after a pre-vote.
         enable_elect: false,
         enable_heartbeat: false,
         ..Config::default()
     };
     let raft = raft.validate().map_err(|error| OpenError::Raft(error.to_string()))?;
-    // openraft also uses the heartbeat interval as the timeout of every append request, which a thin or long line cannot meet.
-    // So `election::lead` sends the heartbeats, and the interval is only that timeout.
+    // openraft also uses the heartbeat interval as the `AppendEntries` timeout, which is too short for slow links.
+    // `election::heartbeat_loop` sends the heartbeats instead, so this value acts only as the timeout.
     let heartbeat_interval = u64::try_from(APPEND_TIMEOUT.as_millis()).unwrap_or(u64::MAX);
     Ok(Arc::new(Config { heartbeat_interval, ..raft }))
 }
 
 pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
     let cluster = config.validate()?;
-    // Where another part of the program has chosen already, its choice stands.
+    // Keep the existing provider if one is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(config.threads)
@@ -200,7 +188,7 @@ pub(super) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
         .map_err(|error| OpenError::Raft(error.to_string()))?
 }
 
-/// What the rest is built on.
+/// The inputs to `assemble`.
 struct Foundation {
     own: Arc<OwnIdentity>,
     config: StoreConfig,
@@ -261,13 +249,13 @@ async fn start(config: StoreConfig, cluster: ClusterId, runtime: OwnRuntime) -> 
     );
     vital::spawn(&store.inner.raft, async move {
         if let Err(error) = server::serve(server, Arc::new(service), listener).await {
-            tracing::error!(error = %error, "no longer listening for other nodes");
+            tracing::error!(error = %error, "the peer listener failed");
         }
     });
     Ok(store)
 }
 
-/// Puts the parts together and starts their tasks.
+/// Wires up the components and starts their tasks.
 fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
     let Foundation { own, config, runtime, raft, peers, clock, health, published, history, log, .. } = base;
     let (node, timing) = (config.node_id, config.timing);
@@ -340,7 +328,7 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
     (Store { inner: Arc::new(inner) }, service)
 }
 
-/// Starts elections, the repair of the history and the periodic jobs.
+/// Starts the election, heartbeat, history repair and maintenance tasks.
 fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
     let driver = ElectionDriver {
         raft: inner.raft.clone(),
@@ -365,6 +353,6 @@ fn start_drivers(inner: &Inner, config: &StoreConfig, proposer: &Proposer) {
         published: inner.published.clone(),
         history: inner.history.clone(),
     };
-    tokio::spawn(keep_at("repair of the audit trail", move || repair.clone().run()));
+    tokio::spawn(keep_at("audit log repair", move || repair.clone().run()));
     maintenance::start(inner, config, &inner.forwarder, proposer);
 }

@@ -1,7 +1,7 @@
-//! Reads the encoding in place: a login reads its records from the state, a list all tokens, and every node every command. The
-//! general decoder takes several times as long, because it counts what it reads and describes errors.
+//! Zero-copy decoder for the hot paths: logins, token listings and applying commands.
 //!
-//! Only what nodes have encoded and a checksum or TLS has guarded is read here, so there is one error, and none is expected.
+//! The general decoder is several times slower, because it tracks a size limit and builds detailed errors. Input here
+//! was encoded by a node and protected by a checksum or TLS, so errors are unexpected and carry no details.
 
 use std::fmt;
 
@@ -9,13 +9,12 @@ use serde::de::{self, DeserializeSeed, Deserializer, IntoDeserializer as _, Visi
 use serde::forward_to_deserialize_any;
 use tessera_core::encoding::OCTETS;
 
-/// The bytes are no encoding of the type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Unreadable;
 
 impl fmt::Display for Unreadable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the bytes are no encoding of the type")
+        f.write_str("invalid encoding for the expected type")
     }
 }
 
@@ -28,7 +27,7 @@ impl de::Error for Unreadable {
     }
 }
 
-/// Takes one value after the other from the beginning of the bytes.
+/// Decodes consecutive values from a byte slice.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reader<'de>(&'de [u8]);
 
@@ -37,25 +36,25 @@ impl<'de> Reader<'de> {
         Self(bytes)
     }
 
-    /// The next value. Texts and bytes in it may point into the encoding.
+    /// Decodes the next value, which may borrow from the input.
     pub(crate) fn next<T: de::Deserialize<'de>>(&mut self) -> Result<T, Unreadable> {
         T::deserialize(self)
     }
 
-    /// The value that all of the bytes are.
+    /// Decodes a value that must consume all remaining input.
     pub(crate) fn whole<T: de::Deserialize<'de>>(mut self) -> Result<T, Unreadable> {
         let value = self.next()?;
         if self.0.is_empty() { Ok(value) } else { Err(Unreadable) }
     }
 
-    /// The bytes of the next value.
+    /// Skips the next value and returns its encoded bytes.
     pub(crate) fn encoded<T: de::Deserialize<'de>>(&mut self) -> Result<&'de [u8], Unreadable> {
         let before = self.0;
         self.next::<T>()?;
         before.get(..before.len() - self.0.len()).ok_or(Unreadable)
     }
 
-    /// What was not read.
+    /// Returns the unread input.
     pub(crate) const fn rest(self) -> &'de [u8] {
         self.0
     }
@@ -74,7 +73,7 @@ impl<'de> Reader<'de> {
         Ok(*array)
     }
 
-    /// A number below 251 is one byte; the others say how many follow.
+    /// Reads a varint. Values below 251 take one byte; otherwise the first byte gives the width.
     #[inline]
     fn number(&mut self) -> Result<u64, Unreadable> {
         Ok(match self.byte()? {
@@ -86,7 +85,7 @@ impl<'de> Reader<'de> {
         })
     }
 
-    /// Zero, minus one, one, minus two, … are numbered in this order.
+    /// Reads a zigzag-encoded varint.
     #[inline]
     fn signed(&mut self) -> Result<i64, Unreadable> {
         let number = self.number()?;
@@ -130,7 +129,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         deserialize_i64: signed as i64 => visit_i64;
     }
 
-    // Not in the state; and the encoding does not say what a value is.
+    // Unsupported: the state does not use these types, and the format is not self-describing.
     forward_to_deserialize_any! { i8 i128 u128 f32 f64 char identifier ignored_any }
 
     fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Unreadable> {
@@ -357,7 +356,7 @@ mod tests {
     use super::*;
     use crate::codec::{decode_plain, encode_plain};
 
-    /// Every form that records are made of.
+    /// Covers every data type used in records.
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
     enum Form {
         Unit,

@@ -1,7 +1,8 @@
-//! Random schedules of membership changes, crashes and partitions on a paused clock. After each, a connected majority must elect a
-//! leader that commits, whatever the other nodes know.
+//! Simulates random membership changes, crashes and partitions on a paused clock. Afterwards, a connected quorum must
+//! elect a leader that can commit.
 //!
-//! openraft, the election driver and the rules for votes and held-back entries are the real ones. Disks and network are not.
+//! openraft, the election driver and the rules for voting and withholding entries are real. Storage and network are
+//! simulated.
 
 mod network;
 
@@ -46,7 +47,7 @@ enum Step {
     ChangeVoters(Vec<NodeId>),
 }
 
-/// A step and the milliseconds until the next: mostly so few that it interrupts the step.
+/// Generates a step and the delay after it in milliseconds, usually short enough to interrupt the step.
 fn step() -> impl Strategy<Value = (Step, u64)> {
     let node = || 1..=5_u64;
     let target = || prop_oneof![Just(Target::Leader), node().prop_map(Target::Node)];
@@ -70,7 +71,7 @@ struct Cluster {
 }
 
 impl Cluster {
-    /// Voters 1 to 3 with a leader. Nodes 4 and 5 run, but are no members.
+    /// Starts voters 1 to 3 and waits for a leader. Nodes 4 and 5 are running but are not members.
     async fn new(seed: u64, dir: &Path) -> Self {
         let mut cluster = Self {
             network: Arc::new(Network::new(seed)),
@@ -126,12 +127,12 @@ impl Cluster {
     async fn crash(&mut self, node: NodeId) {
         self.tasks.remove(&node);
         if let Some(running) = self.network.detach(node) {
-            assert!(is_running(&running.raft), "node {node} has stopped by itself");
+            assert!(is_running(&running.raft), "node {node} stopped unexpectedly");
             running.raft.shutdown().await.unwrap();
         }
     }
 
-    /// The node among these that leads with the highest vote.
+    /// Returns the leader with the highest vote among the given nodes.
     fn leader(&self, among: &BTreeSet<NodeId>) -> Option<(NodeId, Raft<TypeConfig>)> {
         let rafts = among.iter().filter_map(|id| Some((*id, self.network.running(*id)?.raft)));
         let leaders = rafts.filter(|(_, raft)| server_metrics(raft).state.is_leader());
@@ -158,7 +159,8 @@ impl Cluster {
         }
     }
 
-    /// The first nodes of `order` that are a quorum of the committed members, and of all later members that one of them knows.
+    /// Returns the shortest prefix of `order` that is a quorum of the committed membership and of every later
+    /// membership in those nodes' logs.
     fn majority(&self, order: &[NodeId]) -> BTreeSet<NodeId> {
         let committed =
             |log: &MemoryLog| log.memberships().into_iter().rfind(|(id, _)| Some(*id) <= log.committed());
@@ -171,7 +173,7 @@ impl Cluster {
         prefixes.find(is_majority).unwrap()
     }
 
-    /// Whether one of these nodes commits an entry within the limit.
+    /// Returns true if one of `nodes` commits an entry before the timeout.
     async fn commits(&self, nodes: &BTreeSet<NodeId>) -> bool {
         let deadline = Instant::now() + ELECTION_LIMIT;
         while Instant::now() < deadline {
@@ -190,7 +192,7 @@ fn empty_batch() -> crate::type_config::Payload {
     Batch::default().encode().unwrap()
 }
 
-/// The steps of `membership.rs`: a leader first completes a change that it finds, and never removes itself.
+/// Mirrors `membership.rs`: the leader first completes any pending change, and never removes itself.
 async fn change_voters(leader: NodeId, raft: Raft<TypeConfig>, voters: Vec<NodeId>) {
     let members = server_metrics(&raft).membership_config.membership().clone();
     let voters: BTreeSet<NodeId> = match members.get_joint_config().as_slice() {
@@ -211,7 +213,7 @@ async fn run(seed: u64, steps: Vec<(Step, u64)>, order: &[NodeId], dir: &Path) -
         cluster.take(step).await;
         sleep(Duration::from_millis(pause)).await;
     }
-    // The logs must stand still while the majority is chosen.
+    // The logs must not change while the quorum is chosen.
     for id in NODES {
         cluster.crash(id).await;
     }
@@ -222,7 +224,7 @@ async fn run(seed: u64, steps: Vec<(Step, u64)>, order: &[NodeId], dir: &Path) -
         cluster.start(id).await;
     }
     let logs = || cluster.logs.iter().map(|(id, log)| (id, log.memberships())).collect::<Vec<_>>();
-    prop_assert!(cluster.commits(&majority).await, "nodes {majority:?} elect no leader: {:?}", logs());
+    prop_assert!(cluster.commits(&majority).await, "nodes {majority:?} failed to elect a leader: {:?}", logs());
     Ok(())
 }
 

@@ -1,15 +1,16 @@
-//! How rows are laid out in sled.
+//! Row layout in sled.
 //!
-//! Rows are stored in blocks of consecutive rows, because sled's work is per key. Key: `number of the first row u64 |
-//! part u16`, big endian. A block is `hash (32 bytes) | length u32 | row` for each row; the value of part 0 is `number of
-//! parts u16 | first bytes of the block`, of the others further bytes. Parts stay below 4 KiB, because sled moves larger
-//! pages to files it never syncs; a block has more than one part only if its single row is longer.
+//! Consecutive rows are packed into blocks, because sled's overhead is per key. Each row is stored as
+//! `hash (32 bytes) | length u32 | row`.
+//!
+//! A block is split into parts below 4 KiB, because sled moves larger values to blob files that it never syncs. Only a
+//! block with a single oversized row has several parts. The key is `first row number u64 | part u16`, big-endian. The
+//! value of part 0 is prefixed with `part count u16`.
 
 use super::{ChainedRow, HistoryError};
 
 const PART_BYTES: usize = 3 * 1024;
 
-/// The key of a part of a block.
 pub(super) fn key(number: u64, part: u16) -> [u8; 10] {
     let mut key = [0; 10];
     let (head, tail) = key.split_at_mut(8);
@@ -18,12 +19,12 @@ pub(super) fn key(number: u64, part: u16) -> [u8; 10] {
     key
 }
 
-/// The number of the row that a block begins with, by the key of any of its parts.
+/// Extracts the block's first row number from a key.
 pub(super) fn number_of(key: &[u8]) -> Option<u64> {
     key.first_chunk::<8>().map(|number| u64::from_be_bytes(*number))
 }
 
-/// Reads the block that begins with this part; its further parts come next.
+/// Reads a block, given its first part and an iterator over the remaining parts.
 pub(super) fn read_block(
     first_key: &[u8],
     value: &[u8],
@@ -44,7 +45,7 @@ pub(super) fn read_block(
     split_block(number, &block).ok_or_else(damaged)
 }
 
-/// The rows of a block that begins with a number.
+/// Parses a block into rows, numbered from `first`.
 fn split_block(first: u64, block: &[u8]) -> Option<Vec<ChainedRow>> {
     let mut rows = Vec::new();
     let mut rest = block;

@@ -1,13 +1,12 @@
-//! The index of the history: what a search looks at instead of the rows.
+//! Columnar search index for the history.
 //!
-//! It has every column of every row, each different text once, in segments of 65,536 rows with consecutive numbers. A
-//! search compares a pattern with the different texts of a segment and then only follows numbers.
+//! Rows are grouped into segments of 65,536, and every text column is dictionary-encoded. A search matches its pattern
+//! against a segment's distinct values once, then only compares IDs.
 //!
-//! The index is derived from the rows and holds nothing of its own. Segments begin at fixed numbers. A full one never
-//! changes: it is a file beside the database that says which rows it was made of, and is made again if it is missing,
-//! damaged or about other rows. The last one is in memory and grows behind the writer, from whom it takes only rows without
-//! a gap before them; so it does not matter how often the log is applied. Rows that the retention has removed are left out
-//! of every search, and segments that hold nothing else are deleted.
+//! The index is derived entirely from the rows. Segment boundaries are fixed. A full segment is an immutable file next
+//! to the database, and is rebuilt if it is missing, corrupt or does not match the stored rows. The active segment is
+//! in memory and takes only contiguous rows, so log replay does not affect it. Searches skip rows removed by retention,
+//! and fully expired segments are deleted.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -31,29 +30,29 @@ use super::{ChainHash, ChainedRow, HistoryError, HistoryReader, io_error};
 use crate::codec::{self, reader::Reader};
 use crate::lock::locked;
 
-/// Rows of a segment; their places in it, and so the numbers of its texts, fit 16 bits.
+/// Rows per segment. Row offsets and dictionary IDs must fit in 16 bits.
 pub(super) const SEGMENT_ROWS: u64 = if cfg!(test) { 64 } else { 1 << 16 };
-/// Segments are kept in memory up to this size together, the newest of them.
+/// Memory budget for cached segments. The oldest are evicted first.
 const CACHE_BYTES: usize = 128 * 1024 * 1024;
-/// Rows read in one go.
+/// Number of rows per read.
 const READ_ROWS: usize = 2048;
 const ZSTD_LEVEL: i32 = 1;
-/// What a file begins with; the last character is the version of its form.
+/// File signature. The last character is the format version.
 const MAGIC: &[u8; 8] = b"tessidx1";
 
-/// A column of a segment.
+/// A dictionary-encoded column.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Texts {
-    /// The text of each row, as its place among the different ones.
+    /// The dictionary ID of each row's value.
     rows: Vec<u16>,
-    /// The different texts, one behind the other.
+    /// The distinct values, concatenated.
     text: String,
-    /// Where each of them ends.
+    /// The end offset of each value in `text`.
     ends: Vec<u32>,
 }
 
 impl Texts {
-    /// The different texts.
+    /// Returns the distinct values.
     pub(super) fn values(&self) -> impl Iterator<Item = &str> {
         let mut begin = 0;
         self.ends.iter().map(move |end| {
@@ -62,24 +61,23 @@ impl Texts {
         })
     }
 
-    /// One of them, by its place.
     fn value(&self, place: u16) -> Option<&str> {
         let end_of = |place: u16| usize::try_from(*self.ends.get(usize::from(place))?).ok();
         self.text.get(place.checked_sub(1).map_or(Some(0), end_of)?..end_of(place)?)
     }
 
-    /// Which of the different texts match a condition.
+    /// Evaluates `condition` for each distinct value.
     pub(super) fn select(&self, condition: &Condition) -> Vec<bool> {
         condition.select(&self.text, &self.ends)
     }
 
-    /// For each row the place of its text in [`Self::values`].
+    /// Returns each row's index into [`Self::values`].
     pub(super) fn rows(&self) -> &[u16] {
         &self.rows
     }
 }
 
-/// The columns of some consecutive rows.
+/// The columns for a range of consecutive rows.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Segment {
     /// Number of the first row.
@@ -93,7 +91,7 @@ pub(super) struct Segment {
 }
 
 impl Segment {
-    /// The texts of a column; `None` for columns that have none.
+    /// Returns the data for `column`, or `None` if it is not a text column.
     pub(super) fn texts(&self, column: Column) -> Option<&Texts> {
         self.texts.get(TEXTS.iter().position(|known| *known == column)?)
     }
@@ -112,7 +110,7 @@ impl Segment {
     }
 }
 
-/// The number a kind of row has in [`Segment::kinds`].
+/// Returns the code stored in [`Segment::kinds`].
 pub(super) const fn kind_number(kind: RowKind) -> u8 {
     match kind {
         RowKind::Audit => 0,
@@ -121,11 +119,10 @@ pub(super) const fn kind_number(kind: RowKind) -> u8 {
     }
 }
 
-/// A segment that is being made.
 #[derive(Debug)]
 struct Growing {
     segment: Segment,
-    /// The places of the texts, by column.
+    /// Maps values to dictionary IDs, per column.
     places: Vec<HashMap<Box<[u8]>, u16>>,
 }
 
@@ -136,7 +133,7 @@ impl Growing {
         Self { segment: Segment { first, texts, ..Segment::default() }, places }
     }
 
-    /// Adds the next row. One that cannot be read takes part without texts: it must not vanish from the trail.
+    /// Adds the next row. An undecodable row is indexed with empty values, so that it stays visible in the audit log.
     fn add(&mut self, row: &ChainedRow) {
         let decoded = Reader::new(&row.bytes).whole::<HistoryRowOf<&[u8]>>().ok();
         let mut count = String::new();
@@ -152,13 +149,13 @@ impl Growing {
         segment.kinds.push(kind_number(kind));
         segment.hash = row.hash;
         for ((texts, places), value) in segment.texts.iter_mut().zip(&mut self.places).zip(values) {
-            // Most columns say the same row after row.
+            // Most columns repeat the previous row's value.
             let repeated =
                 texts.rows.last().filter(|last| texts.value(**last).map(str::as_bytes) == Some(value));
             let place = match repeated.or_else(|| places.get(value)) {
                 Some(place) => *place,
                 None => {
-                    // There are not more texts than rows.
+                    // There are never more distinct values than rows, so the ID fits.
                     let place = u16::try_from(texts.ends.len()).unwrap_or(u16::MAX);
                     texts.text.push_str(std::str::from_utf8(value).unwrap_or_default());
                     texts.ends.push(u32::try_from(texts.text.len()).unwrap_or(u32::MAX));
@@ -171,12 +168,12 @@ impl Growing {
     }
 }
 
-/// Which segment a row is in.
+/// Returns the segment that contains row `number`.
 pub(super) const fn segment_of(number: u64) -> u64 {
     number.saturating_sub(1) / SEGMENT_ROWS
 }
 
-/// The numbers of the rows of a segment.
+/// Returns the row numbers that a segment covers.
 const fn numbers_of(segment: u64) -> RangeInclusive<u64> {
     let before = segment.saturating_mul(SEGMENT_ROWS);
     before.saturating_add(1)..=before.saturating_add(SEGMENT_ROWS)
@@ -184,15 +181,15 @@ const fn numbers_of(segment: u64) -> RangeInclusive<u64> {
 
 #[derive(Debug, Default)]
 struct Segments {
-    /// The last one; `None` before anything was indexed.
+    /// The segment being filled, or `None` before indexing starts.
     growing: Option<Growing>,
-    /// Full ones in memory.
+    /// Cache of full segments.
     full: BTreeMap<u64, Arc<Segment>>,
     bytes: usize,
 }
 
 impl Segments {
-    /// Keeps a segment in memory, unless only newer ones are there and there is no room.
+    /// Caches a segment and evicts the oldest ones if the cache is over budget.
     fn keep(&mut self, number: u64, segment: &Arc<Segment>) {
         self.bytes += segment.bytes();
         if let Some(known) = self.full.insert(number, segment.clone()) {
@@ -207,7 +204,6 @@ impl Segments {
     }
 }
 
-/// The index of a history.
 #[derive(Debug)]
 pub(super) struct Index {
     dir: PathBuf,
@@ -216,12 +212,12 @@ pub(super) struct Index {
 }
 
 impl Index {
-    /// The index in a directory, which is created when it is needed.
+    /// Creates an index in `dir`. The directory is created lazily.
     pub(super) fn new(dir: PathBuf) -> Self {
         Self { dir, segments: Mutex::default(), stopping: AtomicBool::new(false) }
     }
 
-    /// Ends what is going on in the background.
+    /// Cancels background indexing.
     pub(super) fn stop(&self) {
         self.stopping.store(true, Ordering::Relaxed);
     }
@@ -234,7 +230,7 @@ impl Index {
         if self.stopping.load(Ordering::Relaxed) { Err(HistoryError::Closed) } else { Ok(()) }
     }
 
-    /// Indexes the rows that have come since the last time.
+    /// Indexes the rows added since the last call.
     pub(super) fn catch_up(&self, history: &HistoryReader) -> Result<(), HistoryError> {
         loop {
             self.go_on()?;
@@ -245,7 +241,7 @@ impl Index {
             let next = match next.filter(|next| *next >= first_kept) {
                 Some(next) => next,
                 None => {
-                    // Full segments before the last one are read, or made, when they are wanted.
+                    // Earlier segments are loaded or built on demand.
                     let first = first_kept.max(*numbers_of(segment_of(complete.max(1))).start());
                     segments.growing = Some(Growing::new(first));
                     first
@@ -267,7 +263,7 @@ impl Index {
         }
     }
 
-    /// Makes the files of full segments that have none, and deletes those of which all rows are gone.
+    /// Builds missing segment files and deletes fully expired ones.
     pub(super) fn complete_files(&self, history: &HistoryReader) -> Result<(), HistoryError> {
         let first = segment_of(history.anchor().number.saturating_add(1));
         let growing = self.lock().growing.as_ref().map_or(0, |growing| segment_of(growing.segment.first));
@@ -283,14 +279,14 @@ impl Index {
             if number.is_some_and(|number| number < first) {
                 self.lock().full.retain(|known, _| *known >= first);
                 if let Err(error) = fs::remove_file(&path) {
-                    tracing::debug!(path = %path.display(), error = %error, "cannot delete a part of the index");
+                    tracing::debug!(path = %path.display(), error = %error, "failed to delete an index segment");
                 }
             }
         }
         Ok(())
     }
 
-    /// Looks at a segment.
+    /// Calls `f` with the given segment.
     pub(super) fn look<T>(
         &self,
         number: u64,
@@ -308,7 +304,7 @@ impl Index {
         Ok(look(&*self.full(number, history)?))
     }
 
-    /// A full segment: from memory, from its file, or made of its rows.
+    /// Returns a full segment from the cache or its file, or rebuilds it from the rows.
     fn full(&self, number: u64, history: &HistoryReader) -> Result<Arc<Segment>, HistoryError> {
         if let Some(known) = self.lock().full.get(&number) {
             return Ok(known.clone());
@@ -340,7 +336,7 @@ impl Index {
         self.dir.join(format!("{number:010x}"))
     }
 
-    /// The segment in a file, if there is one and it was made of the rows that are stored.
+    /// Reads a segment file. Returns `None` if it is missing, corrupt or does not match the stored rows.
     fn read(&self, number: u64, history: &HistoryReader) -> Option<Segment> {
         let bytes = fs::read(self.path(number)).ok()?;
         let (magic, rest) = bytes.split_first_chunk::<8>()?;
@@ -356,10 +352,10 @@ impl Index {
         (sound && history.hash(last).ok()? == Some(segment.hash)).then_some(segment)
     }
 
-    /// Without the file the segment is made again after the next start; so a failure is only logged.
+    /// Writes a segment file. Failures are only logged, because the segment can be rebuilt.
     fn write(&self, number: u64, segment: &Segment) {
         if let Err(error) = self.try_write(number, segment) {
-            tracing::warn!(error = %error, "cannot write a part of the index of the history");
+            tracing::warn!(error = %error, "failed to write an audit log index segment");
         }
     }
 
@@ -380,7 +376,7 @@ impl Index {
     }
 }
 
-/// Adds rows that must follow each other without a gap.
+/// Adds rows, which must be contiguous.
 fn add_all(growing: &mut Growing, next: u64, rows: &[ChainedRow]) -> Result<(), HistoryError> {
     if rows.is_empty() {
         return Err(HistoryError::Row(next));

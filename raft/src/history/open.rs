@@ -1,4 +1,4 @@
-//! Opening the history's database, and giving the disk back what removed rows took.
+//! Opens the history database and compacts it to reclaim the space of removed rows.
 
 use std::{
     fs::{self, File},
@@ -18,21 +18,20 @@ const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 /// A database that was just closed keeps its lock until sled's own threads have ended.
 const LOCK_WAIT: Duration = Duration::from_secs(5);
 const LOCK_POLL: Duration = Duration::from_millis(20);
-/// Key of the meta tree: number of the last row removed when the database was last written anew.
+/// Meta tree key for the anchor's row number at the last compaction.
 const REWRITTEN: &[u8] = b"rewritten";
-/// Fewer removed rows are not worth writing the others anew.
+/// Minimum number of removed rows that justifies a compaction.
 const REMOVED_MIN: u64 = if cfg!(test) { 1000 } else { 100_000 };
 
-/// The database, with its rows and the tree of what is known about them.
 pub(super) struct Opened {
     pub(super) db: sled::Db,
     pub(super) reader: HistoryReader,
     pub(super) meta: sled::Tree,
-    /// Where a damaged database was moved.
+    /// The path to which a corrupt database was moved, if any.
     pub(super) moved_aside: Option<PathBuf>,
 }
 
-/// Opens the database of a directory. A damaged one is moved aside, because its rows can be fetched from other nodes.
+/// Opens the database in `dir`. A corrupt one is moved aside, because its rows can be fetched from peers.
 pub(super) fn open(dir: &Path) -> Result<Opened, HistoryError> {
     finish_rewriting(dir)?;
     let opened = open_sound(dir)?;
@@ -40,7 +39,7 @@ pub(super) fn open(dir: &Path) -> Result<Opened, HistoryError> {
         return Ok(opened);
     }
     if let Err(error) = rewrite(dir, &opened) {
-        tracing::warn!(error = %reason(&error), "the history keeps the space of removed rows");
+        tracing::warn!(error = %reason(&error), "failed to compact the audit log");
         remove(&places(dir).0)?;
         return Ok(opened);
     }
@@ -50,29 +49,29 @@ pub(super) fn open(dir: &Path) -> Result<Opened, HistoryError> {
 }
 
 fn open_sound(dir: &Path) -> Result<Opened, HistoryError> {
-    // sled writes its snapshots under this name first, and takes one that was cut off for the newest.
+    // sled writes snapshots under this suffix first, and mistakes a truncated one for the latest snapshot.
     remove_files(dir, |name| name.ends_with(".generating"))?;
     let error = match open_when_unlocked(dir) {
         Err(error) if is_damage(&error) => error,
         opened => return opened,
     };
-    // Snapshots only save time at the opening: all they hold is in the rest.
+    // sled's snapshots only speed up startup, so they are safe to delete.
     if remove_files(dir, |name| name.starts_with("snap."))?
         && let Ok(opened) = open_when_unlocked(dir)
     {
-        tracing::warn!(path = %dir.display(), error = %reason(&error), "the history was opened without its snapshot");
+        tracing::warn!(path = %dir.display(), error = %reason(&error), "discarded a corrupt audit log snapshot");
         return Ok(opened);
     }
     let aside = move_aside(dir)?;
     tracing::error!(
         path = %aside.display(),
         error = %reason(&error),
-        "the history is damaged and was moved aside; its rows are fetched from the other nodes"
+        "moved the corrupt audit log aside; its rows will be fetched from other nodes"
     );
     Ok(Opened { moved_aside: Some(aside), ..try_open(dir)? })
 }
 
-/// Removes files by name; whether there were any.
+/// Deletes the files whose names match. Returns true if there were any.
 fn remove_files(dir: &Path, unwanted: impl Fn(&str) -> bool) -> Result<bool, HistoryError> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
@@ -90,12 +89,12 @@ fn remove_files(dir: &Path, unwanted: impl Fn(&str) -> bool) -> Result<bool, His
     Ok(removed)
 }
 
-#[expect(clippy::disallowed_methods, reason = "opening blocks on the disk anyway, and has a thread for that")]
+#[expect(clippy::disallowed_methods, reason = "runs on a blocking thread")]
 fn open_when_unlocked(dir: &Path) -> Result<Opened, HistoryError> {
     let started = Instant::now();
     loop {
         match try_open(dir) {
-            // The kind of a held lock. The few other errors of this kind are only reported later.
+            // sled reports a held lock as `Other`. The few unrelated errors of this kind are merely delayed.
             Err(HistoryError::Store(sled::Error::Io(error)))
                 if error.kind() == io::ErrorKind::Other && started.elapsed() < LOCK_WAIT =>
             {
@@ -120,7 +119,7 @@ fn try_open(dir: &Path) -> Result<Opened, HistoryError> {
         let counters = Counters { anchor: Mutex::new(anchor), ..Counters::default() };
         let index = Arc::new(Index::new(dir.with_extension("index")));
         let reader = HistoryReader { rows, counters: Arc::new(counters), index };
-        // A lost tail leaves a number behind that is too high.
+        // If the tail was lost, the stored number is too high.
         let known = if reader.hash(stored)?.is_some() { stored } else { anchor.number };
         let complete = reader.complete_from(known)?;
         reader.counters.complete.store(complete, Ordering::Release);
@@ -128,7 +127,7 @@ fn try_open(dir: &Path) -> Result<Opened, HistoryError> {
     })
 }
 
-/// Whether an error of opening means damage, and not a missing permission, a second process or a full disk.
+/// Returns true if the error indicates corruption rather than a permission problem, a held lock or a full disk.
 fn is_damage(error: &HistoryError) -> bool {
     match error {
         HistoryError::Store(sled::Error::Io(error)) => {
@@ -143,7 +142,7 @@ fn is_damage(error: &HistoryError) -> bool {
     }
 }
 
-/// Renames a damaged directory to the first free name.
+/// Renames a corrupt directory to the first unused name.
 fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
     let name = dir.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let free =
@@ -153,8 +152,8 @@ fn move_aside(dir: &Path) -> Result<PathBuf, HistoryError> {
     Ok(target)
 }
 
-/// sled uses the space of removed rows for new ones and never gives it back. When there are more of them than rows left,
-/// these are written into a new database.
+/// Returns true if removed rows outnumber live ones. sled reuses freed space but never releases it, so compaction
+/// copies the live rows to a new database.
 fn is_worth_rewriting(opened: &Opened) -> Result<bool, HistoryError> {
     let removed = opened.reader.anchor().number;
     let before = opened.meta.get(REWRITTEN)?.and_then(|value| number_of(&value)).unwrap_or(0);
@@ -162,12 +161,12 @@ fn is_worth_rewriting(opened: &Opened) -> Result<bool, HistoryError> {
     Ok(removed.saturating_sub(before) >= left.max(REMOVED_MIN))
 }
 
-/// The new database, and the old one while they change places.
+/// Returns the temporary paths of the new and old databases.
 fn places(dir: &Path) -> (PathBuf, PathBuf) {
     (dir.with_extension("new"), dir.with_extension("old"))
 }
 
-/// After a crash while the two changed places: the old one is kept until the new one has been opened.
+/// Recovers from a crash during the swap. The old database is kept until the new one opens successfully.
 fn finish_rewriting(dir: &Path) -> Result<(), HistoryError> {
     let (new, old) = places(dir);
     if old.exists() {
@@ -182,7 +181,7 @@ fn finish_rewriting(dir: &Path) -> Result<(), HistoryError> {
     remove(&new)
 }
 
-/// The name of the old one is only that of a complete database: what is being deleted has the other name.
+/// Deletes the old database. Renames it first, so that the `.old` path never holds a partially deleted database.
 fn discard(old: &Path, new: &Path) -> Result<(), HistoryError> {
     if old.exists() {
         remove(new)?;
@@ -210,12 +209,12 @@ fn rewrite(dir: &Path, opened: &Opened) -> Result<(), HistoryError> {
     let (new, _) = places(dir);
     let size = opened.db.size_on_disk()?;
     if DiskSpace::of(dir).is_ok_and(|space| space.free < size) {
-        return Err(io_error("write anew", dir, io::ErrorKind::StorageFull.into()));
+        return Err(io_error("compact", dir, io::ErrorKind::StorageFull.into()));
     }
     shielded(|| {
         let target = database(&new)?;
         let (rows, meta) = (target.open_tree("rows")?, target.open_tree("meta")?);
-        // The first row left may stand in the middle of a block.
+        // The first live row may be in the middle of a block.
         let first = key(opened.reader.anchor().number.saturating_add(1), u16::MAX);
         let block = opened.reader.rows.range(..=first).next_back().transpose()?;
         let first = block.and_then(|(key, _)| number_of(&key)).unwrap_or_default();
@@ -240,7 +239,7 @@ fn copy(from: sled::Iter, to: &sled::Tree) -> Result<(), HistoryError> {
     Ok(to.apply_batch(batch)?)
 }
 
-/// sled does not write through to the medium, and the old database is about to be removed.
+/// Recursively fsyncs `path`. sled does not, and the old database is about to be deleted.
 fn sync(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         for entry in fs::read_dir(path)? {
@@ -250,7 +249,7 @@ fn sync(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
-/// Puts the new database into the place of the old one, and the old one back if the new one is not as good.
+/// Swaps in the new database, and rolls back if it fails to open or its tail differs.
 fn replace(dir: &Path, tail: HistoryHead) -> Result<Opened, HistoryError> {
     let (new, old) = places(dir);
     rename(dir, &old)?;
@@ -258,11 +257,11 @@ fn replace(dir: &Path, tail: HistoryHead) -> Result<Opened, HistoryError> {
     match open_when_unlocked(dir) {
         Ok(opened) if opened.reader.tail()? == tail => {
             discard(&old, &new)?;
-            tracing::info!(path = %dir.display(), "the history gave back the space of removed rows");
+            tracing::info!(path = %dir.display(), "compacted the audit log");
             Ok(opened)
         }
         opened => {
-            tracing::warn!("the history could not be written anew and stays as it was");
+            tracing::warn!("failed to verify the compacted audit log; keeping the original");
             drop(opened);
             remove(dir)?;
             rename(&old, dir)?;

@@ -1,4 +1,4 @@
-//! Searching the history by its index.
+//! Indexed search over the history.
 
 use std::{cmp::Ordering, ops::RangeInclusive};
 
@@ -12,21 +12,20 @@ use super::{
     index::{Segment, kind_number, segment_of},
 };
 
-/// Rows that can be sorted by a text: up to the end of the page that is asked for.
+/// Maximum number of rows, up to the end of the requested page, that can be sorted by a text column.
 pub const SORTED_MAX: u64 = 100_000;
 
-/// What a search found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchResult {
-    /// Matching rows altogether.
+    /// Total number of matching rows.
     pub total: u64,
-    /// The numbers of those of the page, in their order.
+    /// Row numbers of the requested page, in sort order.
     pub numbers: Vec<u64>,
 }
 
-/// A condition, prepared for the rows of a segment.
+/// A condition compiled for one segment.
 enum Test<'a> {
-    /// Which of the column's different texts match, and which text each row has.
+    /// The match result per distinct value, and the dictionary ID per row.
     Texts(Vec<bool>, &'a [u16]),
     Number(&'a Condition, Option<u64>),
     Date(DateTest<'a>),
@@ -49,7 +48,7 @@ impl<'a> Test<'a> {
             Column::Date => Self::Date(DateTest::new(condition)),
             Column::LogLevel => Self::Always(condition.matches(LOG_LEVEL)),
             Column::ClearanceLevel => Self::Always(condition.matches(&CLEARANCE_LEVEL.to_string())),
-            // They have texts.
+            // Text columns are handled above.
             Column::Action
             | Column::ActionDetail
             | Column::Success
@@ -78,7 +77,7 @@ impl<'a> Test<'a> {
     }
 }
 
-/// A filter, prepared for the rows of a segment.
+/// A filter compiled for one segment.
 enum Sieve<'a> {
     Is(Test<'a>),
     Not(Box<Self>),
@@ -107,7 +106,7 @@ impl<'a> Sieve<'a> {
     }
 }
 
-/// The matching rows of a segment, as places behind its first row.
+/// Returns the offsets of the matching rows within the segment.
 fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Vec<u16> {
     let mut tests: Vec<Test<'_>> =
         query.conditions.iter().map(|condition| Test::new(condition, segment)).collect();
@@ -136,9 +135,6 @@ fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Ve
 
 impl HistoryReader {
     /// Searches the rows up to `head`, which must all be stored.
-    ///
-    /// # Errors
-    /// When the rows cannot be read, or too many are to be sorted by a text.
     pub fn search(&self, query: &Query, head: u64) -> Result<SearchResult, HistoryError> {
         self.index.catch_up(self)?;
         let numbers = self.anchor().number.saturating_add(1)..=head.min(self.status().complete);
@@ -173,7 +169,7 @@ impl HistoryReader {
         Ok(SearchResult { total, numbers })
     }
 
-    /// Keeps only the texts that can still come up to the end of the page.
+    /// Searches with a text sort key, keeping only the top `skip + take` rows.
     fn sorted(
         &self,
         query: &Query,
@@ -201,7 +197,7 @@ impl HistoryReader {
     }
 }
 
-/// The rows of a segment that come first, with the texts they are sorted by.
+/// Returns the segment's top `limit` rows with their sort keys.
 fn first_of(segment: &Segment, query: &Query, places: &[u16], wanted: u64) -> Vec<(Box<str>, u64)> {
     let Some(texts) = segment.texts(query.sort) else { return Vec::new() };
     let values: Vec<&str> = texts.values().collect();

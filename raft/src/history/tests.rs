@@ -2,10 +2,9 @@ use std::fs;
 
 use super::*;
 
-/// The deadline of every wait.
 const HANG_GUARD: Duration = Duration::from_secs(60);
 
-/// Rows numbered from 1 with correct hashes.
+/// Returns a valid chain of `count` rows.
 fn rows(count: u64) -> Vec<ChainedRow> {
     let mut previous = [0; 32];
     (1..=count)
@@ -80,13 +79,13 @@ fn gaps_are_found_and_filled_only_with_rows_that_fit() {
     let error = history.insert_verified(all[12..15].to_vec()).unwrap_err();
     assert!(matches!(error, HistoryError::Unverifiable(13)), "{error}");
 
-    // A forged row with a hash of its own fits its predecessor but not its successor.
+    // A forged row with a recomputed hash matches its predecessor but not its successor.
     let mut forged = all[10..15].to_vec();
     forged[4].bytes = b"forged".to_vec();
     forged[4].hash = chain(&forged[3].hash, 15, &forged[4].bytes);
     let error = history.insert_verified(forged).unwrap_err();
     assert!(matches!(error, HistoryError::Contradiction(15)), "{error}");
-    assert_eq!(reader.missing(30).unwrap(), Some(11..=15), "nothing of a refused list is stored");
+    assert_eq!(reader.missing(30).unwrap(), Some(11..=15), "no row of a rejected batch may be stored");
 
     history.insert_verified(all[10..15].to_vec()).unwrap();
     assert_eq!(reader.missing(30).unwrap(), Some(21..=30));
@@ -168,7 +167,7 @@ fn a_directory_sled_cannot_open_is_moved_aside() {
     assert_eq!(history.reader().verify_tail(1).unwrap().unwrap().0, 9);
 }
 
-/// sled writes a snapshot at each opening. A disk that is full then leaves an empty file, and a power cut half of one.
+/// sled writes a snapshot on every open. A full disk leaves that file empty, and a power failure truncates it.
 #[test]
 fn nothing_is_lost_with_a_snapshot_that_was_cut_off() {
     let (dir, history) = stored(2000);
@@ -218,7 +217,7 @@ fn space_of_removed_rows_comes_back_with_the_next_start() {
     drop(history);
     assert!(size(&path) < before / 2, "{} of {before} bytes", size(&path));
     assert!(!dir.path().join("history.new").exists() && !dir.path().join("history.old").exists());
-    // Interrupted while the two changed places.
+    // Simulate a crash during the swap.
     fs::rename(&path, dir.path().join("history.old")).unwrap();
     fs::create_dir(dir.path().join("history.new")).unwrap();
     let history = History::open(&path).unwrap();
@@ -250,7 +249,7 @@ fn a_trimmed_history_begins_behind_its_anchor_and_can_still_be_verified() {
     wait_for("the old rows are deleted", || {
         reader.rows.iter().keys().all(|key| number_of(&key.unwrap()).unwrap() > 1234)
     });
-    // The log is applied again: removed rows stay removed, the others are known.
+    // Simulate log replay: removed rows stay removed, and the rest are skipped as duplicates.
     history.append(all).unwrap();
     history.append(rows(2001)[2000..].to_vec()).unwrap();
     // An older anchor changes nothing.
@@ -276,7 +275,7 @@ fn a_history_that_knows_nothing_takes_up_the_chain_at_the_anchor() {
     history.insert_verified(all[18..].to_vec()).unwrap();
     assert_eq!(history.reader().range(1, 99, 99).unwrap(), all[20..]);
     assert_eq!(history.reader().verify_tail(1).unwrap().unwrap().0, 30);
-    // Everything may go.
+    // Trim all rows.
     history.trim(place(30)).unwrap();
     assert_eq!(history.reader().range(1, 99, 99).unwrap(), []);
     history.append(rows(31)[30..].to_vec()).unwrap();
@@ -310,7 +309,7 @@ fn verification_names_the_first_bad_row() {
     let (first, block) = block_of(1000);
     let good = reader.rows.get(&block).unwrap().unwrap();
 
-    // Changed: the last byte of the block's first row.
+    // Modify the last byte of the block's first row.
     let mut value = good.to_vec();
     let length = "row ".len() + first.to_string().len();
     value[2 + 32 + 4 + length - 1] ^= 1;
@@ -318,7 +317,7 @@ fn verification_names_the_first_bad_row() {
     assert_eq!(fault(&reader), Some(HistoryFault::Changed(first)));
     assert_eq!(reader.verify(1, first - 1, 5000).unwrap().fault, None);
 
-    // Exchanged: the first two rows of the block.
+    // Swap the first two rows of the block.
     let mut rows = reader.range(first, first + 1, 2).unwrap();
     rows.reverse();
     let mut value = good.to_vec();
@@ -331,18 +330,18 @@ fn verification_names_the_first_bad_row() {
     reader.rows.insert(&block, value).unwrap();
     assert_eq!(fault(&reader), Some(HistoryFault::Changed(first)));
 
-    // Cut short.
+    // Truncate the block.
     reader.rows.insert(&block, &good[..good.len() - 1]).unwrap();
     assert_eq!(fault(&reader), Some(HistoryFault::Unreadable(first)));
 
-    // Missing.
+    // Delete the block.
     reader.rows.remove(&block).unwrap();
     assert_eq!(fault(&reader), Some(HistoryFault::Missing(first)));
     reader.rows.insert(&block, good).unwrap();
     assert_eq!(fault(&reader), None);
     assert_eq!(reader.verify(1, 2001, 5000).unwrap().fault, Some(HistoryFault::Missing(2001)));
 
-    // In parts.
+    // Verify incrementally.
     let part = reader.verify(1, 2000, 700).unwrap();
     assert_eq!(part, Verified { last: place(700), fault: None });
     assert_eq!(reader.verify(701, 2000, 5000).unwrap(), Verified { last: place(2000), fault: None });

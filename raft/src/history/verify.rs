@@ -1,26 +1,25 @@
-//! Recomputing the chain.
+//! Hash chain verification.
 
 use std::fmt;
 
 use super::{BATCH_ROWS, ChainHash, HistoryError, HistoryHead, HistoryReader, chain};
 
-/// What is wrong with a row.
+/// A verification failure and the row at which it occurred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HistoryFault {
-    /// There is no such row, but there are later ones or the replicated state says that there must be.
+    /// The row is missing, although later rows or the replicated state imply that it exists.
     Missing(u64),
-    /// The row does not follow from the row before it.
+    /// The row's hash does not match its contents and the previous hash.
     Changed(u64),
     /// The stored block that begins with this row cannot be read.
     Unreadable(u64),
-    /// The chain fits in itself, but this row, the newest, has another hash than the replicated state says.
+    /// The chain is self-consistent, but the latest row's hash differs from the replicated state.
     OtherHead(u64),
-    /// The cluster has removed the rows up to this one, which has another hash here.
+    /// The local hash of the anchor row differs from the replicated anchor.
     OtherAnchor(u64),
 }
 
 impl HistoryFault {
-    /// The row.
     #[must_use]
     pub const fn row(self) -> u64 {
         match self {
@@ -39,38 +38,33 @@ impl fmt::Display for HistoryFault {
             Self::Missing(row) => write!(f, "row {row} is missing"),
             Self::Changed(row) => write!(
                 f,
-                "row {row} does not follow from the row before it: its contents, its hash or its place were changed"
+                "row {row} breaks the hash chain: its contents, hash or position were modified"
             ),
-            Self::Unreadable(row) => write!(f, "the block of rows that begins with row {row} cannot be read"),
+            Self::Unreadable(row) => write!(f, "the block starting at row {row} is corrupt"),
             Self::OtherHead(row) => write!(
                 f,
-                "row {row} has another hash than the replicated state says: it or a row before it was changed together \
-                 with all hashes behind it"
+                "the hash of row {row} does not match the replicated state: this or an earlier row was modified and \
+                 all later hashes were recomputed"
             ),
             Self::OtherAnchor(row) => write!(
                 f,
-                "row {row}, up to which the cluster has removed its rows, has another hash here: it or a row before it \
-                 was changed"
+                "the hash of row {row} does not match the cluster's retention anchor: this or an earlier row was \
+                 modified"
             ),
         }
     }
 }
 
-/// How far the chain was recomputed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Verified {
-    /// The last good row; the place in front of the first one if that is bad already.
+    /// The last valid row, or the starting position if the first row is invalid.
     pub last: HistoryHead,
-    /// What is wrong behind it.
+    /// The error that stopped verification, if any.
     pub fault: Option<HistoryFault>,
 }
 
 impl HistoryReader {
-    /// Recomputes the chain from a row up to `to`, or over `limit` rows. The hash of the row in front of the first is
-    /// taken for granted; the anchor's, if the row is not behind it. Nothing is checked when `from` is behind `to`.
-    ///
-    /// # Errors
-    /// When the database cannot be read.
+    /// Verifies up to `limit` rows of `from..=to`. The hash of the preceding row, or of the anchor, is trusted.
     pub fn verify(&self, from: u64, to: u64, limit: usize) -> Result<Verified, HistoryError> {
         let anchor = self.anchor();
         let mut last = if from <= anchor.number.saturating_add(1) {
@@ -109,10 +103,7 @@ impl HistoryReader {
         Ok(Verified { last, fault: None })
     }
 
-    /// Recomputes the chain from a row to the last one without a gap, and returns that row's number and hash.
-    ///
-    /// # Errors
-    /// [`HistoryError::Contradiction`] with the first row that does not fit.
+    /// Verifies the chain from row `from` up to the first gap, and returns the last row's number and hash.
     pub fn verify_tail(&self, from: u64) -> Result<Option<(u64, ChainHash)>, HistoryError> {
         let verified = self.verify(from, u64::MAX, usize::MAX)?;
         match verified.fault {
@@ -128,7 +119,7 @@ impl HistoryReader {
     }
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the result of the function that returns it")]
+#[expect(clippy::unnecessary_wraps, reason = "matches the caller's return type")]
 const fn faulty(last: HistoryHead, fault: HistoryFault) -> Result<Verified, HistoryError> {
     Ok(Verified { last, fault: Some(fault) })
 }

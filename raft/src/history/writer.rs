@@ -18,7 +18,7 @@ use super::{
 };
 use crate::lock::locked;
 
-/// Keys of removed rows deleted in one go; new rows do not wait long for it.
+/// Keys deleted per batch. Kept small so that appends are not delayed.
 const REMOVED_AT_ONCE: usize = 256;
 
 pub(super) struct Writer {
@@ -28,12 +28,11 @@ pub(super) struct Writer {
     pub(super) requests: Receiver<Request>,
     pub(super) unflushed: bool,
     pub(super) flushed_at: Instant,
-    /// Number and hash of the highest stored row. A row that follows it directly has neither a stored twin nor a stored
-    /// successor, which spares looking for them.
+    /// The last stored row. A row that directly follows it needs no lookup for a duplicate or a successor.
     pub(super) tail: HistoryHead,
-    /// Blocks that begin before this row hold removed rows only and are to be deleted.
+    /// Blocks that start before this row are pending deletion.
     pub(super) remove_below: u64,
-    /// An anchor that contradicts the stored row, so that it is reported once.
+    /// The last mismatched anchor, kept so that it is reported only once.
     pub(super) refused_anchor: u64,
 }
 
@@ -45,7 +44,7 @@ impl Writer {
             match self.requests.recv_timeout(wait) {
                 Ok(Request::Append(rows)) => self.append(rows),
                 Ok(Request::Insert(rows, answer)) => {
-                    // The asker may have given up.
+                    // The caller may have gone away.
                     let _ = answer.send(self.insert(rows));
                 }
                 Ok(Request::Trim(anchor, answer)) => {
@@ -73,7 +72,7 @@ impl Writer {
     fn report_failure(&mut self, action: impl FnOnce(&mut Self) -> Result<(), HistoryError>) {
         if let Err(error) = action(self) {
             self.reader.counters.failures.fetch_add(1, Ordering::Relaxed);
-            tracing::error!(error = %error, "cannot write the history; the rows will be fetched from a peer");
+            tracing::error!(error = %error, "failed to write to the audit log; the rows will be fetched from a peer");
         }
     }
 
@@ -89,7 +88,8 @@ impl Writer {
                 }
                 Ok(other) => close_after = Some(other),
                 Err(TryRecvError::Empty) if !has_waited => {
-                    // Waiting at the queue would wake this thread for every entry of the log. Who cannot wait unparks it.
+                    // Blocking on the queue would wake this thread for every log entry. Urgent requests unpark it
+                    // instead.
                     thread::park_timeout(LINGER);
                     has_waited = true;
                 }
@@ -110,7 +110,7 @@ impl Writer {
             Some(Request::Flush(answer)) => {
                 let _ = answer.send(self.flush());
             }
-            // Taken off the queue early; a closed queue ends the loop just the same.
+            // `Close` has been consumed, so end the main loop with a disconnected channel.
             Some(Request::Close) => self.requests = closed(),
             Some(Request::Append(_)) | None => {}
         }
@@ -120,8 +120,8 @@ impl Writer {
         self.store(rows, true)
     }
 
-    /// Checks rows against the chain and stores those that fit. When `strict`, one that does not fit, or that cannot be
-    /// verified, refuses all.
+    /// Verifies rows against the chain and stores the valid ones. If `strict`, one invalid or unverifiable row fails
+    /// the whole batch.
     fn store(&mut self, rows: Vec<ChainedRow>, strict: bool) -> Result<(), HistoryError> {
         let mut batch = sled::Batch::default();
         let mut hashes: BTreeMap<u64, ChainHash> = BTreeMap::new();
@@ -133,7 +133,7 @@ impl Writer {
                 Err(HistoryError::Contradiction(number)) if !strict => {
                     self.reader.counters.contradictions.fetch_add(1, Ordering::Relaxed);
                     self.reader.counters.last_contradiction.store(number, Ordering::Relaxed);
-                    tracing::error!(history.number = number, "a history row contradicts the hash chain");
+                    tracing::error!(history.number = number, "audit log row does not match the hash chain");
                     continue;
                 }
                 Err(error) => return Err(error),
@@ -155,7 +155,7 @@ impl Writer {
         {
             self.tail = HistoryHead { number: *number, hash: *hash };
         }
-        // Rows behind an unbroken tail, without a gap between them, leave no gap.
+        // Fast path: the new rows extend a contiguous tail, so no scan for gaps is needed.
         let count = u64::try_from(hashes.len()).unwrap_or(u64::MAX);
         let unbroken = complete == before.number
             && Some(first_new) == before.number.checked_add(1)
@@ -165,7 +165,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Whether a row directly follows the highest row known, stored or about to be.
+    /// Returns the previous hash if `row` directly follows the last stored or pending row.
     fn follows_tail(&self, row: &ChainedRow, pending: &BTreeMap<u64, ChainHash>) -> Option<ChainHash> {
         let (number, hash) = match pending.last_key_value() {
             Some((number, hash)) if *number > self.tail.number => (*number, *hash),
@@ -189,7 +189,7 @@ impl Writer {
         if number == 0 {
             return Err(contradiction());
         }
-        // The log is applied again after a restart; what was removed is not stored again.
+        // Log replay after a restart must not bring back removed rows.
         if number <= self.reader.anchor().number {
             return Ok(Check::Stored);
         }
@@ -218,8 +218,7 @@ impl Writer {
         Ok(Check::New)
     }
 
-    /// Lets the history begin behind an anchor. The rows up to it are deleted later, the block that holds rows on both
-    /// sides is written anew.
+    /// Advances the anchor. The rows up to it are deleted later.
     fn trim(&mut self, anchor: HistoryHead) -> Result<(), HistoryError> {
         if anchor.number <= self.reader.anchor().number {
             return Ok(());
@@ -231,7 +230,7 @@ impl Writer {
                 self.reader.counters.last_contradiction.store(anchor.number, Ordering::Relaxed);
                 tracing::error!(
                     history.number = anchor.number,
-                    "the history of this node differs from that of the cluster and is not trimmed"
+                    "skipping retention because the local audit log differs from the cluster's"
                 );
             }
             return Err(HistoryError::Contradiction(anchor.number));
@@ -239,7 +238,7 @@ impl Writer {
         let mut value = anchor.number.to_be_bytes().to_vec();
         value.extend_from_slice(&anchor.hash);
         shielded(|| {
-            // Before any row goes: rows without an anchor would look like a gap that nobody can fill.
+            // Persist the anchor before deleting rows. Otherwise a crash would leave a gap that no peer can fill.
             self.meta.insert(ANCHOR, value)?;
             self.db.flush()?;
             Ok(())
@@ -257,7 +256,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Deletes some of the rows in front of the anchor. The block with rows on both sides is written anew first.
+    /// Deletes one batch of rows before the anchor, rewriting the block that straddles it.
     fn remove_some(&mut self) -> Result<(), HistoryError> {
         let first_kept = self.remove_below;
         let border = shielded(|| self.reader.block_at_or_before(first_kept))?.unwrap_or_default();
@@ -269,7 +268,7 @@ impl Writer {
                 put_blocks(&mut batch, border.into_iter().filter(|row| row.number >= first_kept).collect())?;
             }
             let mut count = 0;
-            // From behind, so that the block on the border goes with the first batch.
+            // Delete in reverse, so that the straddling block is replaced in the first batch.
             for old in self.reader.rows.range(..key(first_kept, 0)).keys().rev().take(REMOVED_AT_ONCE) {
                 batch.remove(old?);
                 count += 1;
@@ -306,7 +305,7 @@ enum Check {
     Stored,
 }
 
-/// A queue that reports at once that nobody will send anything.
+/// Returns a disconnected receiver.
 fn closed() -> Receiver<Request> {
     sync_channel(0).1
 }

@@ -1,4 +1,4 @@
-//! A log without a disk, for tests on a paused clock. Every write is durable at once.
+//! An in-memory log for tests with a paused clock. Writes complete immediately.
 
 use super::*;
 
@@ -14,7 +14,7 @@ impl MemoryLog {
         Self { reader: LogReader { node, cache: Arc::default() }, committed: Arc::default() }
     }
 
-    /// The log as [`LogStore::open`] would find it after a crash.
+    /// Returns the log as [`LogStore::open`] would find it after a crash.
     pub(crate) fn reopened(&self) -> Self {
         let vote = &mut locked(&self.reader.cache).vote;
         *vote = vote.map(|vote| vote_from_record(not_won_by(self.reader.node, vote_record(&vote))));
@@ -25,7 +25,7 @@ impl MemoryLog {
         *locked(&self.committed)
     }
 
-    /// The changes of members in the log, oldest first.
+    /// Returns the membership entries, oldest first.
     pub(crate) fn memberships(&self) -> Vec<(LogId, Membership)> {
         let membership = |entry: &Entry| match &entry.payload {
             EntryPayload::Membership(members) => Some((entry.log_id, members.clone())),
@@ -85,12 +85,12 @@ impl RaftLogStorage<TypeConfig> for MemoryLog {
     }
 
     async fn truncate(&mut self, log_id: LogId) -> Result<(), StorageError> {
-        assert!(self.committed().is_none_or(|id| id.index < log_id.index), "a committed entry is deleted");
+        assert!(self.committed().is_none_or(|id| id.index < log_id.index), "truncated a committed entry");
         locked(&self.reader.cache).truncate(log_id.index);
         Ok(())
     }
 
     async fn purge(&mut self, _: LogId) -> Result<(), StorageError> {
-        unreachable!("no snapshot is made")
+        unreachable!("the simulation builds no snapshots")
     }
 }

@@ -1,19 +1,18 @@
-//! The borders between the children of a branch, and the search among them.
+//! The separator keys of a branch node.
 
 use std::ops::Deref;
 
 use super::page::Border;
 
-/// Borders in their order.
+/// Sorted separator keys.
 ///
-/// Each lies somewhere else in memory, and those of a branch begin alike. So a search compares numbers that lie side by side, and
-/// reads a border only if its number is that of the key.
+/// Each key is a separate allocation, and the keys of a branch share a prefix. A search therefore compares a contiguous
+/// array of abbreviated keys, and reads full keys only to break ties.
 #[derive(Clone, Debug)]
 pub(super) struct Borders {
     all: Vec<Border>,
-    /// What all begin with.
     shared: Box<[u8]>,
-    /// The [`number`] of what follows that in each.
+    /// The first eight bytes after the common prefix of each key.
     numbers: Box<[u64]>,
 }
 
@@ -26,14 +25,14 @@ impl Borders {
         Self { all, shared, numbers }
     }
 
-    /// Adds or removes some; they have to stay in order.
+    /// Modifies the keys, which must remain sorted.
     pub(super) fn change<T>(&mut self, change: impl FnOnce(&mut Vec<Border>) -> T) -> T {
         let changed = change(&mut self.all);
         *self = Self::new(std::mem::take(&mut self.all));
         changed
     }
 
-    /// How many are not greater than a key.
+    /// Returns the number of separators less than or equal to `key`.
     pub(super) fn up_to(&self, key: &[u8]) -> usize {
         let Some(rest) = key.strip_prefix(&*self.shared) else {
             return if *key < *self.shared { 0 } else { self.all.len() };
@@ -53,7 +52,7 @@ impl Deref for Borders {
     }
 }
 
-/// The first eight bytes, filled with zeros. Of two texts with different numbers, the one with the lower comes first.
+/// Returns the first eight bytes, zero-padded, as an integer that preserves key order.
 fn number(text: &[u8]) -> u64 {
     match text.first_chunk() {
         Some(first) => u64::from_be_bytes(*first),
@@ -70,7 +69,7 @@ mod tests {
 
     use super::*;
 
-    /// Mostly zeros, so that texts differ only behind their eighth byte, or only in their length.
+    /// Generates mostly zeros, so that keys often differ only after the eighth byte or in length.
     fn any_text() -> impl Strategy<Value = Vec<u8>> {
         vec(prop_oneof![8 => Just(0), 1 => Just(1), 1 => Just(u8::MAX)], 0..20)
     }

@@ -1,13 +1,13 @@
-//! A page: entries packed one behind the other, in order.
+//! Leaf pages: entries packed contiguously in key order.
 
 use std::cmp::Ordering;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// A page with more bytes is divided, unless it is a single entry. Smaller pages are changed and searched faster, larger
-/// ones take less memory beside their entries.
+/// A larger page is split unless it holds a single entry. Smaller pages are faster to search and modify, but have more
+/// memory overhead.
 pub(super) const PAGE_BYTES: usize = 1024;
-/// In place of a length that one byte cannot hold; four bytes follow.
+/// Marks a length that does not fit in one byte. A four-byte length follows.
 const LONG: u8 = u8::MAX;
 
 /// Key and value.
@@ -16,22 +16,22 @@ pub(crate) type Entry<'a> = (&'a [u8], &'a [u8]);
 /// Shared between the versions of a map until one of them changes it.
 pub(super) type Page = Arc<[u8]>;
 
-/// Greater than all keys before it, and not greater than any behind it.
+/// Greater than all keys to its left, and less than or equal to all keys to its right.
 pub(super) type Border = Box<[u8]>;
 
-/// Where the value under a key is.
+/// Returns the byte range of the value for `key`.
 pub(super) fn value(page: &[u8], key: &[u8]) -> Option<Range<usize>> {
     let mut entries = Entries(page);
-    // Neighbours begin alike, so the last byte tells most of them apart.
+    // Adjacent keys share a prefix, so compare the last byte first.
     let (_, value) = entries.find(|(found, _)| found.last() == key.last() && *found == key)?;
     let end = page.len() - entries.0.len();
     Some(end - value.len()..end)
 }
 
-/// Puts a value under a key. Says whether the key is new, and returns the next page with its first key if this one had to be
-/// divided.
+/// Inserts or replaces a value. Returns whether the key is new and, if the page was split, the separator and right
+/// page.
 pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(Border, Page)>) {
-    // What a login writes is nearly always as long as what it replaces.
+    // Fast path: a login almost always replaces a value with one of the same length.
     if let Some(old) = value(page, key).filter(|old| old.len() == new.len())
         && let Some(old) = Arc::make_mut(page).get_mut(old)
     {
@@ -39,7 +39,7 @@ pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(
         return (false, None);
     }
     let place = place(page, key);
-    // Entries that arrive in order leave full pages behind, also when others follow them in the map.
+    // Never split before the new entry, so that sequential inserts produce full pages even in the middle of the map.
     let (is_new, least) = (place.is_empty(), place.start);
     let mut changed = with(page, place, Some((key, new)));
     let next = divide(&mut changed, least);
@@ -47,7 +47,7 @@ pub(super) fn insert(page: &mut Page, key: &[u8], new: &[u8]) -> (bool, Option<(
     (is_new, next)
 }
 
-/// Removes a key and its value; says whether there were any.
+/// Removes `key`. Returns true if it was present.
 pub(super) fn remove(page: &mut Page, key: &[u8]) -> bool {
     let place = place(page, key);
     let was_there = !place.is_empty();
@@ -57,7 +57,7 @@ pub(super) fn remove(page: &mut Page, key: &[u8]) -> bool {
     was_there
 }
 
-/// The bytes of the entry under a key; none, where it would be, if there is no such entry.
+/// Returns the byte range of the entry for `key`, or an empty range at its insertion point.
 pub(super) fn place(page: &[u8], key: &[u8]) -> Range<usize> {
     let mut entries = Entries(page);
     loop {
@@ -70,7 +70,7 @@ pub(super) fn place(page: &[u8], key: &[u8]) -> Range<usize> {
     }
 }
 
-/// The page with an entry, or nothing, in the place of these bytes.
+/// Returns a copy of the page with `range` replaced by `entry`, or removed.
 fn with(page: &[u8], place: Range<usize>, entry: Option<Entry<'_>>) -> Vec<u8> {
     let room = entry.map_or(0, |(key, value)| entry_length(key, value));
     let mut changed = Vec::with_capacity(page.len() + room);
@@ -82,8 +82,8 @@ fn with(page: &[u8], place: Range<usize>, entry: Option<Entry<'_>>) -> Vec<u8> {
     changed
 }
 
-/// Divides a page that is too long in the middle, or at an entry behind it that begins at `least`: the next page, and its
-/// first key.
+/// Splits an oversized page at its midpoint or at `min_offset`, whichever is later. Returns the separator and right
+/// page.
 fn divide(page: &mut Vec<u8>, least: usize) -> Option<(Border, Page)> {
     if page.len() <= PAGE_BYTES {
         return None;
@@ -121,7 +121,7 @@ impl<'a> Iterator for Entries<'a> {
     }
 }
 
-/// Bytes that an entry takes at most.
+/// Returns an upper bound on the encoded size of an entry.
 const fn entry_length(key: &[u8], value: &[u8]) -> usize {
     let head = if key.len() < LONG as usize && value.len() < LONG as usize { 2 } else { 10 };
     head + key.len() + value.len()
@@ -131,7 +131,7 @@ fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
     for part in [key, value] {
         match u8::try_from(part.len()) {
             Ok(short) if short < LONG => to.push(short),
-            // What a command brings is far shorter than four gigabytes.
+            // Commands are far smaller than 4 GiB, so the length fits.
             _ => {
                 to.push(LONG);
                 to.extend(u32::try_from(part.len()).unwrap_or(u32::MAX).to_le_bytes());

@@ -15,12 +15,12 @@ use crate::{
     type_config::ClusterId,
 };
 
-/// Reads a snapshot record by record, after checking that its end is there.
+/// Reads a snapshot record by record.
 pub struct SnapshotReader {
     pub(super) file: SnapshotFile,
     input: BufReader<File>,
     footer: Footer,
-    /// Bytes of blocks not read yet.
+    /// Unread bytes in the block area.
     remaining: u64,
     blocks: u64,
     counter: Counter,
@@ -39,13 +39,10 @@ impl std::fmt::Debug for SnapshotReader {
 
 impl SnapshotReader {
     /// Opens a snapshot and checks its footer and header.
-    ///
-    /// # Errors
-    /// When the file cannot be read, is incomplete, or belongs to another cluster.
     pub fn open(path: &Path, cluster: ClusterId) -> Result<Self, SnapshotError> {
         let mut input = BufReader::new(File::open(path).map_err(io_error("open", path))?);
         let length = input.seek(SeekFrom::End(0)).map_err(io_error("read", path))?;
-        let tail_at = length.checked_sub(TAIL).ok_or_else(|| damaged(path, "it is too short"))?;
+        let tail_at = length.checked_sub(TAIL).ok_or_else(|| damaged(path, "file too short"))?;
         let tail: [u8; 12] = read_at(&mut input, tail_at, path)?;
         let [f0, f1, f2, f3, marker @ ..] = tail;
         if marker != END_MARKER {
@@ -55,7 +52,7 @@ impl SnapshotReader {
         let footer_at = tail_at
             .checked_sub(footer_len)
             .filter(|_| footer_len < 1024)
-            .ok_or_else(|| damaged(path, "the footer's length is wrong"))?;
+            .ok_or_else(|| damaged(path, "invalid footer length"))?;
         let footer: Footer = read_envelope(&mut input, Kind::SnapshotFooter, footer_at, tail_at, path)?.0;
         let (header, header_len): (SnapshotHeader, u64) =
             read_envelope(&mut input, Kind::SnapshotHeader, 0, footer_at, path)?;
@@ -78,16 +75,12 @@ impl SnapshotReader {
         })
     }
 
-    /// What the snapshot says about itself.
     #[must_use]
     pub fn header(&self) -> &SnapshotHeader {
         &self.file.header
     }
 
-    /// The next record and its section; `None` after the last one, once all checksums and counts match.
-    ///
-    /// # Errors
-    /// When the file cannot be read or is damaged.
+    /// Returns the next record and its section, or `None` at the end after verifying all checksums and counts.
     pub fn next_record(&mut self) -> Result<Option<(u8, &[u8])>, SnapshotError> {
         while self.block_at == self.block.len() {
             let Some((count, stored, raw_len)) = self.next_block()? else {
@@ -98,24 +91,24 @@ impl SnapshotReader {
             self.block = self
                 .decompressor
                 .decompress(&stored, raw_len)
-                .map_err(|_| damaged(path, "a block cannot be decompressed"))?;
+                .map_err(|_| damaged(path, "failed to decompress a block"))?;
             self.block_at = 0;
-            check_records(&self.block, count).ok_or_else(|| damaged(path, "a block has other records"))?;
+            check_records(&self.block, count).ok_or_else(|| damaged(path, "wrong record count in a block"))?;
         }
         let path = &self.file.path;
         let rest = self.block.get(self.block_at..).unwrap_or_default();
-        let record = first_record(rest).ok_or_else(|| damaged(path, "a record has no end"))?;
+        let record = first_record(rest).ok_or_else(|| damaged(path, "truncated record"))?;
         self.block_at += 4 + record.len();
         Ok(Some((self.section, record)))
     }
 
-    /// Reads a block and checks its checksum: number of records, compressed bytes, raw length.
+    /// Reads and verifies a block. Returns its record count, compressed data and uncompressed length.
     fn next_block(&mut self) -> Result<Option<(u32, Vec<u8>, usize)>, SnapshotError> {
         if self.remaining == 0 {
             return Ok(None);
         }
         let path = &self.file.path;
-        let too_long = || damaged(path, "a block has an impossible length");
+        let too_long = || damaged(path, "invalid block length");
         let mut head = [0; BLOCK_HEAD];
         self.input.read_exact(&mut head).map_err(io_error("read", path))?;
         let [tag, section, n0, n1, n2, n3, r0, r1, r2, r3, s0, s1, s2, s3, crc @ ..] = head;
@@ -132,7 +125,7 @@ impl SnapshotReader {
         let mut stored = vec![0; usize::try_from(stored_len).map_err(|_| too_long())?];
         self.input.read_exact(&mut stored).map_err(io_error("read", path))?;
         if block_crc(&covered, &stored) != u32::from_le_bytes(crc) {
-            return Err(damaged(path, "a block has a wrong checksum"));
+            return Err(damaged(path, "block checksum mismatch"));
         }
         self.crcs.update(&crc);
         self.remaining = remaining;
@@ -149,16 +142,13 @@ impl SnapshotReader {
             crc_of_crcs: self.crcs.clone().finalize(),
         };
         if found != self.footer {
-            return Err(damaged(&self.file.path, "blocks are missing or were exchanged"));
+            return Err(damaged(&self.file.path, "blocks are missing or out of order"));
         }
         self.counter.check(&self.file.header.counts)
     }
 }
 
 /// Checks every checksum of a snapshot without decompressing it.
-///
-/// # Errors
-/// When the file cannot be read or is damaged.
 pub fn verify(path: &Path, cluster: ClusterId) -> Result<SnapshotFile, SnapshotError> {
     let mut reader = SnapshotReader::open(path, cluster)?;
     while reader.next_block()?.is_some() {}
@@ -191,7 +181,7 @@ fn read_envelope<T: serde::de::DeserializeOwned>(
     let length = codec::envelope_len(kind, &head).map_err(unreadable)?;
     let length_bytes = u64::try_from(length).unwrap_or(u64::MAX);
     if at.saturating_add(length_bytes) > limit {
-        return Err(damaged(path, "an envelope reaches beyond its place"));
+        return Err(damaged(path, "envelope length is out of bounds"));
     }
     let mut bytes = head.to_vec();
     bytes.resize(length, 0);
@@ -205,7 +195,7 @@ fn first_record(block: &[u8]) -> Option<&[u8]> {
     rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)
 }
 
-/// Whether a block consists of exactly this many records.
+/// Returns `Some` if the block contains exactly `count` records.
 fn check_records(block: &[u8], count: u32) -> Option<()> {
     let mut rest = block;
     for _ in 0..count {

@@ -20,7 +20,7 @@ fn record(number: u64, length: usize) -> Vec<u8> {
     number.to_le_bytes().iter().copied().cycle().take(length).collect()
 }
 
-/// A snapshot of 5000 records in section 1 and three in section 4, one of them longer than a block.
+/// Writes 5000 records to section 1 and three to section 4, one of them larger than a block.
 fn write(dir: &SnapshotDir, index: u64) -> SnapshotFile {
     let mut writer = dir.begin(header(index, vec![(1, 5000), (2, 0), (4, 3)])).unwrap();
     for (section, record) in contents() {
@@ -102,7 +102,7 @@ fn two_are_kept_and_a_damaged_one_is_passed_over() {
     file.set_len(length - 1).unwrap();
     assert_eq!(dir.newest().unwrap().unwrap().header.last_log_id.unwrap().index, 20);
 
-    // A good footer behind damaged blocks does not help.
+    // A valid footer must not hide a corrupt block.
     let newest = write(&dir, 400);
     let mut bytes = fs::read(&newest.path).unwrap();
     let middle = bytes.len() / 2;

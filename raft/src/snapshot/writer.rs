@@ -11,8 +11,7 @@ use super::{
 };
 use crate::codec::{self, Kind};
 
-/// The file is synced whenever it has grown by this much: one sync of hundreds of megabytes at the end would hold up
-/// the log on the same disk.
+/// Bytes between syncs. A single large sync at the end would stall log writes on the same disk.
 const SYNC_BYTES: usize = 8 * 1024 * 1024;
 
 /// Writes a snapshot record by record.
@@ -63,10 +62,7 @@ impl SnapshotWriter {
         })
     }
 
-    /// Adds a record. All records of a section must follow one another.
-    ///
-    /// # Errors
-    /// When the record is longer than 64 MiB or the file cannot be written.
+    /// Adds a record of up to 64 MiB. The records of a section must be contiguous.
     pub fn push(&mut self, section: u8, record: &[u8]) -> Result<(), SnapshotError> {
         let length = match u32::try_from(record.len()) {
             Ok(length) if record.len() <= MAX_RECORD => length,
@@ -112,10 +108,7 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// Completes the file, makes it durable and gives it its name.
-    ///
-    /// # Errors
-    /// When the numbers of records differ from the header's or the file cannot be written.
+    /// Checks the record counts, writes the footer, syncs the file and renames it into place.
     pub fn finish(mut self) -> Result<SnapshotFile, SnapshotError> {
         if self.block_records > 0 {
             self.write_block()?;

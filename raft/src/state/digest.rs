@@ -1,4 +1,4 @@
-//! The digest of the state, which nodes compare to check that they still hold the same.
+//! The state digest, which nodes compare to detect divergence.
 
 use std::ops::ControlFlow;
 
@@ -10,14 +10,14 @@ use crate::codec::{self, CodecError};
 /// A digest over everything replicated.
 pub type StateDigest = [u8; 32];
 
-/// Version of the digest's computation. Raise it with every change, so that during an upgrade two versions do not
-/// mistake different digests for different states.
+/// Version of the digest algorithm. Increment it on every change, so that a rolling upgrade is not mistaken for
+/// divergence.
 pub(crate) const DIGEST_FORM: u32 = 1;
 
-/// Parts hashed between two checks whether to pause.
+/// Number of items hashed between calls to the `step` callback.
 const STEP: u32 = 512;
 
-/// Collects the parts of a state. Each part is preceded by its length, so that no two states have the same input.
+/// Hashes length-prefixed items, so that distinct states never produce the same input.
 struct Parts<'a> {
     hasher: Sha256,
     buffer: Vec<u8>,
@@ -44,13 +44,13 @@ impl Parts<'_> {
 }
 
 impl State {
-    /// A digest over everything replicated, equal on two nodes at the same log position.
+    /// Returns a digest of the whole state. It is equal on all nodes at the same log index.
     #[must_use]
     pub fn digest(&self) -> StateDigest {
         self.digest_in_steps(&mut || ControlFlow::Continue(())).unwrap_or_default()
     }
 
-    /// As [`Self::digest`], but calls `step` regularly, which may pause; `None` when it breaks off.
+    /// Like [`Self::digest`], but periodically calls `step`, which may pause or cancel. Returns `None` if cancelled.
     pub(crate) fn digest_in_steps(&self, step: &mut dyn FnMut() -> ControlFlow<()>) -> Option<StateDigest> {
         let mut parts = Parts { hasher: Sha256::new(), buffer: Vec::new(), since_step: 0, step };
         match self.add_parts(&mut parts) {

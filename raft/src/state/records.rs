@@ -1,8 +1,8 @@
-//! The records and their indexes as a node holds them in memory: encoded, under ordered keys.
+//! In-memory storage for encoded records and their indexes.
 //!
-//! As typed values, a million tokens would take some two gigabytes, mostly for pointers, counts and unused capacity.
-//! Encoded they take a tenth of that, and snapshots, backups and digests need not encode them again. The price is that
-//! every read decodes the record.
+//! A million decoded tokens would take about 2 GB, mostly for pointers, reference counts and spare capacity. Encoded,
+//! they take a tenth of that, and snapshots, backups and digests can use the bytes directly. The cost is a decode on
+//! every read.
 
 use std::cell::Cell;
 use std::fmt;
@@ -24,25 +24,24 @@ use crate::pages::PagedMap;
 /// Records, indexes and expiries.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Records {
-    /// Revision, number of creation and record by key.
+    /// Maps a key to (revision, creation number, record).
     slots: PagedMap,
-    /// Revision, number of members and the index itself by index.
+    /// Maps an index to (revision, member count, index key).
     heads: PagedMap,
-    /// Index and key; there are no values.
+    /// The set of (index, key) pairs. Values are empty.
     members: PagedMap,
     expiries: OrdSet<(UnixMillis, Key)>,
-    /// The revision in the head of [`IndexKey::Configuration`], which every login asks for, on every node.
+    /// Cached revision of [`IndexKey::Configuration`], which every node reads for every login.
     configuration: Revision,
 }
 
-/// How a [`Record`] begins, as far as [`Records::replace_usage`] cares.
+/// Mirrors the first variants of [`Record`], so that [`Records::replace_usage`] can read just the tag.
 #[derive(Deserialize)]
 enum Beginning {
     Token,
     Usage,
 }
 
-/// A record as it is held.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Encoded<'a> {
     key: &'a [u8],
@@ -50,29 +49,28 @@ pub(crate) struct Encoded<'a> {
 }
 
 impl Encoded<'_> {
-    /// Appends key, revision, number of creation and record: the form of snapshots, backups and digests.
+    /// Appends the key, revision, creation number and record, in the format used by snapshots, backups and digests.
     pub(crate) fn write(&self, to: &mut Vec<u8>) -> Result<(), CodecError> {
         codec::write_plain(&key(self.key), to)?;
         to.extend_from_slice(self.slot);
         Ok(())
     }
 
-    /// The record itself.
     #[cfg(test)]
     pub(crate) fn decode(&self) -> (Key, Slot) {
         (key(self.key), slot(self.slot))
     }
 }
 
-/// What this process encoded can be decoded, and what it decoded can be encoded.
+/// Unwraps a codec result for data that this process produced, which can fail only on memory corruption.
 #[expect(
     clippy::panic,
-    reason = "the memory of this machine is damaged: to go on as if a record were absent would accept OTPs twice"
+    reason = "memory is corrupt, and treating the record as absent could allow OTP replay"
 )]
 fn held<T, E: fmt::Display>(result: Result<T, E>) -> T {
     match result {
         Ok(value) => value,
-        Err(error) => panic!("the state in memory is damaged: {error}"),
+        Err(error) => panic!("the in-memory state is corrupt: {error}"),
     }
 }
 
@@ -92,14 +90,14 @@ fn encoded(revision: Revision, created: u64, record: &Record) -> Vec<u8> {
 }
 
 fn key(ordered: &[u8]) -> Key {
-    held(Key::from_ordered(ordered).ok_or("a key cannot be read"))
+    held(Key::from_ordered(ordered).ok_or("failed to decode a key"))
 }
 
 thread_local! {
     static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-/// The ordered bytes of a key, in a buffer that the thread uses again: a login makes some thirty look-ups on three nodes.
+/// An encoded key in a reusable thread-local buffer. A login performs about thirty lookups across three nodes.
 struct Place(Vec<u8>);
 
 impl Place {
@@ -133,7 +131,7 @@ fn ordered_index(index: &IndexKey) -> Place {
     Place::written(|to| index.write_ordered(to))
 }
 
-/// A member of an index, by the ordered bytes of its key.
+/// Builds the key of an index entry from an encoded record key.
 fn member(index: &IndexKey, place: &[u8]) -> Place {
     let mut member = ordered_index(index);
     member.0.extend_from_slice(place);
@@ -153,12 +151,12 @@ impl Records {
         self.slots.get(&ordered(key)).map_or(Revision(0), read)
     }
 
-    /// All records, in the order of their keys.
+    /// Iterates over the records in key order.
     pub(super) fn iter(&self) -> impl Iterator<Item = Encoded<'_>> {
         self.slots.iter().map(|(key, slot)| Encoded { key, slot })
     }
 
-    /// Replaces what [`Self::get`] returned with `new`, and updates the indexes.
+    /// Replaces `old`, which must be the current value, with `new` and updates the indexes.
     pub(super) fn replace(&mut self, key: &Key, old: Option<&Slot>, new: Option<&Slot>, revision: Revision) {
         let indexes = |slot: Option<&Slot>| slot.map(|slot| slot.record.indexes(key)).unwrap_or_default();
         let (old_indexes, new_indexes) = (indexes(old), indexes(new));
@@ -191,8 +189,9 @@ impl Records {
         }
     }
 
-    /// Does what a login does, if this is a usage in the place of another one; says whether it was. A usage is in no index and
-    /// does not expire, so the old one need not be decoded.
+    /// Fast path for logins: overwrites an existing usage record. Returns false if it does not apply.
+    ///
+    /// Usage records are not indexed and do not expire, so the old value need not be decoded.
     pub(super) fn replace_usage(&mut self, key: &Key, record: &Record, revision: Revision) -> bool {
         if !matches!(record, Record::Usage(_)) {
             return false;
@@ -209,7 +208,7 @@ impl Records {
         true
     }
 
-    /// Takes over a record as written by [`Encoded::write`]. Its indexes follow with [`Self::restore_index`].
+    /// Restores a record written by [`EncodedRecord::write`]. Call [`Self::restore_index`] afterwards.
     pub(super) fn restore(&mut self, encoded: &[u8]) -> Result<(), Unreadable> {
         let mut reader = Reader::new(encoded);
         let key: Key = reader.next()?;
@@ -229,7 +228,7 @@ impl Records {
         Ok(())
     }
 
-    /// Gives an index the revision it had, after all of its members have been restored.
+    /// Restores the revision of an index. All its members must already be restored.
     pub(super) fn restore_index(&mut self, index: &IndexKey, revision: Revision) {
         let place = ordered_index(index);
         let mut members = 0;
@@ -237,15 +236,15 @@ impl Records {
         self.put_head(&place, index, revision, members);
     }
 
-    /// Gives an index this revision and counts its members.
+    /// Sets the revision of an index and adjusts its member count.
     fn touch(&mut self, index: &IndexKey, revision: Revision, joined: u64, left: u64) {
         let place = ordered_index(index);
         let members = self.head(&place).map_or(0, |(_, members)| members);
         self.put_head(&place, index, revision, members.saturating_add(joined).saturating_sub(left));
     }
 
-    /// An index without members is forgotten and reads as revision 0 again: a decision that saw it empty would see the
-    /// same now.
+    /// Stores the metadata of an index. An empty index is removed and reverts to revision 0, which is safe because a
+    /// decision that saw it empty is still valid.
     fn put_head(&mut self, place: &[u8], index: &IndexKey, revision: Revision, members: u64) {
         if matches!(index, IndexKey::Configuration) {
             self.configuration = if members == 0 { Revision(0) } else { revision };
@@ -283,12 +282,12 @@ impl Records {
         (revision, members)
     }
 
-    /// Calls `show` with the ordered bytes of each key in an index.
+    /// Calls `visit` with each encoded key in an index.
     fn each_member(&self, place: &[u8], mut show: impl FnMut(&[u8])) {
         self.members.from(place).map_while(|(member, _)| member.strip_prefix(place)).for_each(&mut show);
     }
 
-    /// The indexes with their revisions, in order.
+    /// Iterates over the indexes and their revisions in key order.
     pub(super) fn indexes(&self) -> impl Iterator<Item = (IndexKey, Revision)> {
         self.heads.iter().map(|(_, head)| {
             let (revision, _, index): (Revision, u64, IndexKey) = read(head);
@@ -296,7 +295,7 @@ impl Records {
         })
     }
 
-    /// Records that may be removed at `now`, oldest first.
+    /// Iterates over the keys of expired records, oldest first.
     pub(super) fn expired(&self, now: UnixMillis) -> impl Iterator<Item = &Key> {
         self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, key)| key)
     }
@@ -318,19 +317,18 @@ impl Records {
         });
     }
 
-    /// The serials and encoded usages from a serial on, in order.
+    /// Iterates over serials and encoded usage records, starting at `from`.
     fn usages<'s>(&'s self, from: &str) -> impl Iterator<Item = (HeldText<'s>, &'s [u8])> + use<'s> {
         let slots = self.slots.from(&ordered(&Key::Usage(from.into())));
         slots.map_while(|(place, bytes)| Some((usage_serial(place)?, bytes)))
     }
 
-    /// Numbers of records, indexes, members and expiries.
+    /// Returns the counts of records, indexes, index members and expiries.
     pub(super) fn sizes(&self) -> [usize; 4] {
         [self.slots.len(), self.heads.len(), self.members.len(), self.expiries.len()]
     }
 
-    /// Passes every part of the digest to `add`, in the encoding of the values: the records, the indexes with revision
-    /// and number of members, each member with its index, the expiries.
+    /// Feeds the encoded records, index metadata, index members and expiries to the digest, in that order.
     pub(super) fn parts(&self, add: Add<'_>) -> ControlFlow<()> {
         for record in self.iter() {
             add(&mut |to| record.write(to))?;
@@ -359,8 +357,7 @@ impl Records {
     }
 }
 
-/// The usage under a serial, if there is one; skips those before it. So a list that walks through tokens and usages
-/// side by side does not search for each.
+/// Advances the iterator to the given serial and returns its usage, if any. This merge join avoids a lookup per token.
 fn usage_in<'s>(
     usages: &mut Peekable<impl Iterator<Item = (HeldText<'s>, &'s [u8])>>,
     wanted: HeldText<'_>,
@@ -373,11 +370,11 @@ fn usage_in<'s>(
     }
 }
 
-/// Takes what a part of a digest appends to a buffer.
+/// Callback that hashes one item, given a function that writes it to a buffer.
 pub(super) type Add<'a> =
     &'a mut dyn FnMut(&mut dyn FnMut(&mut Vec<u8>) -> Result<(), CodecError>) -> ControlFlow<()>;
 
-/// Revision and number of members, and the encoding of the index.
+/// Splits index metadata into (revision, member count) and the encoded index key.
 fn split_head(bytes: &[u8]) -> ((Revision, u64), &[u8]) {
     let mut reader = Reader::new(bytes);
     (held(reader.next()), reader.rest())
@@ -399,12 +396,12 @@ mod tests {
         };
         let (old, new) = (slot(1, 5), slot(2, 300));
         let mut long = Records::default();
-        assert!(!long.replace_usage(&key, &old.record, old.revision), "there is none to replace");
+        assert!(!long.replace_usage(&key, &old.record, old.revision), "no existing usage record");
         long.replace(&key, None, Some(&old), old.revision);
         let mut short = long.clone();
         long.replace(&key, Some(&old), Some(&new), new.revision);
         assert!(short.replace_usage(&key, &new.record, new.revision));
-        assert_eq!(long.sizes(), [1, 0, 0, 0], "a usage is in no index and does not expire");
+        assert_eq!(long.sizes(), [1, 0, 0, 0], "usage records are not indexed and do not expire");
         assert_eq!((short.get(&key), short.sizes()), (Some(new), long.sizes()));
     }
 }

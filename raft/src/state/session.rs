@@ -1,4 +1,4 @@
-//! What the state remembers of a node's transactions, so that none is applied twice.
+//! Per-session outcome cache, used to deduplicate transactions.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -6,27 +6,25 @@ use std::sync::Arc;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::Outcome;
 
-/// Number of outcomes a session remembers at most.
 pub(super) const OUTCOMES_MAX: usize = 4096;
 
 /// A node's session: which of its transactions were applied, and with what outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Session {
-    /// The node.
     pub node: u64,
-    /// The random value the node drew when it opened the session.
+    /// Random value chosen by the node when it opened the session.
     pub incarnation: [u8; 16],
-    /// Transactions below this number are settled and forgotten.
+    /// Outcomes below this sequence number have been discarded.
     pub floor: u64,
-    /// Outcomes of the remembered transactions, in the order of their numbers. They are some dozen, come at the end and go at the
-    /// beginning, so a queue that is copied once for each log entry costs less than a tree.
+    /// Cached outcomes, sorted by sequence number. There are typically a few dozen, added and removed in FIFO order, so
+    /// copying a queue once per log entry is cheaper than a tree.
     pub outcomes: Arc<VecDeque<(u64, Outcome)>>,
     /// Replicated time of the last transaction.
     pub last_used: UnixMillis,
 }
 
 impl Session {
-    /// The outcome of a transaction, if it is remembered.
+    /// Returns the cached outcome of a transaction.
     pub(super) fn outcome(&self, sequence: u64) -> Option<&Outcome> {
         self.outcomes.get(self.place(sequence).ok()?).map(|(_, outcome)| outcome)
     }
@@ -40,7 +38,8 @@ impl Session {
         let (Ok(at) | Err(at)) = place;
         outcomes.insert(at, (sequence, outcome));
         self.last_used = time;
-        // Forgets what the node no longer awaits, and what exceeds the limit: that cannot be retried safely.
+        // Discard acknowledged outcomes and those over the limit. Raising the floor rejects their retries, which would
+        // be unsafe.
         self.floor = self.floor.max(acked_below);
         while let Some(&(oldest, _)) = outcomes.front()
             && (oldest < self.floor || outcomes.len() > OUTCOMES_MAX)
@@ -50,7 +49,7 @@ impl Session {
         }
     }
 
-    /// Where the outcome of a transaction is, or else where it belongs.
+    /// Returns the position of `sequence`, or its insertion point.
     fn place(&self, sequence: u64) -> Result<usize, usize> {
         if self.outcomes.back().is_none_or(|(last, _)| *last < sequence) {
             return Err(self.outcomes.len());
@@ -69,7 +68,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// Transactions of one node overtake each other, and come again after a change of the leader.
+        /// A node's transactions can be reordered, and are retried after a leader change.
         #[test]
         fn outcomes_are_found_in_whatever_order_they_came(
             applied in proptest::collection::vec((0..60u64, 0..30u64), 0..80),

@@ -53,7 +53,6 @@ fn challenge(serial: u8, expires_at: u64) -> Record {
     }))
 }
 
-/// A write as the generator draws it.
 fn any_write() -> impl Strategy<Value = (Key, Option<Record>)> {
     let key = |prefix: &str, n: u8| format!("{prefix}{n}");
     prop_oneof![
@@ -75,12 +74,12 @@ fn any_write() -> impl Strategy<Value = (Key, Option<Record>)> {
     ]
 }
 
-/// A decision: what it reads of which past state, and what it writes.
+/// A generated transaction whose reads may come from a stale state.
 #[derive(Clone, Debug)]
 pub(crate) struct Decision {
     session: u64,
     sequence: u64,
-    /// How many commands ago the state it read was current.
+    /// Age of the state that was read, in commands.
     stale: usize,
     reads: Vec<Key>,
     indexes: Vec<IndexKey>,
@@ -142,7 +141,7 @@ fn propose(decision: &Decision, seen: &State, at: u64) -> Command {
     }
 }
 
-/// Applies decisions one after the other, each on the state it saw; returns every version and every reply.
+/// Applies the decisions in order. Returns every state version, the commands with their replies, and the history rows.
 pub(crate) fn run(decisions: &[Decision]) -> (Vec<State>, Vec<(Command, CommandReply)>, Vec<ChainedRow>) {
     let mut versions = vec![opened()];
     let mut log = Vec::new();
@@ -163,7 +162,7 @@ fn decoded(state: &State) -> Vec<(Key, Slot)> {
     state.records().map(|record| record.decode()).collect()
 }
 
-/// What the indexes must contain, computed from the records alone.
+/// Computes the expected index contents from the records.
 fn expected_indexes(state: &State) -> BTreeMap<IndexKey, BTreeSet<Key>> {
     let mut all: BTreeMap<IndexKey, BTreeSet<Key>> = BTreeMap::new();
     for (key, slot) in decoded(state) {
@@ -183,7 +182,7 @@ proptest! {
         let mut replica = opened();
         let mut replica_rows = Vec::new();
         for (at, (command, reply)) in log.into_iter().enumerate() {
-            // Through the encoding, as a follower gets it.
+            // Round-trip the command through its encoding, as replication does.
             let bytes = crate::batch::encode_command(&command).unwrap();
             let received = Received::from_log(&bytes).unwrap();
             prop_assert_eq!(&received, &Received::read(&bytes).unwrap());
@@ -244,7 +243,7 @@ proptest! {
                 prop_assert_eq!(&members, &wanted);
                 prop_assert_eq!(after.index_len(index), wanted.len());
                 if was.get(index) != is.get(index) {
-                    prop_assert_ne!(revision, before.index_revision(index), "{:?} changed unnoticed", index);
+                    prop_assert_ne!(revision, before.index_revision(index), "stale revision for {:?}", index);
                 } else if !index.follows_content() {
                     prop_assert_eq!(revision, before.index_revision(index));
                 }
@@ -274,7 +273,7 @@ fn outcome(state: &mut State, command: Command) -> Outcome {
     match state.apply(UnixMillis(0), command, &mut Vec::new()) {
         CommandReply::Txn(outcome) => outcome,
         CommandReply::Session(_) | CommandReply::Done | CommandReply::Checkpoint(_) => {
-            panic!("a transaction has an outcome")
+            panic!("expected a transaction outcome")
         }
     }
 }
@@ -344,9 +343,9 @@ fn time_only_goes_back_by_order() {
     state.apply(UnixMillis(1001), Command::SetTimeBack { time: UnixMillis(1000) }, &mut Vec::new());
     assert_eq!(state.time(), UnixMillis(1000));
     let (_, session) = state.sessions().next().unwrap();
-    assert_eq!(session.last_used, UnixMillis(1000), "it expires as if the wrong time had never been");
+    assert_eq!(session.last_used, UnixMillis(1000), "session times must be rewound too");
     state.apply(UnixMillis(2000), Command::SetTimeBack { time: UnixMillis(3000) }, &mut Vec::new());
-    assert_eq!(state.time(), UnixMillis(2000), "never forward");
+    assert_eq!(state.time(), UnixMillis(2000), "SetTimeBack must not advance the time");
 }
 
 #[test]
@@ -381,14 +380,14 @@ fn creation_number_stays_while_the_record_exists() {
     assert_ne!(state.record(&key).unwrap().created, created);
 }
 
-/// Lists read the fields from the encoding by themselves.
+/// Token listings use a separate partial decoder.
 #[test]
 fn lists_see_tokens_and_usages_as_they_are() {
     let sealed = |n: u8| Sealed { key: KeyId(300), nonce: [n; 12], ciphertext: vec![n; 300].into() };
     let hash = PinHash { key: KeyId(1), salt: [251; 16], mac: [255; 32] };
     let mut state = opened();
     for (number, pin) in [Pin::Unset, Pin::Hashed(hash), Pin::Reversible(sealed(9))].into_iter().enumerate() {
-        let Record::Token(plain) = token((number > 0).then_some(7), 0) else { panic!("a token is a token") };
+        let Record::Token(plain) = token((number > 0).then_some(7), 0) else { panic!("expected a token record") };
         let token = TokenV1 {
             seed: (number != 1).then(|| sealed(1)),
             pin,
@@ -412,7 +411,7 @@ fn lists_see_tokens_and_usages_as_they_are() {
         let slot = state.record(&Key::Token(serial.into())).unwrap();
         let Record::Token(token) = &slot.record else { panic!("no token {serial}") };
         assert_eq!((created, head), (slot.created, TokenHead::from(&**token)));
-        // The first was never used; one that is not read is passed over.
+        // T0 has no usage record. T1's is left unread to check that the iterator skips it.
         if serial != "T1" {
             assert_eq!(usage(), UsageV1::clone(&state.usage(&serial.into())));
         }

@@ -1,4 +1,4 @@
-//! The client side of the transport: channels to the peers, and the calls on them.
+//! Transport client: peer channels and outgoing RPCs.
 
 use std::{
     collections::BTreeMap,
@@ -38,20 +38,20 @@ const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 /// Flow control window of one connection.
 const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 
-/// The two connections to a peer: a heartbeat must not wait behind a snapshot frame.
+/// Two separate connections to a peer, so that heartbeats do not queue behind snapshot frames.
 #[derive(Clone, Debug)]
 pub(super) struct PeerChannels {
     pub(super) raft: RaftClient<Channel>,
     pub(super) store: StoreClient<Channel>,
 }
 
-/// Opens and keeps the connections to the other nodes.
+/// Connection pool and RPC client for all peers.
 pub(crate) struct Peers {
     cluster: ClusterId,
     cluster_name: String,
     node: NodeId,
     levels: Levels,
-    /// The last reason each node gave for a refusal, so that it is logged once.
+    /// The last rejection from each peer, used to suppress repeated log messages.
     refusals: Mutex<BTreeMap<NodeId, String>>,
     authority: Certificate,
     identity: Identity,
@@ -59,11 +59,11 @@ pub(crate) struct Peers {
     /// Receives the wall clocks of the other nodes.
     clock: Arc<Clock>,
     health: Arc<Health>,
-    /// While this node takes over leadership: the vote of the leader that hands over.
+    /// The old leader's vote while leadership is being transferred to this node.
     handed_over_by: Mutex<Option<Vote>>,
     /// While true, this node sends no entries and no heartbeats.
     silent: watch::Sender<bool>,
-    /// Known once Raft runs, which needs these connections first.
+    /// Set after Raft starts, because the transport must be created first.
     backlog: OnceLock<Backlog>,
     pipelines: Pipelines,
     channels: Mutex<BTreeMap<NodeId, (String, PeerChannels)>>,
@@ -103,18 +103,18 @@ impl Peers {
         }
     }
 
-    /// Lets the connections know when more entries are about to follow.
+    /// Gives the transport a view of the proposal queue, so that it knows when more entries will follow.
     pub(crate) fn follow(&self, backlog: Backlog) {
-        // A node has one queue.
+        // Called only once per node.
         let _ = self.backlog.set(backlog);
     }
 
-    /// Whether commands are waiting for the next entry.
+    /// Returns true if commands are queued for the next entry.
     pub(super) fn more_follows(&self) -> bool {
         self.backlog.get().is_some_and(Backlog::is_waiting)
     }
 
-    /// Sends an entry of this leader while its own disk still writes it.
+    /// Replicates an entry in parallel with the leader's local write.
     pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
         if !*self.silent.borrow() {
             let request = convert::append_to_proto(proto::Header::default(), request);
@@ -122,7 +122,7 @@ impl Peers {
         }
     }
 
-    /// Adds the header, and what the leader has measured.
+    /// Adds the header and the leader's quorum and round-trip measurements.
     pub(super) fn addressed(&self, target: NodeId, request: proto::AppendRequest) -> proto::AppendRequest {
         let millis = |time: Duration| u32::try_from(time.as_millis()).unwrap_or(u32::MAX);
         proto::AppendRequest {
@@ -133,7 +133,7 @@ impl Peers {
         }
     }
 
-    /// Records a member's reply to this node as the leader.
+    /// Records clock and latency samples from a follower's response.
     pub(super) fn observe(&self, target: NodeId, sent: Sent, reply: &proto::AppendReply) {
         self.clock.note_wall(target, sent.counted, counted(), reply.wall_clock);
         if reply.result() != proto::append_reply::Result::HigherVote {
@@ -162,7 +162,7 @@ impl Peers {
         pipeline
     }
 
-    /// How long a heartbeat or the confirmation of a read may take.
+    /// Returns the timeout for heartbeats and read index confirmations.
     pub(super) fn heartbeat_timeout(&self) -> Duration {
         self.health.contact_limit()
     }
@@ -173,12 +173,12 @@ impl Peers {
         header
     }
 
-    /// Makes vote requests say that the leader with this vote has handed over to this node; `None` ends that.
+    /// Marks vote requests as part of a leadership transfer from `former`. `None` clears the mark.
     pub(crate) fn set_handed_over_by(&self, former: Option<Vote>) {
         *locked(&self.handed_over_by) = former;
     }
 
-    /// Whether this node, as a leader, holds back entries and heartbeats; pending ones wait until it resumes.
+    /// Pauses or resumes entries and heartbeats. Pending requests wait while paused.
     pub(crate) fn set_silent(&self, silent: bool) {
         self.silent.send_replace(silent);
     }
@@ -188,19 +188,19 @@ impl Peers {
         let _ = reached(&mut self.silent.subscribe(), |silent| !*silent).await;
     }
 
-    /// Logs that a node refuses this one: openraft would only say that it cannot be reached.
+    /// Logs why a peer rejected this node. openraft would only report the peer as unreachable.
     pub(super) fn note(&self, target: NodeId, status: &Status) {
         if status.code() != Code::FailedPrecondition {
             return;
         }
         let mut refusals = locked(&self.refusals);
         if refusals.get(&target).is_none_or(|known| known != status.message()) {
-            tracing::error!(node = target, reason = status.message(), "a node refuses to work with this one");
+            tracing::error!(node = target, reason = status.message(), "a peer rejected this node");
             refusals.insert(target, status.message().to_owned());
         }
     }
 
-    /// The connections to a node, opened with the first message. Must be called on the runtime of Raft.
+    /// Returns the channels to a peer, which connect lazily. Must be called on the Raft runtime.
     pub(super) fn channels(
         &self,
         target: NodeId,
@@ -261,7 +261,7 @@ impl Peers {
         self.raft(target, address)?.timeout_now(request).await.map(drop)
     }
 
-    /// Presents this node to whichever cluster node listens at an address. Must be called on the runtime of Raft.
+    /// Sends a join request to any cluster member at `address`. Must be called on the Raft runtime.
     pub(crate) async fn join(
         &self,
         address: &str,
@@ -280,7 +280,7 @@ impl Peers {
         Ok(StoreClient::new(channel).join(request).await?.into_inner())
     }
 
-    /// Asks the target to do something that only it can do; the returned text says why it was not done.
+    /// Sends an admin command. Returns the target's error message, or an empty string on success.
     pub(crate) async fn order(
         &self,
         target: NodeId,
@@ -291,7 +291,6 @@ impl Peers {
         Ok(self.store(target, address)?.order(request).await?.into_inner().refused)
     }
 
-    /// Asks the target for its own status.
     pub(crate) async fn node_status(
         &self,
         target: NodeId,
@@ -301,7 +300,7 @@ impl Peers {
         Ok(self.store(target, address)?.node_status(request).await?.into_inner())
     }
 
-    /// Asks the target for rows of the history.
+    /// Streams history rows `first..=last` from the target.
     pub(crate) async fn fetch_history(
         &self,
         target: NodeId,

@@ -1,4 +1,4 @@
-//! openraft's network, on top of the channels of [`Peers`].
+//! Implements openraft's network traits on top of [`Peers`].
 
 use std::{
     fs::File,
@@ -32,18 +32,18 @@ use crate::{
     type_config::{Entry, NodeId, NodeInfo, TypeConfig, Vote},
 };
 
-/// Waits between attempts to reach a node that does not answer.
+/// Backoff for unreachable peers.
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
-/// Between two looks at an entry that is held back; openraft asks again at once.
+/// Delay while an entry is withheld, because openraft would otherwise retry in a busy loop.
 const HELD_BACK_PAUSE: Duration = Duration::from_millis(10);
-/// How long openraft waits for entries to be confirmed before it asks again.
+/// How long openraft waits for an `AppendEntries` response before retrying.
 pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
 
 type AppendReply = AppendEntriesResponse<NodeId>;
 type RpcError<E = RaftError<NodeId>> = RPCError<NodeId, NodeInfo, E>;
 
-/// Hands openraft the connections of [`Peers`].
+/// Creates openraft's per-peer connections.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     pub(crate) peers: Arc<Peers>,
@@ -56,7 +56,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     async fn new_client(&mut self, target: NodeId, node: &NodeInfo) -> Connection {
         let channels = self.peers.channels(target, &node.raft_addr);
         if let Err(error) = &channels {
-            tracing::error!(node = target, address = node.raft_addr, error = %error, "cannot use the address of a member");
+            tracing::error!(node = target, address = node.raft_addr, error = %error, "invalid member address");
         }
         let Self { peers, log } = self.clone();
         let (address, channels) = (node.raft_addr.clone(), channels.ok());
@@ -75,10 +75,10 @@ pub(crate) struct Connection {
     mode: Mode,
 }
 
-/// How the next append request gets to the member.
+/// How the next append request is sent.
 enum Mode {
     Call,
-    /// The member has accepted this call and supports streams. Connections that confirm a read end here.
+    /// The peer accepted a unary request and supports streaming. Read index connections never go past this state.
     Accepted(Sent),
     Pipelined(Pipeline),
 }
@@ -93,7 +93,7 @@ impl Connection {
         self.channels.clone().ok_or_else(unusable)
     }
 
-    /// Sends a request on the pipeline if that is possible, or else as a call.
+    /// Sends a request through the pipeline if possible, otherwise as a unary RPC.
     async fn append(&mut self, rpc: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, RpcError> {
         let (target, vote) = (self.target, rpc.vote);
         let request = self.peers.addressed(target, convert::append_to_proto(proto::Header::default(), rpc));
@@ -108,7 +108,8 @@ impl Connection {
             }
         }
         let (sent, mut client) = (Sent::now(&request), self.peer()?.raft);
-        // Entries may take long over a thin line. Reads must not pile up requests at a member that is stuck.
+        // Entries need a long timeout on slow links. Heartbeats get a short one, so that reads do not pile up at a
+        // stuck peer.
         let limit = if sent.has_entries { APPEND_TIMEOUT } else { self.peers.heartbeat_timeout() };
         let reply = timeout(limit, client.append(request)).await.map_err(|late| NetworkError::new(&late))?;
         let reply = reply.map_err(|status| self.unreachable(&status))?.into_inner();
@@ -121,12 +122,12 @@ impl Connection {
     }
 }
 
-/// Cuts the request off before an uncommitted change of members that leaves the target without a vote. If it does, returns the
-/// reply that openraft gets in place of a success.
+/// Truncates the request before an uncommitted membership entry in which the target is not a voter. If so, returns the
+/// response to give openraft instead of `Success`.
 ///
-/// If the change reached only a voter that it removes, that node would have the longest log and refuse its vote, which the
-/// others still need; and openraft would not let it stand itself (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2).
-/// The commit does not need the target, so it gets the entry afterwards.
+/// If the entry reached only a voter that it removes, that node would have the longest log and deny votes that the
+/// others still need, yet openraft would not let it campaign (Ongaro, "Consensus: Bridging Theory and Practice",
+/// 4.2.2). The commit does not depend on the target, so it receives the entry afterwards.
 pub(crate) fn hold_back(
     log: &LogReader,
     target: NodeId,
@@ -136,7 +137,8 @@ pub(crate) fn hold_back(
         EntryPayload::Membership(members) => {
             Some(entry.log_id) > rpc.leader_commit
                 && !members.voter_ids().any(|id| id == target)
-                // A change follows only on a committed one, though a new leader may not know yet.
+                // A later membership entry implies that this one is committed, even if a new leader does not know that
+                // yet.
                 && !log.changes_members_after(entry.log_id.index)
         }
         EntryPayload::Blank | EntryPayload::Normal(_) => false,
@@ -147,7 +149,7 @@ pub(crate) fn hold_back(
 }
 
 fn unusable() -> Unreachable {
-    Unreachable::new(&io::Error::other("the address of the node cannot be used"))
+    Unreachable::new(&io::Error::other("invalid node address"))
 }
 
 impl RaftNetwork<TypeConfig> for Connection {
@@ -161,8 +163,9 @@ impl RaftNetwork<TypeConfig> for Connection {
             tokio::time::sleep(HELD_BACK_PAUSE).await;
         }
         self.peers.silence_ended().await;
-        // openraft does not stop a deposed leader's tasks. They may have read its successor's entries, and a member that is still
-        // in the old term would put those behind entries that the successor never had. This reply ends the task.
+        // openraft does not stop a deposed leader's replication tasks. They may read the new leader's entries, and a
+        // follower still in the old term would append those after entries that the new leader never had. `HigherVote`
+        // ends the task.
         if let Some(later) = self.log.vote_after(rpc.vote) {
             return Ok(AppendEntriesResponse::HigherVote(later));
         }
@@ -186,7 +189,7 @@ impl RaftNetwork<TypeConfig> for Connection {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
-        // What the member said about its log no longer holds afterwards.
+        // The snapshot invalidates the pipeline's view of the peer's log.
         self.mode = Mode::Call;
         let mut client = self.peer()?.store;
         let file = File::open(&snapshot.snapshot.path).map_err(|error| unread(&error))?;
@@ -217,18 +220,20 @@ impl RaftNetwork<TypeConfig> for Connection {
     }
 }
 
-/// What openraft is told about a snapshot that cannot be read. An error of storage ends the node, which is right for a broken
-/// disk. Without a free file handle the leader can still serve, so it tries again as for a member that is away.
+/// Maps a snapshot read error for openraft.
+///
+/// A storage error stops the node, which is appropriate for a failed disk. Running out of file descriptors is
+/// transient, so it is reported as `Unreachable` and retried.
 fn unread(error: &io::Error) -> StreamingError<TypeConfig, Fatal<NodeId>> {
     if lacks_files(error) {
-        tracing::warn!(%error, "the snapshot cannot be opened for a member, it will be tried again");
+        tracing::warn!(%error, "failed to open the snapshot for transfer; retrying");
         return Unreachable::new(error).into();
     }
     let failed = StorageIOError::new(ErrorSubject::Snapshot(None), ErrorVerb::Read, AnyError::new(error));
     openraft::StorageError::from(failed).into()
 }
 
-/// Sends a file frame by frame. Ends without an error when nobody listens any more.
+/// Streams a file in frames. Returns `Ok` if the receiver is dropped.
 fn send_file(
     mut file: File,
     start: proto::snapshot_frame::Start,

@@ -1,4 +1,5 @@
-//! Converts openraft's messages to our own and back, so that an upgrade of openraft does not change what is sent.
+//! Converts between openraft's types and the protobuf messages, so that upgrading openraft cannot change the wire
+//! format.
 
 use openraft::{
     EntryPayload,
@@ -48,12 +49,12 @@ fn entry_to_proto(entry: Entry) -> proto::Entry {
 }
 
 fn entry_from_proto(entry: proto::Entry) -> Result<Entry, Status> {
-    let payload = match required(entry.payload, "payload of an entry")? {
+    let payload = match required(entry.payload, "entry payload")? {
         proto::entry::Payload::Blank(_) => EntryPayload::Blank,
         proto::entry::Payload::Batch(bytes) => EntryPayload::Normal(Payload(bytes)),
         proto::entry::Payload::Members(members) => EntryPayload::Membership(members.into()),
     };
-    Ok(Entry { log_id: required(entry.log_id, "position of an entry")?.into(), payload })
+    Ok(Entry { log_id: required(entry.log_id, "entry log id")?.into(), payload })
 }
 
 pub(crate) fn append_to_proto(
@@ -70,7 +71,7 @@ pub(crate) fn append_to_proto(
     }
 }
 
-/// Also checks what openraft takes for granted: that the entries are consecutive and follow the previous one.
+/// Converts a request and checks openraft's assumption that its entries are consecutive and follow `previous`.
 pub(crate) fn append_from_proto(
     request: proto::AppendRequest,
 ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {

@@ -1,7 +1,7 @@
-//! The stream on which a node asks the leader: proposals, read indexes, clock readings.
+//! Forwards proposals, read index requests and clock queries to the leader.
 //!
-//! One stream per node and leader, opened when first needed. Under load many requests share a message, because HTTP/2
-//! costs are per message. When the stream breaks or the leader changes, everything unanswered is `Unknown`.
+//! Each node lazily opens one stream to the leader. Requests are batched under load, because HTTP/2 overhead is per
+//! message. If the stream breaks or the leader changes, all pending requests resolve to `Unknown`.
 
 use std::{
     collections::BTreeMap,
@@ -26,29 +26,26 @@ use crate::lock::locked;
 use crate::queue::{Refused, Writer, queue};
 use crate::type_config::{NodeId, NodeInfo};
 
-/// Requests waiting to be put into a message.
 const QUEUE: usize = 4096;
-/// A message is sent when it has this many bytes of requests or answers.
+/// Size limit for a batch of requests or responses.
 pub(super) const MESSAGE_BYTES: usize = 256 * 1024;
-/// Or this many requests or answers.
+/// Count limit for a batch of requests or responses.
 pub(super) const MESSAGE_PARTS: usize = 1024;
-/// Time limit for opening a stream.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The leader's answer.
 #[derive(Debug)]
 pub(crate) enum Answer {
     /// The encoded result of a command.
     Result(Bytes),
-    /// Everything committed before is at or below this index.
+    /// Covers everything committed before the request.
     ReadIndex(u64),
-    /// The leader's clock in milliseconds since 1970.
+    /// The cluster time in milliseconds since the Unix epoch.
     Clock(u64),
-    /// Not asked, or not proposed: that node is not the leader or cannot be reached.
+    /// Not processed: the target is unreachable or is not the leader.
     NotLeader,
     /// Not proposed: too many requests are waiting.
     Busy,
-    /// The stream broke before the answer.
+    /// The stream broke before the response arrived.
     Unknown,
 }
 
@@ -61,12 +58,11 @@ fn request_size(request: &proto::ForwardRequest) -> usize {
 
 type Pending = BTreeMap<u64, oneshot::Sender<Answer>>;
 
-/// One open stream.
 #[derive(Debug)]
 struct Link {
     leader: NodeId,
     requests: Writer<proto::ForwardRequest>,
-    /// Removed when the stream is closed.
+    /// `None` once the stream is closed.
     pending: Mutex<Option<Pending>>,
     next: AtomicU64,
 }
@@ -94,7 +90,7 @@ impl Link {
         locked(&self.pending).as_mut()?.remove(&id)
     }
 
-    /// Dropping the pending requests answers them all with `Unknown`.
+    /// Closes the stream. Dropping the senders resolves all pending requests to `Unknown`.
     fn close(&self) {
         drop(locked(&self.pending).take());
     }
@@ -107,7 +103,7 @@ impl Link {
         while let Ok(Some(message)) = replies.message().await {
             for reply in message.replies {
                 if let Some(sender) = self.take(reply.id) {
-                    // If the request was given up, nobody is waiting any more.
+                    // The caller may have gone away.
                     let _ = sender.send(answer(reply));
                 }
             }
@@ -130,7 +126,7 @@ fn answer(reply: proto::ForwardReply) -> Answer {
     }
 }
 
-/// The current stream to the leader.
+/// Maintains the forwarding stream to the current leader.
 #[derive(Debug)]
 pub(crate) struct Forwarder {
     peers: Arc<Peers>,
@@ -189,13 +185,13 @@ impl Forwarder {
         match self.link(leader, info).await {
             Ok(link) => link.ask(request).await,
             Err(status) => {
-                tracing::debug!(leader, error = %status, "cannot open a stream to the leader");
+                tracing::debug!(leader, error = %status, "failed to open a stream to the leader");
                 Answer::NotLeader
             }
         }
     }
 
-    /// The leader has changed: requests to the former one stay unanswered.
+    /// Closes the stream if it is connected to a node other than `leader`.
     pub(crate) fn leader_changed(&self, leader: Option<NodeId>) {
         if let Some(link) = self.link.load_full()
             && Some(link.leader) != leader
@@ -224,7 +220,7 @@ impl Forwarder {
         let opened = self.runtime.spawn(async move {
             timeout(OPEN_TIMEOUT, open(&peers, &runtime, leader, &address))
                 .await
-                .unwrap_or_else(|_| Err(Status::deadline_exceeded("opening the stream takes too long")))
+                .unwrap_or_else(|_| Err(Status::deadline_exceeded("timeout opening the stream")))
         });
         let link = opened.await.map_err(|_| Status::cancelled("the node is stopping"))??;
         if let Some(old) = self.link.swap(Some(link.clone())) {
@@ -244,7 +240,7 @@ async fn open(peers: &Peers, runtime: &Handle, leader: NodeId, address: &str) ->
     });
     let first = proto::ForwardRequests { header: Some(header), requests: Vec::new() };
     let outgoing = futures::StreamExt::chain(stream::once(std::future::ready(first)), messages);
-    // Nothing can be asked before the leader has accepted the stream, so until then nothing was proposed.
+    // No request can be queued until the leader accepts the stream, so a failure here means that nothing was proposed.
     let replies = peers.store(leader, address)?.forward(outgoing).await?.into_inner();
     let pending = Mutex::new(Some(Pending::new()));
     let link = Arc::new(Link { leader, requests, pending, next: AtomicU64::new(1) });

@@ -1,4 +1,4 @@
-//! The leader's side of the stream of [`super::forward`].
+//! The leader's side of the forwarding stream; see [`super::forward_client`].
 
 use std::sync::Arc;
 
@@ -20,10 +20,10 @@ use crate::{
     sessions::COMMAND_MAX,
 };
 
-/// Answers that may wait for a peer to read them.
+/// Maximum number of responses buffered per peer.
 const REPLY_QUEUE: usize = 16 * 1024;
 
-/// Answers the first requests and those that follow. A message has as many answers as there are, up to a limit.
+/// Handles `first` and all later requests, and returns a stream of batched responses.
 pub(super) fn replies(
     service: &Service,
     first: Vec<proto::ForwardRequest>,
@@ -57,7 +57,7 @@ fn reply_size(reply: &proto::ForwardReply) -> usize {
     }
 }
 
-/// Answers the requests of one stream.
+/// Handles the requests of one stream.
 struct Forwarding {
     batcher: Batcher,
     read_indexes: ReadIndexes,
@@ -74,7 +74,7 @@ impl Forwarding {
             }
             match incoming.message().await {
                 Ok(Some(message)) => requests = message.requests,
-                // The peer is gone; its requests are carried out all the same.
+                // The peer disconnected. Requests already submitted are still processed.
                 Ok(None) | Err(_) => return,
             }
         }
@@ -88,7 +88,7 @@ impl Forwarding {
                 // An undecodable entry would stop every node that applies it.
                 if command.len() > COMMAND_MAX || by_size(command.len(), || Received::read(&command).is_err())
                 {
-                    tracing::error!("a forwarded command cannot be read; the nodes run different versions");
+                    tracing::error!("failed to decode a forwarded command; check for a version mismatch");
                     answer.send(Proposed::NotLeader(None));
                 } else {
                     drop(self.batcher.submit(command, answer));
@@ -106,7 +106,7 @@ impl Forwarding {
                 });
             }
             Some(forward_request::Request::Clock(_)) => {
-                // The next reading replaces a lost one.
+                // A dropped reply is harmless because the peer polls again.
                 let reply = if self.clock.is_agreed() {
                     Reply::Clock(self.clock.now().0)
                 } else {

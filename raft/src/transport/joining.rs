@@ -1,4 +1,4 @@
-//! Nodes that ask to join: the question goes to whoever decides, outside this crate.
+//! Passes incoming join requests to a handler outside this crate.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,47 +15,42 @@ use crate::{
     type_config::NodeId,
 };
 
-/// Nodes that may wait for a decision.
 const QUEUE: usize = 64;
-/// Longest address or URL in bytes.
+/// Maximum length of an address, URL or token.
 const PLACE_MAX: usize = 512;
-/// Time limit of a decision. After that the node asks again.
+/// After this timeout, the joining node is told to retry.
 const DECISION: Duration = Duration::from_secs(8);
 
-/// A node that asks to join. Its id is taken from its certificate.
+/// A request to join the cluster. The node ID comes from the client certificate.
 #[derive(Debug)]
 pub struct JoinRequest {
-    /// The node.
     pub node: NodeId,
-    /// Drawn when its data directory was made.
+    /// The random ID of the node's data directory.
     pub incarnation: Unique,
-    /// The token it has.
+    /// The join token, if any.
     pub token: Option<SecretText>,
-    /// Where it is reached.
+    /// The node's advertised addresses.
     pub member: Member,
     answer: oneshot::Sender<JoinDecision>,
 }
 
-/// The decision about a node that asks to join.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JoinDecision {
-    /// It belongs to the cluster.
     Admitted,
-    /// It must not take part; the text is for its operator.
+    /// Rejected, with a message for the operator.
     Refused(String),
-    /// That cannot be decided now.
+    /// No decision is possible right now.
     TryAgain,
 }
 
 impl JoinRequest {
-    /// Answers the node.
     pub fn answer(self, decision: JoinDecision) {
-        // If nobody listens, the node has given up and will ask again.
+        // If the receiver is gone, the request timed out and the node will retry.
         let _ = self.answer.send(decision);
     }
 }
 
-/// Connects the transport with whoever decides.
+/// Channel from the transport to the join handler.
 #[derive(Clone, Debug)]
 pub(crate) struct JoinQueue(mpsc::Sender<JoinRequest>);
 
@@ -65,7 +60,7 @@ impl JoinQueue {
         (Self(sender), receiver)
     }
 
-    /// Asks for a decision about `node`; `own` is this node's identity.
+    /// Submits a join request from `node` and waits for the decision. `own` is the local identity.
     pub(crate) async fn decide(
         &self,
         own: &Arc<OwnIdentity>,
@@ -75,10 +70,10 @@ impl JoinQueue {
         let reply = |reply| proto::JoinReply { reply: Some(reply) };
         let Some(genesis) = own.genesis() else { return reply(Reply::NoCluster(true)) };
         let Ok(incarnation) = Unique::try_from(request.incarnation.as_ref()) else {
-            return reply(Reply::Refused("the node says nothing of its data directory".to_owned()));
+            return reply(Reply::Refused("the join request has no valid incarnation id".to_owned()));
         };
         if request.raft_addr.len().max(request.api_url.len()).max(request.token.len()) > PLACE_MAX {
-            return reply(Reply::Refused(format!("an address has at most {PLACE_MAX} bytes")));
+            return reply(Reply::Refused(format!("address, URL or token exceeds {PLACE_MAX} bytes")));
         }
         let (answer, decision) = oneshot::channel();
         let question = JoinRequest {

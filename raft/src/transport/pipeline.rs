@@ -1,14 +1,15 @@
-//! The stream on which a leader sends entries to one member without waiting for the replies.
+//! Pipelined replication: streams entries to a follower without waiting for responses.
 //!
-//! openraft 0.9 has one request per member in flight, and makes it only after the leader's own sync. A commit would take two syncs
-//! in a row, and up to two round trips. So the log hands each new entry to the pipeline while the leader writes it, and openraft's
-//! request is answered from the member's replies. Nothing is counted before openraft asks, which is after the leader's sync.
+//! openraft 0.9 keeps one request in flight per follower and sends it only after the leader's fsync, so a commit would
+//! take two sequential fsyncs and up to two round trips. Instead, the log passes each entry to the pipeline while
+//! writing it, and openraft's request is answered from the streamed responses. Acknowledgements count only once
+//! openraft asks, which is after the leader's fsync.
 //!
-//! A pipeline starts after the member has accepted a request, and ends with the first reply that is no success. The caller then
-//! repeats its request as a single call, which tells it why.
+//! A pipeline starts once the follower accepts a request and ends at the first unsuccessful response. The caller then
+//! repeats its request as a unary RPC to learn the reason.
 //!
-//! Heartbeats succeed at once: openraft takes only a time for its metrics from their replies, and `health.rs` gets the real ones.
-//! Reads confirm the leadership over connections of their own, which make a single call.
+//! Heartbeats succeed immediately: openraft uses their responses only for a metrics timestamp, and `health.rs` sees the
+//! real ones. Reads confirm leadership with unary RPCs on separate connections.
 
 #[cfg(test)]
 mod tests;
@@ -32,12 +33,12 @@ use crate::clock::counted;
 use crate::lock::locked;
 use crate::log_store::READ_BUDGET;
 
-/// For this long after a request that will be answered, a commit is announced without asking for another reply.
+/// For this long after a request that expects a response, commit index updates are sent without requesting another.
 const RECENT: Duration = Duration::from_millis(10);
-/// Unanswered requests; there is a heartbeat or a commit to announce between two entries at most.
+/// Maximum number of requests in flight. Allows one heartbeat or commit update per entry.
 const WINDOW: usize = 2 * IN_FLIGHT_MAX as usize;
 
-/// A request that awaits its reply.
+/// Metadata for a request that is awaiting its response.
 #[derive(Clone, Copy)]
 pub(super) struct Sent {
     /// The member's last entry if it accepts the request.
@@ -45,7 +46,7 @@ pub(super) struct Sent {
     bytes: usize,
     pub(super) has_entries: bool,
     pub(super) at: Instant,
-    /// The same time by [`counted`].
+    /// The send time according to `monotonic_ms`.
     pub(super) counted: i64,
 }
 
@@ -61,7 +62,7 @@ impl Sent {
     }
 }
 
-/// Log ids of one leader's log are ordered by their index.
+/// Returns the index, which is enough to order log IDs within one leader's log.
 fn index(id: Option<proto::LogId>) -> Option<u64> {
     id.map(|id| id.index)
 }
@@ -89,11 +90,11 @@ impl Outgoing {
             self.latest = Sent::now(&request);
             self.unanswered.push_back(self.latest);
         }
-        // If the stream has ended, the reader of the replies reports it.
+        // If the stream has closed, the response reader reports it.
         let _ = self.requests.send(request);
     }
 
-    /// Sends what the member has not been sent yet: entries, a commit, or a heartbeat.
+    /// Sends the part of `request` that has not been sent yet: entries, a commit update or a heartbeat.
     fn send_rest(&mut self, mut request: proto::AppendRequest, more_follows: bool) {
         request.entries.retain(|entry| index(entry.log_id) > index(self.latest.last));
         request.previous = self.latest.last;
@@ -126,7 +127,7 @@ impl Drop for Pipeline {
 /// The requests of a pipeline, in order.
 pub(super) type Requests = UnboundedReceiverStream<proto::AppendRequest>;
 
-/// How far the member has confirmed a request.
+/// How much of a request the follower has acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Confirmed {
     All,
@@ -134,7 +135,8 @@ pub(super) enum Confirmed {
 }
 
 impl Pipeline {
-    /// Starts after `accepted`, a request that the member has accepted under `vote`. `observe` sees every successful reply.
+    /// Starts after `accepted`, a request that the member has accepted under `vote`.
+    /// `observe` is called for every successful reply.
     pub(super) fn start<Replies>(
         vote: Option<proto::VoteValue>,
         accepted: Sent,
@@ -163,10 +165,10 @@ impl Pipeline {
         Self { outgoing, matched, reader: reader.abort_handle() }
     }
 
-    /// Sends what is missing of the request, and waits until the member has confirmed at least its first entry.
+    /// Sends the unsent part of `request` and waits until at least its first entry is acknowledged.
     ///
-    /// Returns `None` if the stream has ended, or if the request does not continue what was sent. With `more_follows`, announcing
-    /// a commit is left to the next entry. Cancelling loses nothing: a repeated request waits for the same replies.
+    /// Returns `None` if the stream has closed or the request does not continue it. If `more_follows` is set, the
+    /// commit update is piggybacked on the next entry. Cancel safe: a repeated request waits for the same responses.
     pub(super) async fn append(
         &mut self,
         request: proto::AppendRequest,
@@ -198,7 +200,8 @@ impl Pipelines {
         all.push((member, Arc::downgrade(&pipeline.outgoing)));
     }
 
-    /// Sends a new entry to the members that have been sent all earlier ones and keep up. The others get it when openraft asks.
+    /// Sends a new entry to each follower whose pipeline is up to date and has room. The others receive it through
+    /// openraft's normal replication.
     pub(super) fn send_ahead(
         &self,
         request: &proto::AppendRequest,

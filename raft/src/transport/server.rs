@@ -55,19 +55,18 @@ use crate::{
 /// Flow control windows, same as the client's.
 const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
-/// How many requests a peer may have cancelled before this node looked at them.
+/// Limit on streams that a peer may reset before this node accepts them.
 ///
-/// A node that was stopped for seconds finds many. The default of 20 would close the connection for that and only keep
-/// the node from catching up. Peers are authenticated.
+/// Many accumulate while a node is paused. The default of 20 would close the connection and delay catch-up. A high
+/// limit is safe because peers are authenticated.
 const RESETS_MAX: usize = 4096;
-/// Before the next attempt to accept a connection when no file handle is free; tonic would try again at once.
+/// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-/// Rows of the history in one message.
+/// History rows per message.
 const HISTORY_ROWS: usize = 256;
-/// Certificates whose names are remembered.
 const KNOWN_CERTIFICATES: usize = 64;
 
-/// What the server side needs from the node.
+/// Shared state of the gRPC handlers.
 pub(crate) struct Service {
     pub(crate) raft: Raft<TypeConfig>,
     pub(crate) cluster: ClusterId,
@@ -87,9 +86,9 @@ pub(crate) struct Service {
     pub(crate) history: HistoryReader,
     pub(crate) checkpoints: Arc<Checkpoints>,
     pub(crate) levels: Levels,
-    /// The last reason for refusing each node.
+    /// The last rejection for each peer, used to suppress repeated log messages.
     pub(crate) refused: Mutex<BTreeMap<NodeId, String>>,
-    /// What the program above announces about itself.
+    /// Opaque application data included in status replies.
     pub(crate) announcement: Arc<ArcSwap<String>>,
     /// Node ids by certificate, so that certificates are not parsed for every message.
     pub(crate) senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
@@ -97,10 +96,7 @@ pub(crate) struct Service {
     pub(crate) receiving: tokio::sync::Mutex<()>,
 }
 
-/// A server with this node's certificates.
-///
-/// # Errors
-/// When the certificates cannot be used.
+/// Builds a server configured for mutual TLS.
 pub(crate) fn server(config: &StoreConfig) -> Result<Server, tonic::transport::Error> {
     let tls = ServerTlsConfig::new()
         .identity(Identity::from_pem(&config.tls.cert_pem, &config.tls.key_pem))
@@ -114,10 +110,7 @@ pub(crate) fn server(config: &StoreConfig) -> Result<Server, tonic::transport::E
         .http2_keepalive_timeout(Some(KEEP_ALIVE)))
 }
 
-/// Serves until the runtime ends.
-///
-/// # Errors
-/// When the listener fails.
+/// Serves peer requests until the runtime shuts down.
 pub(crate) async fn serve(
     mut server: Server,
     service: Arc<Service>,
@@ -138,7 +131,7 @@ pub(crate) async fn serve(
     server.add_service(raft).add_service(store).serve_with_incoming(incoming).await
 }
 
-/// The node of this cluster a certificate was issued to.
+/// Returns the node ID in a certificate issued for this cluster.
 fn node_of_certificate(certificate: &[u8], cluster: &str) -> Option<NodeId> {
     let (_, certificate) = x509_parser::certificate::X509Certificate::from_der(certificate).ok()?;
     let names = certificate.subject_alternative_name().ok()??;
@@ -146,13 +139,13 @@ fn node_of_certificate(certificate: &[u8], cluster: &str) -> Option<NodeId> {
         let GeneralName::DNSName(name) = name else { return None };
         node_of_name(name, cluster)
     });
-    // A certificate for two nodes would let one speak for the other.
+    // Reject certificates that name several nodes, which would allow impersonation.
     nodes.next().filter(|_| nodes.next().is_none())
 }
 
 impl Service {
     fn sender_of<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
-        let refused = || Status::unauthenticated("the certificate is not one of a node of this cluster");
+        let refused = || Status::unauthenticated("the certificate does not belong to this cluster");
         let certificates = request.peer_certs().ok_or_else(refused)?;
         let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(refused)?;
         let mut senders = locked(&self.senders);
@@ -167,8 +160,7 @@ impl Service {
         sender.ok_or_else(refused)
     }
 
-    /// Refuses messages that are not meant for this node of this cluster, lie about their sender, or come from an
-    /// incompatible version.
+    /// Rejects messages with the wrong cluster or recipient, a spoofed sender, or an incompatible format level.
     fn check(&self, sender: NodeId, header: Option<proto::Header>) -> Result<NodeId, Status> {
         let header = required(header, "header")?;
         if *header.cluster_id != self.cluster.0.to_be_bytes() {
@@ -176,12 +168,12 @@ impl Service {
         }
         if header.to != self.node {
             return Err(Status::failed_precondition(format!(
-                "the message is meant for node {}, this is node {}",
+                "the message is meant for node {}, but this is node {}",
                 header.to, self.node
             )));
         }
         let sender = check_name(sender, header.from)?;
-        // A node that belongs to no cluster must not vote: it may have voted before its directory was emptied.
+        // A node must not vote before admission, because it may have voted before its directory was wiped.
         let own = self.own.genesis();
         if !header.genesis.is_empty() && own.is_none_or(|own| *header.genesis != own) {
             self.own.note_claim();
@@ -194,19 +186,18 @@ impl Service {
         };
         if *header.genesis != genesis {
             return Err(Status::failed_precondition(
-                "the sender belongs to another cluster that was made under the same cluster id",
+                "the sender belongs to a different cluster that was created with the same cluster id",
             ));
         }
         self.levels.check(sender, &header).inspect_err(|status| self.note(sender, status))?;
         Ok(sender)
     }
 
-    /// Notes that the leader with the vote `former` has handed over to the candidate, so this node need not wait for
-    /// it.
+    /// Ends the old leader's lease during a leadership transfer. `former` is that leader's vote.
     ///
-    /// openraft refuses a vote when it has just heard from a leader, and in a cluster of five the target of a hand-over
-    /// needs such votes. An append request with the candidate's vote and an impossible position makes openraft forget
-    /// the former leader and changes nothing else; the vote itself is then decided as usual.
+    /// openraft denies votes shortly after hearing from a leader, but in a five-node cluster the transfer target needs
+    /// them. An append request with the candidate's vote and an impossible `prev_log_id` clears the lease and changes
+    /// nothing else. The vote is then decided as usual.
     async fn forget_leader(&self, former: &Vote, request: &VoteRequest<NodeId>) -> Result<(), Status> {
         let metrics = server_metrics(&self.raft);
         let known = former.is_committed() && metrics.vote == *former;
@@ -227,7 +218,7 @@ impl Service {
         self.raft.append_entries(append).await.map(drop).map_err(|error| stopped(&error))
     }
 
-    /// Hands a leader's request to Raft.
+    /// Validates an `AppendEntries` request and passes it to Raft.
     async fn append_from(
         &self,
         sender: NodeId,
@@ -238,7 +229,7 @@ impl Service {
         let round_trip = Duration::from_millis(request.round_trip_ms.into());
         let request = convert::append_from_proto(request)?;
         self.check_vote(sender, &request.vote)?;
-        // Noted before and after: a slow disk delays the answer, but the leader is alive.
+        // Record leader contact both before and after the append, which a slow disk may delay.
         if self.is_current(&request.vote) {
             self.heard.leader();
             self.health.leader_said(majority_age, request.leader_commit.map(|id| id.index));
@@ -253,16 +244,16 @@ impl Service {
         Ok(proto::AppendReply { wall_clock: wall_clock(), sync_us, ..reply })
     }
 
-    /// Logs that a node is refused, once per reason.
+    /// Logs a rejection unless it repeats the last one for this peer.
     fn note(&self, sender: NodeId, status: &Status) {
         let mut refused = locked(&self.refused);
         if refused.get(&sender).is_none_or(|known| known != status.message()) {
-            tracing::error!(node = sender, reason = status.message(), "a node is refused");
+            tracing::error!(node = sender, reason = status.message(), "rejected a peer");
             refused.insert(sender, status.message().to_owned());
         }
     }
 
-    /// Only the node that a vote is for may use it.
+    /// Checks that the vote belongs to the sender.
     fn check_vote(&self, sender: NodeId, vote: &Vote) -> Result<(), Status> {
         if vote.leader_id.node_id == sender {
             return Ok(());
@@ -273,18 +264,18 @@ impl Service {
         )))
     }
 
-    /// Whether a leader with this vote is the current or a newer one.
+    /// Returns true if `vote` belongs to the current leader or a newer one.
     fn is_current(&self, vote: &Vote) -> bool {
         vote.is_committed() && *vote >= self.raft.server_metrics().borrow().vote
     }
 }
 
-/// The name in the certificate counts, not the one in the message.
+/// Checks that the sender ID in the message matches the certificate.
 fn check_name(sender: NodeId, claimed: NodeId) -> Result<NodeId, Status> {
     if claimed == sender {
         return Ok(sender);
     }
-    Err(Status::permission_denied(format!("node {sender} speaks in the name of node {claimed}")))
+    Err(Status::permission_denied(format!("node {sender} claims to be node {claimed}")))
 }
 
 fn stopped(error: &dyn std::error::Error) -> Status {
@@ -323,7 +314,7 @@ impl proto::raft_server::Raft for Arc<Service> {
         let former: Option<Vote> = request.hand_over.take().map(Into::into);
         let request = convert::vote_from_proto(&request)?;
         self.check_vote(sender, &request.vote)?;
-        // Noted before a slow disk delays the vote.
+        // Record the election first, because a slow disk may delay the vote.
         self.heard.election();
         if let Some(former) = former {
             self.forget_leader(&former, &request).await?;
@@ -356,7 +347,7 @@ impl proto::raft_server::Raft for Arc<Service> {
         let from = self.check(sender, header)?;
         let metrics = server_metrics(&self.raft);
         if metrics.current_leader != Some(from) {
-            return Err(Status::permission_denied("only the leader may hand over"));
+            return Err(Status::permission_denied("only the leader can transfer leadership"));
         }
         self.clock.inherit(clock);
         if !metrics.membership_config.membership().voter_ids().any(|id| id == self.node) {
@@ -384,7 +375,7 @@ impl proto::store_server::Store for Service {
         let sender = self.sender_of(&request)?;
         let mut frames = request.into_inner();
         let Some(Frame::Start(mut start)) = frames.message().await?.and_then(|frame| frame.frame) else {
-            return Err(Status::invalid_argument("the first frame does not say what follows"));
+            return Err(Status::invalid_argument("the snapshot stream must begin with a start frame"));
         };
         self.check(sender, start.header.take())?;
         let vote: Vote = required(start.vote, "vote")?.into();
@@ -440,7 +431,7 @@ impl proto::store_server::Store for Service {
         }
         let sender = check_name(sender, header.from)?;
         if sender == self.node {
-            return Err(Status::failed_precondition(format!("this is node {sender} itself")));
+            return Err(Status::failed_precondition(format!("node {sender} cannot join itself")));
         }
         Ok(Response::new(self.joining.decide(&self.own, sender, request).await))
     }
@@ -490,7 +481,7 @@ impl proto::store_server::Store for Service {
 }
 
 impl Service {
-    /// Writes the frames to a file and checks it.
+    /// Writes the snapshot frames to a file and verifies it.
     async fn receive(
         &self,
         vote: &Vote,
@@ -506,13 +497,13 @@ impl Service {
             while let Some(chunk) = queue.blocking_recv() {
                 receiver.push(&chunk)?;
             }
-            // Dropped without a message when the stream broke; then there is nothing to verify.
+            // The sender is dropped if the stream broke, in which case there is nothing to verify.
             if completed.blocking_recv().is_err() { Ok(None) } else { receiver.finish().map(Some) }
         });
         let mut received: u64 = 0;
         while let Some(frame) = frames.message().await? {
             let Some(Frame::Data(data)) = frame.frame else {
-                return Err(Status::invalid_argument("a second snapshot begins"));
+                return Err(Status::invalid_argument("expected a snapshot data frame"));
             };
             received = received.saturating_add(u64::try_from(data.len()).unwrap_or(u64::MAX));
             if received > bytes || chunks.send(data).await.is_err() {
@@ -525,14 +516,14 @@ impl Service {
         }
         drop(chunks);
         if received == bytes {
-            // If nobody listens, writing has failed and the writer reports why.
+            // If the receiver is gone, the writer has failed and reports the error below.
             let _ = complete.send(());
         } else {
             drop(complete);
         }
         let written = writer.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
         written
-            .ok_or_else(|| Status::data_loss(format!("{received} of {bytes} bytes of the snapshot arrived")))
+            .ok_or_else(|| Status::data_loss(format!("received {received} of {bytes} snapshot bytes")))
     }
 }
 

@@ -1,4 +1,4 @@
-//! When the log was last written, and how long that took. Elections and readiness adapt to it.
+//! Tracks the timing of log writes, so that election and readiness timeouts can adapt to slow disks.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -7,9 +7,9 @@ use tokio::time::Instant;
 
 use crate::lock::locked;
 
-/// A new leader writes three times before the others hear from it: its vote, its win and its first entry.
+/// A new leader writes three times before contacting its followers: its vote, the committed vote and its first entry.
 const WRITES_PER_STEP: u32 = 3;
-/// One very long write must not suspend the timeouts.
+/// Caps the allowance, so that one very slow write cannot disable the timeouts.
 const ALLOWANCE_MAX: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -19,12 +19,11 @@ struct Writes {
     last_took: Duration,
 }
 
-/// The writes of the log's thread.
 #[derive(Debug, Default)]
 pub(crate) struct Activity(Mutex<Writes>);
 
 impl Activity {
-    /// Does a write, and notes its start and end.
+    /// Runs `write` and records its timing.
     pub(super) fn track<T>(&self, write: impl FnOnce() -> T) -> T {
         let began = Instant::now();
         locked(&self.0).running_since = Some(began);
@@ -34,22 +33,21 @@ impl Activity {
         result
     }
 
-    /// How long the unfinished write has been running; zero if there is none.
+    /// Returns how long the current write has been running, or zero if idle.
     pub(crate) fn unfinished_for(&self) -> Duration {
         locked(&self.0).running_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
-    /// How long the last write took.
     pub(crate) fn last_took(&self) -> Duration {
         locked(&self.0).last_took
     }
 
-    /// What to add to a timeout for disks as slow as this one. The other nodes are likely to have the same kind.
+    /// Returns the extra timeout for a disk as slow as this one. Peers probably have similar disks.
     pub(crate) fn allowance(&self) -> Duration {
         allowance_for(self.last_took())
     }
 
-    /// Until when the leader or candidate that caused the last write may be busy with its own disk.
+    /// Estimates when the leader or candidate that triggered the last write will finish its own writes.
     pub(crate) fn busy_until(&self) -> Option<Instant> {
         let writes = *locked(&self.0);
         match writes.running_since {
@@ -59,7 +57,7 @@ impl Activity {
     }
 }
 
-/// What to add to a timeout for a node whose writes take this long.
+/// Returns the extra timeout for a node with the given write latency.
 pub(crate) fn allowance_for(write: Duration) -> Duration {
     write.saturating_mul(WRITES_PER_STEP).min(ALLOWANCE_MAX)
 }

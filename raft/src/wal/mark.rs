@@ -1,9 +1,10 @@
-//! The high-water mark: what the log has acknowledged, kept outside the segments.
+//! The high-water mark, which records the last acknowledged write outside the segments.
 //!
-//! 64 bytes, rewritten in place after each `fdatasync` of the log, before anyone is told of it. The mark is never
-//! synced itself: it survives a killed process, and usually a power cut, and never runs ahead of the log. What counts
-//! is the sequence number of the last record. A truncation is a record too, so the mark need not be lowered before one,
-//! and a mark set back by a power cut cannot be mistaken for one that claims deleted entries.
+//! The 64-byte file is rewritten in place after each `fdatasync` of the log, before the write is acknowledged. The mark
+//! itself is not synced: it survives a process crash and usually a power failure, and is never ahead of the log.
+//!
+//! It tracks the record sequence number rather than the log index. A truncation is also a record, so the mark never has
+//! to be lowered, and a stale mark cannot appear to cover deleted entries.
 
 use std::{
     fs::{File, OpenOptions},
@@ -17,11 +18,10 @@ use super::{
     segment::sync_dir,
 };
 
-/// Bytes of the file.
 pub(super) const MARK_LEN: usize = 64;
 const MAGIC: [u8; 4] = *b"TSM1";
 
-/// What was durable when the mark was written.
+/// The durable state of the log when the mark was written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct Mark {
     /// The node the log belongs to.
@@ -81,12 +81,11 @@ impl Mark {
     }
 }
 
-/// The open file.
 #[derive(Debug)]
 pub(super) struct MarkFile(File);
 
 impl MarkFile {
-    /// Creates the file and makes its name durable.
+    /// Creates the file and syncs it and its directory.
     pub(super) fn create(path: &Path, mark: &Mark) -> io::Result<Self> {
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
         file.write_all_at(&mark.encode(), 0)?;
@@ -97,7 +96,7 @@ impl MarkFile {
         Ok(Self(file))
     }
 
-    /// Bytes of the file, at most one more than a mark has; `None` when there is no file.
+    /// Reads up to `MARK_LEN + 1` bytes. Returns `None` if the file does not exist.
     pub(super) fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
         let file = match File::open(path) {
             Ok(file) => file,

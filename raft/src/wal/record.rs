@@ -1,68 +1,63 @@
-//! The records of the write-ahead log and their bytes.
+//! The write-ahead log's record format.
 //!
-//! `body length u32 | crc32 u32 | sequence u64 | place u32 | index u64 | term u64 | node u64 | kind u8 | body`, little
-//! endian. The checksum covers everything but itself, so a misplaced record or a changed length is noticed.
+//! The layout is little-endian: `body length u32 | crc32 u32 | sequence u64 | index in write u32 | index u64 |
+//! term u64 | node u64 | kind u8 | body`.
+//! The checksum covers all other fields, so a misplaced record or a corrupt length is detected.
 //!
-//! *Sequence* numbers all records of this node's log without a gap, whatever they do to the Raft index. *Place* is the
-//! position within the write that carried the record. Together they tell a torn write (the records after the bad spot
-//! belong to the same, last write) from damage (a later write exists, so this one had been synced).
+//! *Sequence* numbers all records consecutively, independently of the Raft index. *Index in write* is the record's
+//! position within a single write. Together they distinguish a torn write, where the records after the bad one belong
+//! to the same final write, from corruption, where a later write proves that the bad one had been synced.
 
 use std::fmt;
 
 use bytes::Bytes;
 use thiserror::Error;
 
-/// Bytes before the body of a record.
 pub const RECORD_HEADER_LEN: usize = 45;
-/// Longest body in bytes.
+/// Maximum body size in bytes.
 pub const MAX_RECORD_BODY: usize = 64 * 1024 * 1024;
 
-/// Position of an entry in the Raft log: openraft's log id in our own form.
+/// A log ID that does not depend on openraft's types.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct LogPosition {
     /// Term of the leader that proposed the entry.
     pub term: u64,
-    /// That leader.
+    /// ID of the leader that proposed the entry.
     pub node: u64,
-    /// Index of the entry.
     pub index: u64,
 }
 
-/// A vote. The order of the fields is the order of votes: a node's vote only ever grows.
+/// A persisted vote. The field order defines the ordering, and a node's vote never decreases.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct VoteRecord {
-    /// Term voted in.
     pub term: u64,
     /// Node voted for.
     pub node: u64,
-    /// Whether that node is known to have won.
+    /// Whether a quorum has granted the vote.
     pub committed: bool,
 }
 
-/// What the body of an entry contains.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EntryKind {
-    /// Nothing: the entry a new leader begins its term with.
+    /// The no-op entry that starts a leader's term.
     Blank,
     /// An encoded batch of transactions.
     Normal,
-    /// Encoded members of the cluster.
+    /// An encoded membership config.
     Membership,
 }
 
 /// An entry of the Raft log.
 #[derive(Clone, PartialEq, Eq)]
 pub struct EntryRecord {
-    /// Its position in the log.
     pub position: LogPosition,
-    /// What its body is.
     pub kind: EntryKind,
-    /// The body, shared with the cache of the log and with the network.
+    /// Shared with the log cache and the transport.
     pub body: Bytes,
 }
 
 impl fmt::Debug for EntryRecord {
-    /// Leaves out the body: it belongs to users and can be long.
+    /// Omits the body, which contains user data and may be large.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let LogPosition { term, node, index } = self.position;
         write!(f, "{:?} {term}-{node}-{index} ({} bytes)", self.kind, self.body.len())
@@ -87,45 +82,36 @@ pub enum Record {
     Purge(LogPosition),
 }
 
-/// A record read back, with its place in the file.
+/// A decoded record and its header fields.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Decoded {
-    /// The record.
     pub record: Record,
-    /// Its sequence number.
     pub sequence: u64,
-    /// Its position within the write that carried it.
+    /// The record's position within its write.
     pub place: u32,
-    /// Bytes it occupies.
+    /// Encoded size in bytes.
     pub len: usize,
 }
 
-/// Why no record begins at a place.
+/// An error decoding a record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum RecordFault {
-    /// There are fewer bytes than a record needs.
-    #[error("the file ends inside a record")]
+    #[error("truncated record")]
     Short,
-    /// The length is impossible.
-    #[error("record length {0} is not possible")]
+    #[error("invalid record length {0}")]
     Length(u32),
-    /// The bytes were changed.
-    #[error("record checksum {expected:08x} expected, {found:08x} found")]
+    #[error("expected record checksum {expected:08x}, found {found:08x}")]
     Checksum {
-        /// Checksum stored.
         expected: u32,
-        /// Checksum of the bytes present.
         found: u32,
     },
-    /// The checksum is good, but the record comes from a newer program version.
-    #[error("record kind {0} is not known to this version")]
+    /// The checksum is valid, so a newer version wrote the record.
+    #[error("unknown record kind {0}")]
     Kind(u8),
-    /// The checksum is good, but the body does not fit the kind.
-    #[error("body of {len} bytes does not fit record kind {kind}")]
+    /// The checksum is valid, but the body does not match the kind.
+    #[error("invalid body of {len} bytes for record kind {kind}")]
     Body {
-        /// Kind of the record.
         kind: u8,
-        /// Length of its body.
         len: usize,
     },
 }
@@ -164,10 +150,7 @@ impl Record {
         }
     }
 
-    /// Appends the record's bytes to a buffer.
-    ///
-    /// # Errors
-    /// When the body is longer than [`MAX_RECORD_BODY`]; the buffer is then unchanged.
+    /// Appends the encoded record to `out`, which is left unchanged on error.
     pub fn encode_into(&self, sequence: u64, place: u32, out: &mut Vec<u8>) -> Result<(), RecordTooLong> {
         let (kind, position, body) = self.parts();
         let len = match u32::try_from(body.len()) {
@@ -194,10 +177,7 @@ impl Record {
         Ok(())
     }
 
-    /// Reads the record that begins at the first byte.
-    ///
-    /// # Errors
-    /// When no valid record begins there.
+    /// Decodes the record at the start of `bytes`.
     pub fn decode(bytes: &[u8]) -> Result<Decoded, RecordFault> {
         let (len_bytes, rest) = bytes.split_first_chunk::<4>().ok_or(RecordFault::Short)?;
         let (crc_bytes, rest) = rest.split_first_chunk::<4>().ok_or(RecordFault::Short)?;
@@ -250,8 +230,8 @@ impl Record {
     }
 }
 
-/// Sequence number of the record that would begin at the first byte, valid or not: a cheap test before computing a
-/// checksum at every byte of a damaged file.
+/// Reads the sequence number without validating the record. Avoids computing a checksum at every offset of a corrupt
+/// file.
 pub(super) fn claimed_sequence(bytes: &[u8]) -> Option<u64> {
     Fields(bytes.get(8..)?).u64()
 }
@@ -264,7 +244,7 @@ fn put(rest: &mut &mut [u8], bytes: &[u8]) {
     }
 }
 
-/// Little-endian fields read off the front of a slice.
+/// Reads little-endian fields from the front of a slice.
 pub(super) struct Fields<'a>(pub(super) &'a [u8]);
 
 impl Fields<'_> {

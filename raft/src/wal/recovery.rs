@@ -1,10 +1,9 @@
-//! Reading the log at start, and refusing whatever is not provably complete.
+//! Log recovery at startup. A log that cannot be proven complete is rejected.
 //!
-//! A node that starts with fewer entries than it acknowledged, or with an older vote, can elect a leader that lacks
-//! committed data: an OTP would be accepted twice. So a bad spot counts as the torn end of an unacknowledged write only
-//! when nothing contradicts that: it lies in the newest segment, no record of a *later* write follows it, and what
-//! remains reaches the high-water mark. (Records of the *same* write may follow it: a power cut keeps the pages of one
-//! write in any order, and none of it had been acknowledged.) Everything else is refused.
+//! A node that has lost acknowledged entries or votes could elect a leader that lacks committed data, allowing an OTP
+//! to be accepted twice. An invalid record is therefore treated as a torn, unacknowledged write only if it is in the
+//! newest segment, no record from a *later* write follows it, and the remaining log reaches the high-water mark.
+//! Records from the *same* write may follow, because a power failure can persist the pages of one write in any order.
 
 use std::{
     collections::VecDeque,
@@ -22,28 +21,22 @@ use super::{
 };
 use crate::type_config::ClusterId;
 
-/// What an operator must do with a log that cannot be trusted.
-pub const REMEDY: &str = "this node may have lost what it acknowledged and must not vote again: wipe its data directory \
-and let it join as a new node under a new id (`tessera cluster join`)";
+/// Operator instructions for a corrupt log.
+pub const REMEDY: &str = "this node may have lost acknowledged writes and must not vote again: wipe its data directory \
+and rejoin with a new node id (`tessera cluster join`)";
 
-/// Why a log was not opened.
 #[derive(Debug, Error)]
 pub enum OpenError {
-    /// The operating system refused.
-    #[error("cannot {action} {}", path.display())]
+    #[error("failed to {action} {}", path.display())]
     Io {
-        /// What was attempted.
         action: &'static str,
-        /// On which file or directory.
         path: PathBuf,
-        /// The reason.
         #[source]
         source: io::Error,
     },
     /// Another process has the log open.
     #[error("the write-ahead log in {} is in use by another process", path.display())]
     InUse {
-        /// The data directory.
         path: PathBuf,
     },
     /// The directory belongs to another cluster or node.
@@ -52,69 +45,54 @@ pub enum OpenError {
          correct the configuration or the mount; do not copy data directories between nodes", path.display()
     )]
     WrongOwner {
-        /// The file that says so.
         path: PathBuf,
-        /// Configured cluster.
         cluster: ClusterId,
-        /// Configured node.
         node: u64,
-        /// Cluster found.
         found_cluster: ClusterId,
-        /// Node found.
         found_node: u64,
     },
-    /// Records are damaged or missing.
-    #[error("the write-ahead log is damaged: {} at byte {offset}: {damage}; {REMEDY}", path.display())]
+    /// Records are corrupt or missing.
+    #[error("the write-ahead log is corrupt: {} at byte {offset}: {damage}; {REMEDY}", path.display())]
     Damaged {
-        /// The file concerned.
         path: PathBuf,
-        /// Where in it.
         offset: u64,
-        /// What is wrong.
         damage: Damage,
     },
 }
 
-/// What is wrong with a log.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum Damage {
-    /// Something unreadable that is not the torn end of the last write.
+    /// An invalid record that cannot be explained by a torn write.
     #[error("{fault}, but record {later} of a later write follows")]
     BadRecord {
-        /// Why it is unreadable.
         fault: RecordFault,
         /// Sequence number of the later record.
         later: u64,
     },
-    /// Something unreadable in a segment that is not the newest.
+    /// An invalid record in a sealed segment.
     #[error("{0}, but a newer segment exists")]
     BadRecordInSealedSegment(RecordFault),
     /// A record this version cannot read.
     #[error("{0}")]
     Unreadable(RecordFault),
-    /// The segment's first bytes are wrong.
     #[error("{0}")]
     Header(HeaderFault),
     /// A record out of order.
-    #[error("record {expected} expected, record {found} found")]
+    #[error("expected record {expected}, found record {found}")]
     Sequence {
-        /// Sequence number expected.
         expected: u64,
-        /// Sequence number found.
         found: u64,
     },
     /// A segment file is missing or has the wrong name.
-    #[error("segment {expected} expected, segment {found} found")]
+    #[error("expected segment {expected}, found segment {found}")]
     SegmentMissing {
-        /// Number expected.
         expected: u64,
-        /// Number found.
         found: u64,
     },
     /// There are no segments although records had been written.
-    #[error("all segments are missing, the high-water mark is record {0}")]
+    #[error("all segments are missing, but the high-water mark is at record {0}")]
     SegmentsMissing(u64),
-    /// The log ends before its acknowledged end.
+    /// The log ends before the high-water mark.
     #[error("the log ends with record {found}, but record {acknowledged} had been acknowledged")]
     BelowMark {
         /// Sequence number of the last good record.
@@ -122,18 +100,16 @@ pub enum Damage {
         /// Sequence number of the high-water mark.
         acknowledged: u64,
     },
-    /// The log ends at the marked record, but with other contents.
+    /// The log ends at the high-water mark, but its last entry differs.
     #[error("the last entry is {found:?} (term, index), but {acknowledged:?} had been acknowledged")]
     OtherThanMark {
-        /// Last entry found.
         found: Option<(u64, u64)>,
         /// Last entry according to the mark.
         acknowledged: Option<(u64, u64)>,
     },
-    /// The vote is older than one already given.
-    #[error("the vote is {found:?}, but {acknowledged:?} had been given")]
+    /// The vote is older than one that was already acknowledged.
+    #[error("the vote is {found:?}, but {acknowledged:?} had been acknowledged")]
     VoteRolledBack {
-        /// Vote found.
         found: Option<VoteRecord>,
         /// Vote according to the mark.
         acknowledged: VoteRecord,
@@ -141,19 +117,16 @@ pub enum Damage {
     /// The high-water mark is absent although segments exist.
     #[error("the high-water mark is missing")]
     MarkMissing,
-    /// The high-water mark cannot be read.
     #[error("the high-water mark is unreadable")]
     MarkUnreadable,
     /// Entries are missing in the middle.
-    #[error("entry {expected} expected, entry {found} found")]
+    #[error("expected entry {expected}, found entry {found}")]
     Hole {
-        /// Index expected.
         expected: u64,
-        /// Index found.
         found: u64,
     },
     /// A truncation of entries that a snapshot already contains.
-    #[error("entries from {from} on were deleted, but entries up to {purged} had been purged as applied")]
+    #[error("the log was truncated at index {from}, but entries up to {purged} were already applied and purged")]
     TruncatedBelowPurged {
         /// First index deleted.
         from: u64,
@@ -165,27 +138,26 @@ pub enum Damage {
 /// The result of replaying the records.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LogContents {
-    /// Live entries without a hole.
+    /// The live entries, with consecutive indexes.
     pub entries: VecDeque<EntryRecord>,
-    /// The last vote.
     pub vote: Option<VoteRecord>,
     /// Last entry deleted because a snapshot contains it.
     pub purged: Option<LogPosition>,
     /// Highest entry known to be committed and present.
     pub committed: Option<LogPosition>,
-    /// Bytes of a torn, unacknowledged write that were cut off.
+    /// Bytes discarded from a torn, unacknowledged write.
     pub torn_bytes: u64,
 }
 
 impl LogContents {
-    /// The last entry, purged or not.
+    /// Returns the last log position, even if that entry has been purged.
     #[must_use]
     pub fn last(&self) -> Option<LogPosition> {
         self.entries.back().map(|entry| entry.position).or(self.purged)
     }
 }
 
-/// State of the log after reading it, before anything was written.
+/// The state of the log after recovery, before any write.
 pub(super) struct Recovered {
     pub(super) contents: LogContents,
     pub(super) sealed: VecDeque<SealedSegment>,
@@ -240,7 +212,7 @@ impl Replay {
         Ok(())
     }
 
-    /// The checks that need the whole log.
+    /// Runs the checks that require the whole log.
     fn finish(mut self, first_segment: u64) -> Result<LogContents, Damage> {
         let first = self.contents.entries.front().map(|entry| entry.position.index);
         match (first, self.contents.purged) {
@@ -353,7 +325,7 @@ struct SegmentRead {
     torn_bytes: u64,
 }
 
-/// Replays one segment; fails with the offset of what is wrong.
+/// Replays one segment. Errors include the byte offset.
 fn read_segment(
     bytes: &[u8],
     first_sequence: u64,
@@ -400,12 +372,12 @@ fn read_segment(
     Ok(SegmentRead { next_sequence: sequence, used: byte_offset(at), last_index, torn_bytes })
 }
 
-/// Searches after a bad spot, byte by byte, for a record of a write that began later.
+/// Scans byte by byte past an invalid record for a valid record from a later write.
 fn find_later_write(bytes: &[u8], bad_sequence: u64) -> Option<u64> {
     (1..bytes.len()).find_map(|at| {
         let rest = bytes.get(at..)?;
         let claimed = claimed_sequence(rest)?;
-        // A segment has far fewer records than this; the bound only saves checksums.
+        // No segment has this many records. The bound only avoids needless checksum computations.
         let plausible = claimed > bad_sequence && claimed - bad_sequence < 1 << 32;
         let decoded = plausible.then(|| Record::decode(rest).ok())??;
         let write_began_with = decoded.sequence.saturating_sub(u64::from(decoded.place));

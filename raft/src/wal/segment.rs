@@ -1,9 +1,9 @@
-//! Segment files: creation, appending, sealing.
+//! Segment files: creation, appending and sealing.
 //!
-//! A segment is a 64-byte header followed by records. Zeros are written one step ahead of the records, so that an
-//! ordinary `fdatasync` finds only overwritten blocks and need not wait for the file system's journal (measured on
-//! ext4, 4 KiB appends: 61 µs instead of 113 µs at the median of an idle disk, and half the time for a single record).
-//! Zeros after the last record are therefore the normal end of the newest segment. Sealing a segment cuts them off.
+//! A segment is a 64-byte header followed by records. The file is zero-filled ahead of the records, so that `fdatasync`
+//! normally only flushes overwritten blocks and need not wait for the file system journal. On an idle ext4 disk, this
+//! cuts the median for 4 KiB appends from 113 µs to 61 µs, and halves it for a single record. Trailing zeros are
+//! therefore normal in the newest segment, and are removed when it is sealed.
 
 use std::{
     ffi::OsStr,
@@ -16,17 +16,15 @@ use std::{
 use super::record::Fields;
 use crate::type_config::ClusterId;
 
-/// Bytes before the first record.
 pub(super) const SEGMENT_HEADER_LEN: usize = 64;
 const SEGMENT_HEADER_BYTES: u64 = 64;
 const MAGIC: [u8; 8] = *b"TSSRWAL\n";
 const FORMAT: u32 = 1;
-/// Zeros written ahead of the records at a time.
+/// Size of each zero-filled preallocation.
 const FILL_STEP: u64 = 1024 * 1024;
 static ZEROS: [u8; 64 * 1024] = [0; 64 * 1024];
 const EXTENSION: &str = "wal";
 
-/// First bytes of a segment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct SegmentHeader {
     pub(super) cluster: ClusterId,
@@ -37,16 +35,14 @@ pub(super) struct SegmentHeader {
     pub(super) first_sequence: u64,
 }
 
-/// Why the first bytes of a file are not a segment header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum HeaderFault {
-    /// Not a segment, cut short, or with changed bytes.
-    #[error("the segment header is damaged")]
+    /// The header is missing, truncated or modified.
+    #[error("the segment header is corrupt")]
     Damaged,
     /// Written by another program version.
-    #[error("segment format {found} found, this program reads format {FORMAT}")]
+    #[error("unsupported segment format {found}; this version reads format {FORMAT}")]
     Format {
-        /// Format number found.
         found: u32,
     },
 }
@@ -111,11 +107,11 @@ pub(super) struct ActiveSegment {
     file: File,
     /// Bytes of header and records.
     used: u64,
-    /// End of the zeros written ahead.
+    /// End of the zero-filled region.
     filled: u64,
 }
 
-/// The file handles that a new segment needs. Nothing in the log has changed yet.
+/// The open file handles for a new segment. Acquiring them does not modify the log.
 #[derive(Debug)]
 pub(super) struct Draft {
     path: PathBuf,
@@ -156,13 +152,13 @@ impl ActiveSegment {
         Draft::open(dir, header.number)?.complete(header)
     }
 
-    /// Opens the newest segment after recovery and cuts off everything after its last good record.
+    /// Reopens the newest segment after recovery, truncating it after the last valid record.
     pub(super) fn reopen(path: &Path, number: u64, used: u64, last_index: Option<u64>) -> io::Result<Self> {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
         file.set_len(used)?;
         let mut segment = Self { path: path.to_owned(), number, last_index, file, used, filled: used };
         segment.fill(used)?;
-        // What was read may have been only in the page cache; it must be durable before anyone relies on it.
+        // Recovered data may exist only in the page cache, so sync it before relying on it.
         segment.file.sync_all()?;
         Ok(segment)
     }
@@ -187,14 +183,14 @@ impl ActiveSegment {
         self.file.sync_data()
     }
 
-    /// Cuts off the zeros and makes the file's length durable.
+    /// Truncates the trailing zeros and syncs the file.
     pub(super) fn seal(self) -> io::Result<SealedSegment> {
         self.file.set_len(self.used)?;
         self.file.sync_all()?;
         Ok(SealedSegment { path: self.path, last_index: self.last_index })
     }
 
-    /// Writes zeros from a place to the next multiple of [`FILL_STEP`].
+    /// Writes zeros from offset `from` to the next multiple of [`FILL_STEP`].
     fn fill(&mut self, from: u64) -> io::Result<()> {
         let end = from.saturating_add(1).next_multiple_of(FILL_STEP);
         let mut at = from;
@@ -209,12 +205,11 @@ impl ActiveSegment {
     }
 }
 
-/// Path of a segment.
 pub(super) fn segment_path(dir: &Path, number: u64) -> PathBuf {
     dir.join(format!("{number:020}.{EXTENSION}"))
 }
 
-/// The segments of a directory by number; deletes the remains of an interrupted creation.
+/// Lists the segments in order and deletes leftover temporary files.
 pub(super) fn list_segments(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir)? {
@@ -236,7 +231,7 @@ pub(super) fn list_segments(dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
     Ok(found)
 }
 
-/// Makes the names in a directory durable.
+/// Fsyncs a directory to make its entries durable.
 pub(crate) fn sync_dir(dir: &Path) -> io::Result<()> {
     File::open(dir)?.sync_all()
 }

@@ -8,7 +8,6 @@ use super::{
     *,
 };
 
-/// The deadline of every wait.
 const HANG_GUARD: Duration = Duration::from_secs(60);
 
 const POSITION: LogPosition = LogPosition { term: 3, node: 2, index: 5 };
@@ -22,7 +21,7 @@ fn entry(kind: EntryKind, body: &'static [u8]) -> Record {
     Record::Entry(EntryRecord { position: POSITION, kind, body: Bytes::from_static(body) })
 }
 
-/// Record 7, second of its write; bytes computed with Python's `struct` and `zlib.crc32`.
+/// Uses sequence 7, second in its write. The expected bytes come from Python's `struct` and `zlib.crc32`.
 #[test]
 fn every_record_kind_has_its_frozen_bytes() {
     let frozen = [
@@ -176,7 +175,7 @@ fn old_segments_are_deleted_and_the_vote_outlives_them() {
     let before = wal.metrics().segments();
     assert!(before > 5, "{before} segments");
     durable(|done| wal.purge(normal(7, 35, 0).position, done)).unwrap();
-    // The deletion follows the answer; the next answer follows the deletion.
+    // Segments are deleted after the purge is acknowledged, so wait for one more write.
     append(&wal, vec![normal(7, 40, 10)]);
     assert!(wal.metrics().segments() <= 3, "{} segments", wal.metrics().segments());
     drop(wal);
@@ -251,7 +250,7 @@ fn after_a_failed_sync_nothing_is_accepted_and_nothing_acknowledged_is_lost() {
     let failure = durable(|done| wal.save_vote(VoteRecord::default(), done)).unwrap_err();
     assert_eq!(failure.to_string(), "the write-ahead log failed: no power");
     assert!(wal.has_failed());
-    assert_eq!(wal.metrics().syncs(), 2, "a sync is never tried again");
+    assert_eq!(wal.metrics().syncs(), 2, "a failed sync must not be retried");
     drop(wal);
     let (_wal, contents) = Wal::open(config(dir.path())).unwrap();
     assert!(indexes(&contents).starts_with(&[0, 1]), "{:?}", indexes(&contents));
@@ -269,7 +268,7 @@ fn another_nodes_directory_and_one_in_use_are_refused() {
     assert!(matches!(Wal::open(other_cluster), Err(OpenError::WrongOwner { .. })));
 }
 
-/// A closed log of three writes in one segment, and its bytes up to the end of the last record.
+/// Creates a log with three writes. Returns the segment path, its used bytes and the offset of the last write.
 fn three_writes(dir: &Path) -> (PathBuf, Vec<u8>, usize) {
     let config = WalConfig { segment_bytes: SEGMENT_BYTES, ..config(dir) };
     let (wal, _) = Wal::open(config).unwrap();
@@ -284,12 +283,12 @@ fn three_writes(dir: &Path) -> (PathBuf, Vec<u8>, usize) {
     (path, bytes, before)
 }
 
-/// End of the last record; entry bodies of these tests do not end with zeros.
+/// Returns the end of the last record. Entry bodies in these tests never end in zeros.
 fn used(bytes: &[u8]) -> usize {
     bytes.iter().rposition(|byte| *byte != 0).unwrap() + 1
 }
 
-/// Puts the mark back to where it was before the last write: as if that had been torn by a power cut.
+/// Rewinds the high-water mark, as if a power failure had interrupted the last write.
 fn unacknowledge(dir: &Path, last: &EntryRecord, sequence: u64) {
     let mark = Mark::new(1, sequence, Some(last.position), None);
     fs::write(dir.join("wal.mark"), mark.encode()).unwrap();
@@ -309,8 +308,8 @@ fn damage(dir: &Path) -> Damage {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// Any prefix of the last, unacknowledged write, with zeros or nothing behind it, opens and keeps a prefix of its
-    /// entries; the same cut of an acknowledged write refuses.
+    /// A truncated final write, with or without trailing zeros, recovers a prefix of its entries if it was
+    /// unacknowledged, and is rejected otherwise.
     #[test]
     fn any_prefix_of_the_last_write_is_a_torn_tail(place in any::<prop::sample::Index>(), zeros in any::<bool>()) {
         let dir = tempfile::tempdir().unwrap();
@@ -328,7 +327,7 @@ proptest! {
         let found = indexes(&contents);
         prop_assert!((2..5).contains(&found.len()));
         prop_assert!([0, 1, 2, 3, 4].starts_with(&found));
-        // What was found is kept, and the log goes on behind it.
+        // The recovered log accepts new appends.
         let (wal, _) = Wal::open(config(dir.path())).unwrap();
         let next = found.len() as u64;
         append(&wal, vec![normal(2, next, 50)]);
@@ -382,17 +381,17 @@ fn a_missing_or_exchanged_file_refuses() {
         assert!(error.contains(expected), "{error}");
     };
     let name = |dir: &Path, number: u64| segment::segment_path(&dir.join("wal"), number);
-    check(&|dir| fs::remove_file(name(dir, 1)).unwrap(), "segment 1 expected, segment 2 found");
-    check(&|dir| fs::remove_file(name(dir, 3)).unwrap(), "segment 3 expected, segment 4 found");
+    check(&|dir| fs::remove_file(name(dir, 1)).unwrap(), "expected segment 1, found segment 2");
+    check(&|dir| fs::remove_file(name(dir, 3)).unwrap(), "expected segment 3, found segment 4");
     let newest = |dir: &Path| segment::list_segments(&dir.join("wal")).unwrap().pop().unwrap().1;
     check(&|dir| fs::remove_file(newest(dir)).unwrap(), "but record 20 had been acknowledged");
     check(&|dir| fs::remove_dir_all(dir.join("wal")).unwrap(), "all segments are missing");
     check(&|dir| fs::remove_file(dir.join("wal.mark")).unwrap(), "the high-water mark is missing");
     check(&|dir| fs::write(dir.join("wal.mark"), [0; 64]).unwrap(), "the high-water mark is unreadable");
-    check(&|dir| fs::rename(name(dir, 2), name(dir, 3)).unwrap(), "segment 2 expected, segment 3 found");
+    check(&|dir| fs::rename(name(dir, 2), name(dir, 3)).unwrap(), "expected segment 2, found segment 3");
     check(
         &|dir| assert!(fs::copy(name(dir, 2), name(dir, 3)).unwrap() > 0),
-        "segment 3 expected, segment 2 found",
+        "expected segment 3, found segment 2",
     );
 }
 

@@ -1,9 +1,10 @@
-//! The thread that writes the log.
+//! The log writer thread, which implements group commit.
 //!
-//! Each pass takes everything that is queued, writes it with one call, makes it durable with one `fdatasync`, moves the
-//! high-water mark and only then calls back. Any error in writing is final: after a failed sync the kernel
-//! may have dropped the pages and reported them clean, so a second attempt would succeed without having written
-//! anything. From then on the thread answers every request with that first error and touches no file again.
+//! Each pass drains the queue, issues one write and one `fdatasync`, advances the high-water mark, and only then runs
+//! the callbacks.
+//!
+//! Any write error is fatal: after a failed sync the kernel may have dropped the dirty pages, so a retry could succeed
+//! without writing anything. The thread then fails every request with that error and does no more I/O.
 
 use std::{
     collections::VecDeque,
@@ -20,12 +21,11 @@ use super::{
 };
 use crate::{disk::lacks_files, fault};
 
-/// A pass takes no more requests once it has this many bytes.
+/// A pass stops taking requests once it has buffered this many bytes.
 const MAX_PASS: usize = 4 * 1024 * 1024;
-/// A buffer that an exceptional pass has grown beyond this is released.
+/// The buffer is freed if it grows beyond this capacity.
 const KEEP_BUFFER: usize = 2 * MAX_PASS;
 
-/// What the thread can be asked to do.
 pub(super) enum Request {
     Append { entries: Vec<EntryRecord>, done: Done },
     Vote { vote: VoteRecord, done: Done },
@@ -54,12 +54,11 @@ pub(super) struct Writer {
     pub(super) mark: MarkFile,
     pub(super) position: Position,
     pub(super) buffer: Vec<u8>,
-    /// Records in the buffer.
     pub(super) place: u32,
 }
 
 impl Writer {
-    /// Works until the handle is dropped.
+    /// Runs until the handle is dropped.
     pub(super) fn run(mut self) {
         let (mut waiting, metrics) = (Vec::new(), self.shared.metrics.clone());
         while let Ok(request) = self.requests.recv() {
@@ -72,7 +71,7 @@ impl Writer {
             let failed = failed
                 .or_else(|| self.delete_purged().err().map(|error| WalFailure(Arc::from(error.to_string()))));
             if let Some(failure) = failed {
-                tracing::error!(error = %failure, "the write-ahead log failed and accepts nothing more");
+                tracing::error!(error = %failure, "the write-ahead log failed; rejecting all further writes");
                 self.shared.failed.store(true, Ordering::Release);
                 return refuse_all(&self.requests, &failure);
             }
@@ -82,7 +81,7 @@ impl Writer {
         }
     }
 
-    /// One write and one sync for the first request and everything queued after it; true when asked to close.
+    /// Writes and syncs `first` together with any queued requests. The returned flag is true if `Close` was received.
     fn pass(&mut self, first: Request, waiting: &mut Vec<Done>) -> (io::Result<()>, bool) {
         self.buffer.clear();
         self.place = 0;
@@ -105,7 +104,7 @@ impl Writer {
             staged = staged.and(outcome.map_err(io::Error::other));
             if staged.is_ok() && self.buffer.len() < MAX_PASS {
                 next = match early {
-                    // The planted defect: reported at once, written only when the time is up.
+                    // Injected bug: acknowledge now, but write only after the delay.
                     Some(end) => {
                         waiting.drain(..).for_each(|done| done(Ok(())));
                         self.requests.recv_timeout(end.saturating_duration_since(Instant::now())).ok()
@@ -154,7 +153,8 @@ impl Writer {
         self.stage(&Record::Purge(upto))
     }
 
-    /// Writes and syncs what is staged, including the committed position, which alone is worth a write only at the end.
+    /// Writes and syncs the staged records. The committed position is piggybacked, and is written on its own only at
+    /// close.
     fn flush(&mut self, close: bool) -> io::Result<()> {
         let committed = self.shared.committed();
         let moved = committed.is_some() && committed != self.position.committed;
@@ -188,7 +188,7 @@ impl Writer {
         self.mark.write(&Mark::new(self.config.node, next_sequence.saturating_sub(1), last, vote))
     }
 
-    /// Replaces a full segment. The new one begins with everything that must outlive the old ones.
+    /// Starts a new segment if the current one is full, carrying over the vote and the purged and committed positions.
     fn roll_if_full(&mut self) -> io::Result<()> {
         let Some(full) = self.active.as_ref().filter(|active| active.used() >= self.config.segment_bytes)
         else {
@@ -244,7 +244,7 @@ impl Writer {
     }
 }
 
-/// Answers every request with the error that ended the log.
+/// Fails every remaining request with the fatal error.
 fn refuse_all(requests: &Receiver<Request>, failure: &WalFailure) {
     while let Ok(request) = requests.recv() {
         match request {

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Writes the golden files beside this script: the stored form of one example of every kind.
+"""Generates the golden files in this directory, with one encoded example per variant.
 
-It encodes by the format's own rules (little endian, variable-length integers, positional structs, the variant's number
-before its contents) and knows nothing of the program, so that the tests compare two implementations. A line that was
-released is never changed: add lines for new variants at the end.
+This is an independent implementation of the encoding (little-endian, varint integers, positional struct fields,
+variant index first), so the tests compare two implementations. Never change a released line: append lines for new
+variants instead.
 """
 
 import pathlib

@@ -1,4 +1,4 @@
-//! Data directories that do not belong to the cluster take no part in it.
+//! A node cannot participate in the cluster until its data directory is admitted.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ async fn fresh(nodes: &Nodes, node: u64) -> Store {
     open(nodes.config(node)).await.unwrap()
 }
 
-/// Answers the next node that asks to join at `store`.
+/// Responds to the next join request that `store` receives.
 fn answer(store: &Store, decision: JoinDecision) -> tokio::task::JoinHandle<(u64, [u8; 16], bool)> {
     let mut requests = store.take_join_requests().unwrap();
     tokio::spawn(async move {
@@ -33,10 +33,10 @@ async fn emptied_node_takes_no_part_until_it_is_admitted() {
     let leader = nodes.get(nodes.leader().await);
     let emptied = fresh(&nodes, victim).await;
     assert!(!emptied.is_admitted());
-    until("the leader has called it", || emptied.is_claimed_by_others()).await;
+    until("the leader has contacted the node", || emptied.is_claimed_by_others()).await;
     committed(leader.commit(set("t", 2)).await);
     let watched = emptied.clone();
-    holds("it accepts no entry and gives no vote", Duration::from_secs(1), move || {
+    holds("the node accepts no entries and does not vote", Duration::from_secs(1), move || {
         !watched.is_initialized() && watched.status().term == 0
     })
     .await;
@@ -87,7 +87,7 @@ async fn cluster_is_made_once_by_a_node_that_belongs_to_none() {
     assert!(founder.is_founder());
     assert!(matches!(founder.found().await, Err(ClusterError::AlreadyInitialized)));
     committed(founder.commit(set("t", 1)).await);
-    // Nobody decides here, so the node is told to ask again.
+    // Without a join handler, the node is told to retry.
     drop(founder.take_join_requests());
     assert_eq!(other.ask_to_join(&address, None).await, JoinAnswer::TryAgain);
     assert!(matches!(other.ask_to_join("127.0.0.1:1", None).await, JoinAnswer::Unreachable(_)));
@@ -105,7 +105,7 @@ async fn two_clusters_made_under_one_id_do_not_mix() {
         tessera_raft::cluster::Member { raft_addr: two.listen_addr().to_string(), api_url: String::new() };
     // The learner belongs to its own cluster and accepts nothing from this one.
     one.add_learner(2, place).await.unwrap();
-    until("node 2 was called by the other cluster", || two.is_claimed_by_others()).await;
+    until("the other cluster has contacted node 2", || two.is_claimed_by_others()).await;
     committed(one.commit(set("t", 3)).await);
     assert_eq!(counter(&*two.view(), "t"), 2);
     assert_eq!((two.status().leader, one.status().leader), (Some(2), Some(1)));

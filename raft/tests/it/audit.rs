@@ -1,4 +1,4 @@
-//! The chain of the audit trail in a running cluster: tampering shows, removed rows stay removed, repair respects both.
+//! The audit log's hash chain in a running cluster: tamper detection, retention and repair.
 
 use std::{path::Path, time::Duration};
 
@@ -14,7 +14,7 @@ use tessera_raft::{
 
 use crate::support::{Nodes, committed, set, short_log, until};
 
-/// Layout of a block of rows in the database: number of parts u16, then hash, length u32 and bytes of each row.
+/// Size of a row's hash and length. A block starts with a `u16` part count, followed by the rows.
 const ROW_HEAD: usize = 36;
 
 /// Opens the history of a stopped node as an attacker would, and passes every block to `change`.
@@ -23,7 +23,7 @@ fn tamper(data_dir: &Path, mut change: impl FnMut(u64, &mut Vec<u8>)) {
     let database = loop {
         match sled::open(data_dir.join("history")) {
             Ok(database) => break database,
-            // The stopped node still holds it for a moment.
+            // The stopped node may briefly still hold the lock.
             Err(error) => assert!(std::time::Instant::now() < deadline, "{error}"),
         }
         std::thread::park_timeout(Duration::from_millis(20));
@@ -39,7 +39,7 @@ fn tamper(data_dir: &Path, mut change: impl FnMut(u64, &mut Vec<u8>)) {
     database.flush().unwrap();
 }
 
-/// Calls `change` with each row's number and the position of its head in the block.
+/// Calls `change` with each row's number and its start and end offsets in the block.
 fn each_row(first: u64, block: &mut [u8], mut change: impl FnMut(u64, &mut [u8], usize, usize)) {
     let (mut at, mut number) = (2, first);
     while at < block.len() {
@@ -98,7 +98,7 @@ async fn a_chain_that_was_written_anew_shows_at_the_replicated_head() {
     let mut nodes = with_rows(30).await;
     let victim = nodes.a_follower().await;
     nodes.get(victim).snapshot().await.unwrap();
-    until("the log will not be applied again", || nodes.get(victim).status().snapshot_index >= 30).await;
+    until("the snapshot covers all rows", || nodes.get(victim).status().snapshot_index >= 30).await;
     let genuine = nodes.get(victim).history().hash(10).unwrap().unwrap();
     nodes.kill(victim).await;
     let mut previous = [0; 32];
@@ -113,7 +113,7 @@ async fn a_chain_that_was_written_anew_shows_at_the_replicated_head() {
     });
     let store = nodes.start(victim).await;
     nodes.leader().await;
-    assert_eq!(store.history().hash(10).unwrap(), Some(genuine), "rows in front of the change are the same");
+    assert_eq!(store.history().hash(10).unwrap(), Some(genuine), "earlier rows must be unchanged");
     assert_eq!(fault(&store).await, Some(HistoryFault::OtherHead(30)));
 }
 
@@ -144,11 +144,11 @@ async fn removed_rows_are_removed_everywhere_and_a_node_that_was_away_begins_beh
     let check = leader.verify_history(1, 1000).await.unwrap();
     assert_eq!((check.fault, check.anchor, check.verified.number), (None, anchor, 41));
 
-    // The node that was away has lost its rows as well: it gets the remaining ones.
+    // The offline node has also lost its history, and must fetch only the retained rows.
     let history = nodes.data_dir(away).join("history");
     std::fs::rename(&history, history.with_file_name("history.bad")).unwrap();
     leader.snapshot().await.unwrap();
-    until("the log is gone", || leader.metrics().log_entries < 20).await;
+    until("the log is purged", || leader.metrics().log_entries < 20).await;
     let back = nodes.start(away).await;
     nodes.agreed().await;
     until("the rows are fetched from the others", || back.history().status().complete == 41).await;

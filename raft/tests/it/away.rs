@@ -1,4 +1,4 @@
-//! A node that was away for a long time.
+//! Catch-up after a long outage.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ mod soak {
     }
 }
 
-/// The others commit `transactions` while a node is away, `at_once` of them concurrently.
+/// Commits `transactions` from `concurrency` writers while one node is offline, then checks that it catches up.
 async fn catches_up(transactions: u64, at_once: u64) {
     let mut nodes = Nodes::cluster(3, move |config| {
         config.snapshot = SnapshotPolicy {
@@ -49,7 +49,7 @@ async fn catches_up(transactions: u64, at_once: u64) {
     while let Some(ended) = writers.join_next().await {
         ended.unwrap();
     }
-    until("the log alone cannot bring the node back", || {
+    until("the entries that the node needs are purged", || {
         let status = leader.status();
         status.snapshot_index > 0
             && status.last_log_index.saturating_sub(leader.metrics().log_entries) > last_before
@@ -62,10 +62,10 @@ async fn catches_up(transactions: u64, at_once: u64) {
     for writer in 0..at_once {
         assert_eq!(counter(&*back.view(), &writer.to_string()), transactions / at_once);
     }
-    until("it got a snapshot", || back.metrics().snapshots_received > 0).await;
+    until("the node has received a snapshot", || back.metrics().snapshots_received > 0).await;
     let rows = state.history().number;
     let history = back.history();
-    until("the missing part of the audit trail has come", || {
+    until("the missing audit log rows are fetched", || {
         history.tail().unwrap().number >= rows && history.missing(rows).unwrap().is_none()
     })
     .await;

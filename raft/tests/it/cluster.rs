@@ -38,7 +38,7 @@ async fn barrier_sees_what_any_node_has_committed() {
     }
 }
 
-/// Counts up until `times` attempts were committed; returns the revisions.
+/// Increments a shared counter until `times` commits succeed, and returns their revisions.
 async fn count_up(store: Store, times: usize) -> Vec<Revision> {
     let mut revisions = Vec::new();
     while revisions.len() < times {
@@ -71,7 +71,7 @@ async fn of_transactions_that_read_the_same_only_one_is_committed() {
         }
     }
     assert_eq!(revisions.len(), 60);
-    assert_eq!(counter(&*nodes.agreed().await, "shared"), 60, "no increment is lost or made twice");
+    assert_eq!(counter(&*nodes.agreed().await, "shared"), 60, "an increment was lost or duplicated");
 }
 
 #[tokio::test]
@@ -136,7 +136,7 @@ async fn node_with_the_certificate_of_another_node_is_not_accepted() {
         status.iter().map(|node| (node.id, node.reachable)).collect::<Vec<_>>(),
         [(1, true), (2, false)]
     );
-    assert!(!nodes.get(2).is_initialized(), "nothing of node 1 has got through");
+    assert!(!nodes.get(2).is_initialized(), "node 2 must receive nothing from node 1");
 }
 
 #[tokio::test]
@@ -164,7 +164,7 @@ async fn node_that_was_away_gets_a_snapshot_and_the_missing_history() {
     for value in 1..=50 {
         last = committed(nodes.all()[0].commit(set("t", value)).await);
     }
-    // Both, since either may lead when the third returns.
+    // Snapshot both nodes, because either may be the leader when the third returns.
     for store in nodes.all() {
         store.wait_applied(last, Instant::now() + LONG).await.unwrap();
         store.snapshot().await.unwrap();
@@ -176,7 +176,7 @@ async fn node_that_was_away_gets_a_snapshot_and_the_missing_history() {
     let back = nodes.start(away).await;
     let state = nodes.agreed().await;
     assert_eq!(counter(&*state, "t"), 50);
-    until("it came by a snapshot", || back.status().snapshot_index >= 50).await;
+    until("the node has installed a snapshot", || back.status().snapshot_index >= 50).await;
     until("the history is complete", || back.history().status().complete == 51).await;
     let verified = back.history().verify_tail(1).unwrap().unwrap();
     assert_eq!(verified, (51, state.history().hash));
@@ -193,16 +193,16 @@ async fn node_is_added_promoted_and_removed() {
     leader.add_learner(4, nodes.member(4)).await.unwrap();
     let taken = leader.add_learner(5, nodes.member(4)).await;
     assert!(matches!(taken, Err(ClusterError::SameAddress(4, 5))));
-    until("the learner follows", || leader.lag(4) == Some(0) && joined.status().role == Role::Learner).await;
+    until("the learner is in sync", || leader.lag(4) == Some(0) && joined.status().role == Role::Learner).await;
     assert_eq!(counter(&*joined.barrier().await.unwrap(), "t"), 1);
     committed(joined.commit(set("t", 2)).await);
     leader.promote(4).await.unwrap();
-    until("the new node votes", || joined.status().voters == [1, 2, 3, 4] && !joined.status().joint).await;
+    until("node 4 is a voter", || joined.status().voters == [1, 2, 3, 4] && !joined.status().joint).await;
     assert!(matches!(leader.remove(leader_id).await, Err(ClusterError::IsLeader(id)) if id == leader_id));
     let refused = joined.remove(1).await;
     assert!(matches!(refused, Err(ClusterError::NotLeader { leader: Some(id) }) if id == leader_id));
     leader.remove(4).await.unwrap();
-    until("the node is no member", || leader.status().members.into_keys().eq([1, 2, 3])).await;
+    until("the node is removed", || leader.status().members.into_keys().eq([1, 2, 3])).await;
     nodes.kill(4).await;
     committed(nodes.get(2).commit(set("t", 3)).await);
     let status = status_of_all(&leader).await;

@@ -1,4 +1,4 @@
-//! openraft's own storage suite on the log store and the state machine.
+//! Runs openraft's storage test suite against the log store and state machine.
 
 use std::{fmt::Debug, ops::RangeBounds};
 
@@ -18,10 +18,10 @@ use tessera_raft::{
 
 const CLUSTER: ClusterId = ClusterId(1);
 
-/// The log store, fed by the suite.
+/// Adapts the log store for the suite.
 ///
-/// In `get_initial_state_membership_from_log_and_sm` the suite appends an entry whose index openraft has just purged.
-/// Our store refuses that as a hole in the log; here the entry is dropped instead, which means the same.
+/// `get_initial_state_membership_from_log_and_sm` appends an entry at an index that has just been purged. The store
+/// rejects that as a gap, so this wrapper drops the entry, which is equivalent.
 struct SuiteLog(LogStore);
 
 impl RaftLogReader<TypeConfig> for SuiteLog {
@@ -93,7 +93,7 @@ impl RaftLogStorage<TypeConfig> for SuiteLog {
 }
 
 struct Builder {
-    /// The usual size, or one small enough for the suite to cross segments.
+    /// The default size, or one small enough to make the suite span several segments.
     segment_bytes: u64,
 }
 
@@ -119,7 +119,7 @@ fn the_suite_of_openraft_passes_with_a_segment_per_write() {
     Suite::test_all(Builder { segment_bytes: 1 }).unwrap();
 }
 
-/// Opens and closes the log of a directory in a runtime of its own.
+/// Opens the log, runs `work` on a new runtime, and closes the log.
 fn with_log<T>(dir: &TempDir, work: impl AsyncFnOnce(&mut LogStore) -> T) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     let mut log = LogStore::open(WalConfig::new(dir.path(), CLUSTER, 0)).unwrap();
@@ -194,12 +194,12 @@ fn a_read_for_a_follower_is_limited_in_bytes_and_never_empty_at_a_leader() {
         let mut count = async |start| log.limited_get_log_entries(start, 5).await.unwrap().len();
         assert_eq!(count(0).await, 2, "two of 100 kB fit into 256 KiB");
         assert_eq!(count(2).await, 1);
-        assert_eq!(count(3).await, 1, "one that is too long is sent alone");
+        assert_eq!(count(3).await, 1, "an oversized entry is sent alone");
         assert_eq!(count(4).await, 1);
         log.save_vote(&Vote::new_committed(4, 0)).await.unwrap();
-        assert!(log.limited_get_log_entries(5, 6).await.is_err(), "a leader has what it sends");
+        assert!(log.limited_get_log_entries(5, 6).await.is_err(), "missing entries are an error on a leader");
         log.save_vote(&Vote::new(5, 2)).await.unwrap();
-        assert_eq!(log.limited_get_log_entries(5, 6).await.unwrap(), [], "a former one need not");
-        assert!(log.blocking_append([normal(7, 1)]).await.is_err(), "a hole is refused");
+        assert_eq!(log.limited_get_log_entries(5, 6).await.unwrap(), [], "no error on a deposed leader");
+        assert!(log.blocking_append([normal(7, 1)]).await.is_err(), "a gap must be rejected");
     });
 }

@@ -1,24 +1,24 @@
-//! A former leader that still owes entries to a member.
+//! A deposed leader with entries that it has not yet replicated to one follower.
 //!
-//! openraft's task for that member outlives the office. It tries once more when its pause is over, whatever has become of the log.
+//! openraft's replication task outlives the leadership and retries once after its backoff, even if the log has changed.
 
 use std::time::Duration;
 
 use crate::support::{Nodes, committed, counter, holds, quick_elections, set, short_log, until};
 
-/// After this long without an answer, the first pause of a whole second has just begun.
+/// Time until the first one-second backoff has just started.
 const UNTIL_LONG_PAUSE: Duration = Duration::from_millis(1600);
-/// Longer than any pause.
+/// Longer than the maximum backoff.
 const PAST_THE_PAUSE: Duration = Duration::from_millis(1500);
 
-/// Who is who after the hand-over.
+/// Node roles after the leadership transfer.
 struct Roles {
     former: u64,
     successor: u64,
     away: u64,
 }
 
-/// Kills a follower, commits without it, and hands over to the third node while the leader pauses.
+/// Kills a follower, commits more entries, and transfers leadership while replication to that follower is backing off.
 async fn hand_over_with_entries_owed(nodes: &mut Nodes) -> Roles {
     let (former, away) = (nodes.leader().await, nodes.a_follower().await);
     committed(nodes.get(former).commit(set("t", 1)).await);
@@ -41,13 +41,14 @@ async fn a_former_leader_lives_on_when_the_entries_that_it_owed_are_gone() {
     let former = nodes.get(roles.former);
     former.snapshot().await.unwrap();
     until("there is a snapshot", || former.status().snapshot_index > 0).await;
-    holds("the former leader runs", PAST_THE_PAUSE, || former.is_running()).await;
+    holds("the old leader keeps running", PAST_THE_PAUSE, || former.is_running()).await;
     committed(former.commit(set("t", 11)).await);
     nodes.start(roles.away).await;
     assert_eq!(counter(&*nodes.agreed().await, "t"), 11);
 }
 
-/// By then its log may hold entries of its successor, which would land behind other entries than they belong behind.
+/// The old leader's log may now contain the new leader's entries, which the follower would append after the wrong
+/// prefix.
 #[tokio::test]
 async fn a_former_leader_sends_nothing_to_a_member_that_still_believes_in_it() {
     let mut nodes = Nodes::cluster(3, quick_elections).await;
@@ -56,10 +57,10 @@ async fn a_former_leader_sends_nothing_to_a_member_that_still_believes_in_it() {
     let roles = hand_over_with_entries_owed(&mut nodes).await;
     nodes.kill(roles.successor).await;
     let back = nodes.start(roles.away).await;
-    until("the member hears of a later term", || {
+    until("the follower sees a higher term", || {
         let value = counter(&*back.view(), "t");
         let is_later = back.status().term > term;
-        assert!(is_later || value <= 1, "it got entries in the former leader's term");
+        assert!(is_later || value <= 1, "the follower received entries in the old term");
         is_later
     })
     .await;

@@ -1,4 +1,4 @@
-//! The divergence alarm, with a node whose disk differs from what was committed.
+//! Divergence detection, using a node whose on-disk state has been altered.
 
 use std::{
     fs, io,
@@ -27,7 +27,7 @@ use crate::support::{
 /// Section of the records in a snapshot file.
 const RECORDS: u8 = 2;
 
-/// The log of this process, which belongs to one test.
+/// Captures the process's log output. Only one test uses it.
 #[derive(Clone)]
 struct Log(Arc<Mutex<Vec<u8>>>);
 
@@ -64,7 +64,7 @@ fn cluster_id() -> ClusterId {
     ClusterId(u128::from_str_radix(&CLUSTER.replace('-', ""), 16).unwrap())
 }
 
-/// Rewrites the newest snapshot of a data directory with correct checksums but another value in one record.
+/// Changes one record in the latest snapshot while keeping the checksums valid.
 fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
     let snapshots = SnapshotDir::open(&data_dir.join("snapshots"), cluster_id()).unwrap();
     let original = snapshots.newest().unwrap().unwrap();
@@ -92,7 +92,7 @@ fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
     fs::copy(&forged.path, &original.path).unwrap();
 }
 
-/// Compares the states until `running` nodes have answered. A comparison waits only two seconds for a silent member.
+/// Repeats the comparison until `running` nodes respond, because each one waits only two seconds per member.
 async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
     let deadline = Instant::now() + LONG;
     loop {
@@ -100,7 +100,7 @@ async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
         if states.iter().filter(|state| state.checkpoint.is_some()).count() >= running {
             return states;
         }
-        assert!(Instant::now() < deadline, "not all running nodes answer: {states:?}");
+        assert!(Instant::now() < deadline, "some running nodes did not respond: {states:?}");
     }
 }
 
@@ -108,7 +108,7 @@ async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
 async fn nodes_that_hold_the_same_are_equal_at_every_checkpoint() {
     let nodes = Nodes::cluster(3, |config| config.checkpoint_interval = Duration::from_millis(300)).await;
     committed(nodes.get(1).commit(set("t", 1)).await);
-    until("checkpoints are made and compared without being asked for", || {
+    until("checkpoints are created automatically", || {
         nodes.all().iter().all(|store| store.metrics().checkpoint_index > 0)
     })
     .await;
@@ -119,7 +119,7 @@ async fn nodes_that_hold_the_same_are_equal_at_every_checkpoint() {
         assert_eq!(states.iter().map(|state| state.node).collect::<Vec<_>>(), [1, 2, 3]);
         assert!(states.iter().all(|state| state.equal && state.checkpoint.is_some()), "{states:?}");
     }
-    // With nothing after it, the digest computed in passing is that of the node's current state.
+    // With no further writes, the checkpoint digest must match the current state.
     until("the newest checkpoint has the digest of the state", || {
         follower.checkpoints().last().is_some_and(|newest| newest.digest == follower.view().digest())
     })
@@ -136,7 +136,7 @@ async fn a_node_that_does_not_answer_is_not_counted_as_equal() {
     for state in states(&leader, 2).await {
         assert_eq!((state.equal, state.checkpoint.is_some()), (state.node != away, state.node != away));
     }
-    assert!(leader.status().diverged_from.is_empty(), "silence is no difference");
+    assert!(leader.status().diverged_from.is_empty(), "an unreachable node has not diverged");
 }
 
 #[tokio::test]
@@ -159,7 +159,7 @@ async fn a_node_with_an_altered_record_is_found_and_named() {
     nodes.kill(victim).await;
     alter_snapshot(&nodes.data_dir(victim), "other", 8);
     let store = nodes.start(victim).await;
-    // It keeps working as if nothing were wrong.
+    // The altered node keeps serving requests.
     committed(store.commit(set("t", 21)).await);
     assert_eq!(counter(&*store.barrier().await.unwrap(), "other"), 8);
     assert_eq!(counter(&*nodes.get(leader).barrier().await.unwrap(), "other"), 7);
@@ -171,7 +171,7 @@ async fn a_node_with_an_altered_record_is_found_and_named() {
     }
     assert_eq!(nodes.get(leader).status().diverged_from, [victim]);
     assert_eq!(nodes.get(leader).metrics().diverged_nodes, 1);
-    // Every node compares for itself, even the one that differs.
+    // Every node runs its own comparison, including the altered one.
     until("the node sees that it differs from both others", || {
         nodes.get(victim).status().diverged_from.len() == 2
     })

@@ -1,4 +1,4 @@
-//! The write-ahead log under `kill -9` and under damage.
+//! Write-ahead log recovery after `kill -9` and corruption.
 
 use std::{
     collections::BTreeMap,
@@ -19,7 +19,7 @@ use tessera_raft::{
 const CHILD_DIR: &str = "TESSERA_KILL_CHILD";
 const CHILD_SEED: &str = "TESSERA_KILL_SEED";
 const ROUNDS: &str = "TESSERA_KILL_ROUNDS";
-/// The most requests the child has in flight.
+/// Maximum number of requests that the child has in flight.
 const IN_FLIGHT: usize = 4;
 const COPIES: u64 = 12;
 
@@ -48,7 +48,7 @@ enum Operation {
     Purge(LogPosition),
 }
 
-/// What the log must contain.
+/// The expected contents of the log.
 #[derive(Clone, PartialEq, Debug, Default)]
 struct Model {
     entries: BTreeMap<u64, EntryRecord>,
@@ -66,7 +66,7 @@ impl Model {
         self.entries.values().next_back().map(|entry| entry.position).or(self.purged)
     }
 
-    /// The next operation in this state: a mix of appends of 1 to 8 entries, votes, truncations and purges.
+    /// Generates a random operation: an append of 1 to 8 entries, a vote, a truncation or a purge.
     fn next(&self, random: &mut Random) -> Operation {
         let count = u64::try_from(self.entries.len()).unwrap();
         let first = self.entries.keys().next().copied().unwrap_or(0);
@@ -97,7 +97,7 @@ impl Model {
         }
     }
 
-    /// The states of the disk while an operation is written; the last one is the completed operation.
+    /// Applies an operation and returns each intermediate on-disk state, ending with the final one.
     fn apply(&mut self, operation: &Operation) -> Vec<Self> {
         let mut states = Vec::new();
         match operation {
@@ -133,7 +133,7 @@ fn request(wal: &Wal, operation: Operation, done: Done) {
     }
 }
 
-/// Not a test of its own: the body of the process that [`nothing_acknowledged_is_lost_by_kill_9`] kills.
+/// Not a real test: this is the child process that [`nothing_acknowledged_is_lost_by_kill_9`] kills.
 #[test]
 fn child_that_is_killed() {
     let (Ok(dir), Ok(seed)) = (std::env::var(CHILD_DIR), std::env::var(CHILD_SEED)) else {
@@ -182,7 +182,7 @@ fn run_child(dir: &Path, seed: u64, kill_after: u64) -> u64 {
         }
     }
     child.wait().unwrap();
-    assert!(killed, "the child ended by itself after {acknowledged} operations");
+    assert!(killed, "the child exited unexpectedly after {acknowledged} operations");
     acknowledged
 }
 
@@ -221,8 +221,8 @@ fn nothing_acknowledged_is_lost_by_kill_9() {
     assert!(model.purged.is_some() && model.vote.is_some() && !model.entries.is_empty());
 }
 
-/// A log after many acknowledged operations and kills, and what it contains. Its newest segment has enough records that
-/// damage hits them, not the segment's header.
+/// Builds a log through several kill rounds and returns its model. The newest segment is large enough for corruption to
+/// hit records rather than the header.
 fn killed_log(dir: &Path) -> Model {
     let mut model = Model::default();
     for seed in 100.. {
@@ -254,20 +254,20 @@ fn segments(dir: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// End of the records in a segment, give or take trailing zeros of the last body.
+/// Returns the end of the records in a segment, ignoring trailing zeros in the last body.
 fn used(path: &Path) -> u64 {
     let bytes = fs::read(path).unwrap();
     u64::try_from(bytes.iter().rposition(|byte| *byte != 0).unwrap() + 1).unwrap()
 }
 
-/// Outcomes of one row of the damage table.
+/// Recovery results for one kind of corruption.
 #[derive(Default, Debug)]
 struct Verdicts {
     opened: u64,
     refused: u64,
 }
 
-/// Damages copies of a log; each must either open with everything acknowledged, or be refused with the remedy.
+/// Corrupts copies of a log. Each must either recover all acknowledged data or fail with recovery instructions.
 fn check_damage(damage: impl Fn(&Path, &mut Random)) -> Verdicts {
     let original = tempfile::tempdir().unwrap();
     let model = killed_log(original.path());
@@ -278,7 +278,7 @@ fn check_damage(damage: impl Fn(&Path, &mut Random)) -> Verdicts {
         damage(copy.path(), &mut Random(seed));
         match Wal::open(config(copy.path())) {
             Ok((_wal, contents)) => {
-                assert_eq!(Model::of(&contents), model, "seed {seed}: opened with other contents");
+                assert_eq!(Model::of(&contents), model, "seed {seed}: recovered different contents");
                 verdicts.opened += 1;
             }
             Err(error @ OpenError::Damaged { .. }) => {
@@ -291,7 +291,7 @@ fn check_damage(damage: impl Fn(&Path, &mut Random)) -> Verdicts {
     verdicts
 }
 
-/// Overwrites bytes of a file; random ones always differ from the old ones.
+/// Overwrites a byte range with zeros, or with random bytes that differ from the originals.
 fn overwrite(path: &Path, from: u64, length: u64, random: Option<&mut Random>) {
     let file = OpenOptions::new().read(true).write(true).open(path).unwrap();
     let mut bytes = vec![0; usize::try_from(length).unwrap()];
@@ -308,7 +308,7 @@ fn newest(dir: &Path) -> PathBuf {
     segments(dir).pop().unwrap()
 }
 
-/// A length between 16 bytes and 4 KiB.
+/// Returns a random length between 16 bytes and 4 KiB.
 fn tail_length(random: &mut Random) -> u64 {
     16 + random.below(4080)
 }
@@ -385,7 +385,7 @@ fn a_missing_segment_is_refused() {
         let count = u64::try_from(paths.len()).unwrap();
         fs::remove_file(&paths[usize::try_from(random.below(count)).unwrap()]).unwrap();
     });
-    // The kill may have left a segment of purged entries, which nobody needs.
+    // The deleted segment may have contained only purged entries, which is harmless.
     assert!(verdicts.refused > 0, "{verdicts:?}");
 }
 

@@ -1,4 +1,4 @@
-//! Leaders that go away, and nodes that must not unseat them.
+//! Leader failover, leadership transfer and protection against disruptive nodes.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ async fn another_node_leads_when_the_leader_stops() {
     assert_ne!(second, first);
     let back = nodes.start(first).await;
     assert_eq!(counter(&*back.barrier().await.unwrap(), "t"), 2);
-    assert_eq!(nodes.leader().await, second, "who comes back does not depose the leader");
+    assert_eq!(nodes.leader().await, second, "a restarted node must not depose the leader");
 }
 
 #[tokio::test]
@@ -63,9 +63,9 @@ async fn stopping_the_leader_hands_over_first() {
     let other = nodes.get(nodes.a_follower().await);
     nodes.agreed().await;
     nodes.get(first).shutdown().await;
-    // A stopped node learns nothing, so the successor was elected before the stop.
+    // A stopped node receives no updates, so the new leader must have been elected before shutdown.
     let last = nodes.get(first).status();
-    assert!(last.term > term && last.leader.is_some_and(|leader| leader != first), "no hand-over: {last:?}");
+    assert!(last.term > term && last.leader.is_some_and(|leader| leader != first), "no transfer: {last:?}");
     until("the others know the new leader", || other.status().leader == last.leader).await;
     assert!(!nodes.get(first).is_running());
     assert_eq!(nodes.get(first).commit(set("t", 1)).await, Err(CommitError::Stopping));
@@ -87,7 +87,7 @@ async fn follower_that_was_frozen_does_not_depose_the_leader() {
     ice.thaw();
     until("the frozen node has caught up", || counter(&*frozen.view(), "t") == value).await;
     let (status, own) = (leader.clone(), leader.status().node_id);
-    holds("the leader leads in the same term", Duration::from_secs(1), move || {
+    holds("the leader and term are unchanged", Duration::from_secs(1), move || {
         let status = status.status();
         status.role == Role::Leader && status.leader == Some(own) && status.term == term
     })
@@ -110,9 +110,9 @@ async fn node_alone_neither_leads_nor_raises_the_term() {
     }
     let store = nodes.get(alone);
     let term = store.status().term;
-    until("the node knows that it is alone", || !store.status().quorum).await;
+    until("the node detects quorum loss", || !store.status().quorum).await;
     let watched = store.clone();
-    holds("the term stays", SILENCE, move || watched.status().term == term).await;
+    holds("the term is unchanged", SILENCE, move || watched.status().term == term).await;
     assert_ne!(store.status().role, Role::Leader);
     assert!(!store.status().electing);
     assert!(matches!(store.barrier().await, Err(CommitError::Unavailable)));
@@ -153,8 +153,9 @@ async fn leader_without_majority_says_so_and_commits_nothing() {
     for id in &others {
         nodes.kill(*id).await;
     }
-    until("the leader notices", || !leader.status().quorum).await;
-    // It was proposed when a majority still seemed to be there, so its fate is unknown; it is never reported as done.
+    until("the leader detects quorum loss", || !leader.status().quorum).await;
+    // The outcome may be unknown if the entry was proposed before the quorum loss was detected, but it is never a
+    // success.
     let lost = leader.commit(set("t", 2)).await;
     assert!(matches!(lost, Err(CommitError::Unavailable | CommitError::OutcomeUnknown)), "{lost:?}");
     assert!(matches!(leader.barrier().await, Err(CommitError::Unavailable)));
@@ -164,7 +165,7 @@ async fn leader_without_majority_says_so_and_commits_nothing() {
     nodes.leader().await;
     let state = barrier_at_last(&leader).await;
     if lost == Err(CommitError::Unavailable) {
-        assert_eq!(counter(&*state, "t"), 1, "what was answered with Unavailable is not applied later");
+        assert_eq!(counter(&*state, "t"), 1, "a commit that failed as Unavailable was applied");
     }
     committed_at_last(&leader, &set("t", 3)).await;
 }

@@ -1,4 +1,4 @@
-//! The process runs out of file handles.
+//! Behavior when the process runs out of file descriptors.
 
 use std::{env, fs::File, process::Command, sync::mpsc::channel};
 
@@ -22,7 +22,7 @@ const fn position(index: u64) -> LogPosition {
     LogPosition { term: 1, node: 1, index }
 }
 
-/// Each entry fills a segment.
+/// Appends an entry that fills a whole segment.
 fn append(wal: &Wal, index: u64) {
     let entry =
         EntryRecord { position: position(index), kind: EntryKind::Normal, body: vec![7; 4096].into() };
@@ -31,7 +31,7 @@ fn append(wal: &Wal, index: u64) {
 
 #[test]
 fn the_log_is_written_while_no_file_can_be_opened() {
-    // The limit holds for the whole process, which other tests may share.
+    // Run in a child process, because the limit would also affect other tests.
     if env::var_os(IN_CHILD).is_none() {
         let name = "file_handles::the_log_is_written_while_no_file_can_be_opened";
         let child =
@@ -50,12 +50,12 @@ fn the_log_is_written_while_no_file_can_be_opened() {
     assert!(File::open(dir.path()).is_err());
     durable(|done| wal.purge(position(1), done));
     (3..6).for_each(|index| append(&wal, index));
-    assert_eq!(wal.metrics().segments(), 3, "none was added or deleted");
+    assert_eq!(wal.metrics().segments(), 3, "no segment was added or deleted");
     setrlimit(Resource::Nofile, limit).unwrap();
 
     append(&wal, 6);
     drop(wal);
     let (wal, contents) = Wal::open(config).unwrap();
     assert!(contents.entries.iter().map(|entry| entry.position.index).eq(2..=6));
-    assert_eq!(wal.metrics().segments(), 2, "both were made up for");
+    assert_eq!(wal.metrics().segments(), 2, "the deferred rollover and deletion have run");
 }

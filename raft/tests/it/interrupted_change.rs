@@ -1,4 +1,4 @@
-//! Changes of members that a node misses, or that the leader's death interrupts. A connected majority must still elect.
+//! Membership changes that a node misses or a leader crash interrupts. A connected quorum must still elect a leader.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use tessera_raft::cluster::Role;
 
 use crate::support::{Frozen, Nodes, committed, counter, holds, quick_elections, set, until};
 
-/// Voters 1 to 3 led by node 1, and node 4 as a learner that has caught up.
+/// Starts voters 1 to 3 with node 1 as leader, and node 4 as an up-to-date learner.
 async fn three_and_a_learner() -> Nodes {
     let mut nodes = Nodes::cluster(3, quick_elections).await;
     nodes.hand_over(1).await;
@@ -41,7 +41,7 @@ async fn a_node_that_is_elected_during_its_own_removal_leaves_the_rest_to_anothe
     nodes.kill(1).await;
     assert!(replacing.await.unwrap().is_err());
 
-    // Only node 2 has the longest log, so it wins.
+    // Node 2 has the longest log, so it wins.
     let stays = nodes.start(3).await;
     nodes.start(4).await;
     until("the change is complete", || stays.status().voters == [1, 3, 4]).await;
@@ -61,11 +61,11 @@ async fn a_node_learns_only_after_the_commit_of_members_among_which_it_has_no_vo
 
     let ice = Frozen::freeze(&voter).await;
     let (adding, member) = (leader.clone(), nodes.member(4));
-    // Its result does not matter: it may time out, and the entry is committed all the same.
+    // Ignore the result: the entry is committed even if the call times out.
     tokio::spawn(async move { adding.add_learner(4, member).await });
     until("the leader has the entry", || leader.status().members.contains_key(&4)).await;
     let knows = || without_vote.status().members.contains_key(&4);
     holds("the entry is held back", Duration::from_secs(1), || !knows()).await;
     ice.thaw();
-    until("the entry follows its commit", knows).await;
+    until("the entry arrives after it is committed", knows).await;
 }

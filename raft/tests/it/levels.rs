@@ -19,7 +19,7 @@ use crate::support::{
 /// A version that is one format level ahead.
 const NEWER: u32 = FIRST_LEVEL + 1;
 
-/// Raises the level, as the node's janitor does.
+/// Builds the transaction that raises the format level.
 pub(crate) fn raise(state: &State, level: u32) -> Txn {
     let revision = state.record(&Key::FormatLevel).map(|slot| slot.revision).unwrap_or_default();
     Txn {
@@ -34,7 +34,7 @@ fn newer(mut config: StoreConfig) -> StoreConfig {
     config
 }
 
-/// A cluster of three nodes of the newer version, at the newer level.
+/// Starts three nodes of the newer version and raises the format level.
 async fn raised() -> Nodes {
     let nodes = Nodes::cluster(3, |config| {
         config.format_level = NEWER;
@@ -42,7 +42,7 @@ async fn raised() -> Nodes {
     })
     .await;
     let store = nodes.get(1);
-    until("all members have answered", || store.status().leader.is_some()).await;
+    until("a leader is elected", || store.status().leader.is_some()).await;
     assert_eq!(wait_raisable(&store).await, NEWER);
     committed(store.commit(raise(&store.view(), NEWER)).await);
     nodes.agreed().await;
@@ -54,7 +54,7 @@ async fn level_when_known(store: &Store) -> Option<u32> {
     store.raisable_level().await
 }
 
-/// Waits until the level can be raised. It cannot while a member is slow to answer.
+/// Waits until the level can be raised, which requires every member to respond in time.
 async fn wait_raisable(store: &Store) -> u32 {
     let deadline = Instant::now() + LONG;
     loop {
@@ -65,7 +65,7 @@ async fn wait_raisable(store: &Store) -> u32 {
     }
 }
 
-/// What an error and its sources say.
+/// Formats an error and all its sources.
 fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
@@ -101,7 +101,7 @@ async fn cluster_works_at_the_level_of_its_oldest_version_until_the_last_node_is
     committed(store.commit(raise(&store.view(), NEWER)).await);
     let state = nodes.agreed().await;
     assert_eq!((state.format_level(), counter(&*state, "t")), (NEWER, 13));
-    assert_eq!(level_when_known(&store).await, None, "there is nothing higher");
+    assert_eq!(level_when_known(&store).await, None, "already at the highest level");
 }
 
 #[tokio::test]
@@ -120,29 +120,29 @@ async fn node_that_was_downgraded_stops_and_says_why() {
     nodes.kill(victim).await;
     let mut old = nodes.config(victim);
     old.format_level = FIRST_LEVEL;
-    // With only the log, it stops at the entry that raised the level, or at another node's first message.
+    // Without a snapshot, the node stops at the entry that raised the level, or at the first message from a peer.
     match open(old.clone()).await {
         Err(error) => {
             let text = chain(&error);
             assert!(text.contains("level 2") && text.contains("upgrade this node"), "{text}");
         }
         Ok(store) => {
-            until("it stops", || !store.status().running).await;
+            until("the node stops", || !store.status().running).await;
             assert_eq!(store.view().format_level(), FIRST_LEVEL, "nothing of the new level is applied");
             store.kill().await;
         }
     }
-    // With a snapshot of the newer level.
+    // Repeat with a snapshot at the newer level.
     nodes.start(victim).await;
     nodes.leader().await;
     nodes.agreed().await;
     nodes.get(victim).snapshot().await.unwrap();
     until("there is a snapshot", || nodes.get(victim).status().snapshot_index > 0).await;
     nodes.kill(victim).await;
-    let error = open(old).await.expect_err("a snapshot of a higher level was read");
+    let error = open(old).await.expect_err("loaded a snapshot with an unsupported level");
     let text = chain(&error);
     assert!(text.contains("format level 2") && text.contains("upgrade this node"), "{text}");
-    // Once upgraded again, it takes part again.
+    // After upgrading, the node rejoins.
     nodes.start(victim).await;
     committed(nodes.get(victim).commit(set("t", 1)).await);
 }

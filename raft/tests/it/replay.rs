@@ -1,4 +1,4 @@
-//! Transactions whose fate was unknown are applied at most once.
+//! Transactions retried after an unknown outcome are applied at most once.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,14 +18,14 @@ use tessera_raft::{
 
 use crate::support::{Nodes, committed_at_last, quick_elections, set, until};
 
-/// What the clients know: the names of acknowledged transactions, and of those whose fate is unknown.
+/// The names of transactions that were acknowledged or had an unknown outcome.
 #[derive(Default)]
 struct Known {
     acknowledged: BTreeSet<String>,
     unknown: BTreeSet<String>,
 }
 
-/// Writes without pause; each transaction has a unique name in the history.
+/// Commits in a loop. Each transaction writes a uniquely named history row.
 async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<AtomicU64>) -> Known {
     let mut known = Known::default();
     let mut number = 0;
@@ -59,7 +59,7 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
         (0..8).map(|client| tokio::spawn(write(nodes.get(3), client, stop.clone(), done.clone()))).collect();
     for _ in 0..3 {
         let before = done.load(Ordering::SeqCst);
-        until("the clients get on", || done.load(Ordering::SeqCst) > before + 50).await;
+        until("the clients make progress", || done.load(Ordering::SeqCst) > before + 50).await;
         let mut leader = nodes.leader().await;
         if leader == 3 {
             nodes.hand_over(1).await;
@@ -67,7 +67,7 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
         }
         nodes.kill(leader).await;
         let before = done.load(Ordering::SeqCst);
-        until("the clients get on without it", || done.load(Ordering::SeqCst) > before + 50).await;
+        until("the clients resume after failover", || done.load(Ordering::SeqCst) > before + 50).await;
         nodes.start(leader).await;
     }
     stop.store(true, Ordering::SeqCst);
@@ -90,7 +90,7 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
         let names: BTreeSet<String> = applied.into_keys().collect();
         assert!(known.acknowledged.is_subset(&names), "an acknowledged transaction is lost");
         let possible = &known.acknowledged | &known.unknown;
-        assert!(names.is_subset(&possible), "a transaction appeared from nowhere");
+        assert!(names.is_subset(&possible), "an unexpected transaction was applied");
     }
 }
 
@@ -113,12 +113,12 @@ async fn session_that_was_not_used_is_forgotten_and_replaced() {
     };
     // An attempt to open a session that timed out may have left another one.
     let mut first = Vec::new();
-    until("the session is known here", || {
+    until("the session is applied locally", || {
         first = sessions();
         !first.is_empty()
     })
     .await;
-    until("the session is forgotten", || sessions().is_empty()).await;
+    until("the session expires", || sessions().is_empty()).await;
     committed_at_last(&store, &set("t", 2)).await;
-    until("there is another one", || sessions().iter().any(|id| !first.contains(id))).await;
+    until("a new session is open", || sessions().iter().any(|id| !first.contains(id))).await;
 }

@@ -1,4 +1,4 @@
-//! A new cluster from an archive.
+//! Restoring an archive into a new cluster.
 
 use tessera_core::{time::UnixMillis, txn::Txn};
 use tessera_raft::{
@@ -65,7 +65,7 @@ async fn three_nodes_go_on_from_an_archive() {
     nodes.leader().await;
     let state = nodes.agreed().await;
     assert_eq!((counter(&*state, "a"), counter(&*state, "restored")), (7, 1));
-    assert_eq!(state.history().number, 1, "the audit trail begins anew with one row");
+    assert_eq!(state.history().number, 1, "the audit log restarts with one row");
     assert_eq!(nodes.get(1).history().range(1, 10, 10).unwrap().len(), 1);
     for store in nodes.all() {
         let txn = increment(&*store.barrier().await.unwrap(), "a");
@@ -73,7 +73,7 @@ async fn three_nodes_go_on_from_an_archive() {
     }
     let state = nodes.agreed().await;
     assert_eq!(counter(&*state, "a"), 10);
-    // What is on the disk is enough to start again.
+    // The restored cluster must survive a full restart.
     drop(first);
     for node in 1..=3 {
         nodes.kill(node).await;

@@ -26,18 +26,18 @@ use tokio::{net::TcpSocket, time::Instant};
 pub(crate) const CLUSTER: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
 /// All nodes of a test belong to one cluster from the start.
 const GENESIS: [u8; 16] = [7; 16];
-/// The deadline of every wait and every commit. It only guards against hanging.
+/// Timeout for every wait and commit. It only guards against hangs.
 pub(crate) const LONG: Duration = Duration::from_secs(60);
 
-/// The default: a leader on a busy machine does not look dead, so it changes only by a hand-over. A first election that
-/// fails is still repeated within [`LONG`].
+/// Default timing. The long election timeout avoids spurious elections on a busy machine, while still allowing a retry
+/// within [`TEST_TIMEOUT`].
 const STABLE: Timing = Timing { heartbeat_ms: 500, election_min_ms: 2000, election_max_ms: 20_000 };
 /// For tests that wait for an election timeout, see [`quick_elections`].
 const QUICK: Timing = Timing { election_max_ms: 3000, ..STABLE };
-/// With [`quick_elections`], a node that has heard nothing for this long would have started an election, if it were going to.
+/// Long enough for the election timeout to expire with [`quick_elections`].
 pub(crate) const SILENCE: Duration = Duration::from_millis(QUICK.election_max_ms + 500);
 
-/// Lets the nodes replace a leader that is gone within seconds.
+/// Shortens the election timeout, so that a failed leader is replaced within seconds.
 pub(crate) fn quick_elections(config: &mut StoreConfig) {
     config.timing = QUICK;
 }
@@ -59,8 +59,8 @@ pub(crate) async fn open(config: StoreConfig) -> Result<Store, OpenError> {
     }
 }
 
-/// Binds a free port without listening. Connections are refused and no other test gets the port, but a node can listen on it,
-/// because both sockets have `SO_REUSEADDR`.
+/// Binds a free port without listening. Connections are refused and no other test gets the port, but a node can
+/// listen on it because both sockets have `SO_REUSEADDR`.
 fn reserve_port() -> TcpSocket {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_reuseaddr(true).unwrap();
@@ -68,7 +68,7 @@ fn reserve_port() -> TcpSocket {
     socket
 }
 
-/// A certificate authority and what it signs.
+/// A test CA that issues node certificates.
 pub(crate) struct Pki {
     issuer: Issuer<'static, KeyPair>,
     ca_pem: String,
@@ -96,7 +96,7 @@ impl Pki {
     }
 }
 
-/// Nodes with their directories; a stopped node keeps directory and address.
+/// A set of in-process nodes. A stopped node keeps its directory and address.
 pub(crate) struct Nodes {
     pub(crate) pki: Pki,
     dir: TempDir,
@@ -139,14 +139,14 @@ impl Nodes {
     }
 
     pub(crate) async fn start_with(&mut self, node: u64, config: StoreConfig) -> Store {
-        let store = open(config).await.unwrap_or_else(|error| panic!("cannot start node {node}: {error:?}"));
+        let store = open(config).await.unwrap_or_else(|error| panic!("failed to start node {node}: {error:?}"));
         store.admit(GENESIS).await.unwrap();
         self.addresses.insert(node, store.listen_addr());
         self.running.insert(node, store.clone());
         store
     }
 
-    /// Stops a node without a hand-over.
+    /// Stops a node without transferring leadership.
     pub(crate) async fn kill(&mut self, node: u64) {
         let store = self.running.remove(&node).unwrap();
         store.kill().await;
@@ -165,7 +165,7 @@ impl Nodes {
         self.addresses.iter().map(|(id, address)| (*id, member(address))).collect()
     }
 
-    /// The place of node 1, which has no data yet.
+    /// Returns a restore target for node 1, with an empty data directory.
     pub(crate) async fn restore_target(&mut self) -> RestoreTarget {
         // The address is known only once the node listens.
         self.start(1).await;
@@ -183,7 +183,7 @@ impl Nodes {
         self.members()[&node].clone()
     }
 
-    /// Nodes 1 to `count`, bootstrapped by node 1, with a leader.
+    /// Starts nodes 1 to `count`, bootstraps them from node 1 and waits for a leader.
     pub(crate) async fn cluster(
         count: u64,
         change: impl Fn(&mut StoreConfig) + Send + Sync + 'static,
@@ -197,7 +197,7 @@ impl Nodes {
         nodes
     }
 
-    /// The leader that all running nodes agree on.
+    /// Waits until all running nodes agree on a leader, and returns it.
     pub(crate) async fn leader(&self) -> u64 {
         let mut leader = 0;
         until("the nodes agree on a leader", || {
@@ -211,8 +211,8 @@ impl Nodes {
         leader
     }
 
-    /// Asks the leader to hand over until the target leads. An attempt may fail: new log entries disturb it, and with
-    /// five voters a follower that has just heard from the leader refuses its vote.
+    /// Retries the leadership transfer until `target` is the leader. An attempt can fail because of new log entries or,
+    /// with five voters, an unexpired leader lease.
     pub(crate) async fn hand_over(&self, target: u64) {
         let deadline = Instant::now() + LONG;
         loop {
@@ -221,7 +221,7 @@ impl Nodes {
                 return;
             }
             let handed_over = self.get(leader).transfer_leadership(target).await;
-            assert!(Instant::now() < deadline, "no hand-over: {handed_over:?}");
+            assert!(Instant::now() < deadline, "leadership transfer failed: {handed_over:?}");
         }
     }
 
@@ -236,7 +236,7 @@ impl Nodes {
         for store in self.all() {
             store.wait_applied(newest.revision(), Instant::now() + LONG).await.unwrap();
         }
-        until("all nodes hold the same state", || {
+        until("all nodes have the same state", || {
             let digests: Vec<_> = self.all().iter().map(|store| store.view().digest()).collect();
             digests.windows(2).all(|pair| pair[0] == pair[1])
         })
@@ -245,7 +245,7 @@ impl Nodes {
     }
 }
 
-/// A snapshot policy that keeps almost no log after a snapshot.
+/// Returns a snapshot policy that retains almost no log entries.
 pub(crate) fn short_log() -> SnapshotPolicy {
     SnapshotPolicy { keep_entries: 2, pause: Duration::ZERO, ..SnapshotPolicy::default() }
 }
@@ -258,13 +258,13 @@ pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) -> impl Fut
     async move {
         let deadline = Instant::now() + LONG;
         while !condition() {
-            assert!(Instant::now() < deadline, "{caller}: not within {LONG:?}: {what}");
+            assert!(Instant::now() < deadline, "{caller}: timed out after {LONG:?} waiting until {what}");
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
 }
 
-/// Checks that a condition holds all the time.
+/// Asserts that a condition stays true for the given time.
 #[track_caller]
 pub(crate) fn holds(
     what: &str,
@@ -276,7 +276,7 @@ pub(crate) fn holds(
     async move {
         let deadline = Instant::now() + time;
         while Instant::now() < deadline {
-            assert!(condition(), "{caller}: no longer holds: {what}");
+            assert!(condition(), "{caller}: condition became false: {what}");
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
@@ -312,7 +312,7 @@ pub(crate) fn increment(state: &dyn StateRead, name: &str) -> Txn {
     Txn { expects, ..set(name, counter(state, name) + 1) }
 }
 
-/// Commits and expects success.
+/// Asserts that a commit succeeded and returns its revision.
 #[track_caller]
 pub(crate) fn committed(outcome: Result<Outcome, CommitError>) -> Revision {
     match outcome.map(Outcome::settled) {
@@ -321,8 +321,7 @@ pub(crate) fn committed(outcome: Result<Outcome, CommitError>) -> Revision {
     }
 }
 
-/// Commits a transaction that may be applied twice, retrying until it is known to be applied: for stores with a
-/// `commit_timeout` that a test keeps short for another reason.
+/// Retries a commit until it succeeds, for tests with a short `commit_timeout`. The transaction must be idempotent.
 pub(crate) async fn committed_at_last(store: &Store, txn: &Txn) -> Revision {
     let deadline = Instant::now() + LONG;
     loop {
@@ -333,7 +332,7 @@ pub(crate) async fn committed_at_last(store: &Store, txn: &Txn) -> Revision {
     }
 }
 
-/// A barrier, likewise.
+/// Retries a linearizable read until it succeeds.
 pub(crate) async fn barrier_at_last(store: &Store) -> Arc<State> {
     let deadline = Instant::now() + LONG;
     loop {
@@ -344,7 +343,7 @@ pub(crate) async fn barrier_at_last(store: &Store) -> Arc<State> {
     }
 }
 
-/// The status of all members, once they all answer. A member has one second for each answer.
+/// Polls the cluster status until every member responds within the one-second timeout.
 pub(crate) async fn status_of_all(store: &Store) -> Vec<NodeStatus> {
     let deadline = Instant::now() + LONG;
     loop {
@@ -352,7 +351,7 @@ pub(crate) async fn status_of_all(store: &Store) -> Vec<NodeStatus> {
         if status.iter().all(|node| node.reachable) {
             return status;
         }
-        assert!(Instant::now() < deadline, "not all members answer: {status:?}");
+        assert!(Instant::now() < deadline, "some members are unreachable: {status:?}");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -373,7 +372,7 @@ impl Frozen {
                 drop(opened.wait_while(open.lock().unwrap(), |open| !*open).unwrap());
             });
         }
-        until("all threads are held up", || held.load(std::sync::atomic::Ordering::SeqCst) == threads).await;
+        until("all threads are blocked", || held.load(std::sync::atomic::Ordering::SeqCst) == threads).await;
         Self(gate)
     }
 

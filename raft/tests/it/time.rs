@@ -43,7 +43,7 @@ async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
     let store = nodes.start(1).await;
     nodes.leader().await;
     committed(store.commit(set("a", 2)).await);
-    assert!(store.now().0 > now() + DAY / 2, "time stands still until it is right again");
+    assert!(store.now().0 > now() + DAY / 2, "the time must stay ahead before the upgrade");
     assert!(store.time_ahead_ms() > DAY / 2);
     drop(store);
     nodes.kill(1).await;
@@ -54,10 +54,10 @@ async fn a_state_that_is_ahead_is_put_right_after_the_upgrade() {
     let store = nodes.start_with(1, config).await;
     nodes.leader().await;
     committed(store.commit(raise(&store.view(), FORMAT_LEVEL)).await);
-    until("the state has the cluster's time", || store.time_ahead_ms() == 0).await;
+    until("the state's time is rewound", || store.time_ahead_ms() == 0).await;
     let time = StateRead::time(&*store.view()).0;
     assert!((upgraded - 60_000..now() + 60_000).contains(&time), "{time}");
     until("time has passed", || store.now().0 > time).await;
     committed(store.commit(set("a", 3)).await);
-    assert!(StateRead::time(&*store.view()).0 > time, "it goes on from there");
+    assert!(StateRead::time(&*store.view()).0 > time, "time must advance after the rewind");
 }

@@ -1,4 +1,4 @@
-//! The simulated network: every message takes a few milliseconds, and is lost if its link is cut or its receiver is down.
+//! A simulated network that delays every message, and drops it if the link is cut or the receiver is down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -23,7 +23,7 @@ use crate::type_config::{LogId, NodeId, NodeInfo, TypeConfig, Vote};
 
 const DELAY_MS: Range<u64> = 1..10;
 
-/// The parts of a node that answer messages.
+/// The components of a node that handle RPCs.
 #[derive(Clone)]
 pub(super) struct Running {
     pub(super) raft: Raft<TypeConfig>,
@@ -42,7 +42,7 @@ impl Network {
         Self { random: Mutex::new(seed), nodes: Mutex::default(), cuts: Mutex::default() }
     }
 
-    /// A random time, from a linear congruential generator with Knuth's constants.
+    /// Returns a random duration, using a linear congruential generator with Knuth's constants.
     pub(super) fn millis(&self, range: Range<u64>) -> Duration {
         let mut state = locked(&self.random);
         *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
@@ -76,15 +76,15 @@ impl Network {
         locked(&self.cuts).clear();
     }
 
-    /// Carries one message, and returns its receiver.
+    /// Delivers one message and returns the receiving node.
     async fn carry(&self, from: NodeId, to: NodeId) -> Result<Running, Status> {
         sleep(self.millis(DELAY_MS)).await;
         let is_open = !locked(&self.cuts).contains(&(from, to)) && self.running(from).is_some();
-        self.running(to).filter(|_| is_open).ok_or_else(|| Status::unavailable("the message is lost"))
+        self.running(to).filter(|_| is_open).ok_or_else(|| Status::unavailable("message dropped"))
     }
 }
 
-/// One node's access to the network. As openraft's connection it also has a target.
+/// A node's network handle. `target` is used when it acts as an openraft connection.
 #[derive(Clone)]
 pub(super) struct Endpoint {
     network: Arc<Network>,
@@ -176,7 +176,7 @@ impl RaftNetwork<TypeConfig> for Endpoint {
         _: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
-        unreachable!("no snapshot is made")
+        unreachable!("the simulation builds no snapshots")
     }
 
     fn backoff(&self) -> Backoff {

@@ -1,4 +1,4 @@
-//! The index against a plain look at every row. Segments are short in tests, so that a few hundred rows fill several.
+//! Compares indexed search with a full scan. Segments are small in tests, so a few hundred rows fill several.
 
 use std::{fs, ops::Range, path::Path};
 
@@ -62,12 +62,12 @@ fn like(column: Column, pattern: &str) -> Condition {
     Condition { column, any_of: vec![Pattern::like(pattern)] }
 }
 
-/// Numbers of the audit rows from `first` on that are as wanted.
+/// Returns the numbers of the matching audit rows, starting at `first`.
 fn expected(first: u64, wanted: impl Fn(u64, &AuditRowV1) -> bool) -> Vec<u64> {
     (first..=ROWS).filter(|number| !number.is_multiple_of(50) && wanted(*number, &audit(*number))).collect()
 }
 
-/// Compares some searches with a look at every row.
+/// Checks a set of searches against a full scan.
 #[track_caller]
 fn check(history: &History, first: u64) {
     type Wanted = fn(u64, &AuditRowV1) -> bool;
@@ -105,7 +105,7 @@ fn searches_find_what_a_look_at_every_row_finds() {
     let dir = tempfile::tempdir().unwrap();
     let history = filled(dir.path());
     check(&history, 1);
-    // The log is applied again.
+    // Simulate log replay.
     history.append(rows(200..ROWS + 1)).unwrap();
     history.settle().unwrap();
     check(&history, 1);
@@ -124,7 +124,7 @@ fn a_filter_holds_besides_the_conditions() {
     let dir = tempfile::tempdir().unwrap();
     let history = filled(dir.path());
     let is = |column, pattern| Filter::Is(like(column, pattern));
-    // Among the rows of user1 and user3.
+    // The conditions below restrict this to user1 and user3.
     let filter = Filter::All(vec![
         Filter::Any(vec![is(Column::User, "user1"), is(Column::User, "user2")]),
         Filter::except(is(Column::Info, "info 3")),
@@ -171,8 +171,8 @@ fn the_index_follows_the_retention_and_survives_damage() {
         files.sort();
         files
     };
-    let [first, second, ..] = &files()[..] else { panic!("there are no files") };
-    // One is damaged, one is about other rows, one is missing.
+    let [first, second, ..] = &files()[..] else { panic!("expected at least two segment files") };
+    // Corrupt one file, overwrite one with another segment, and delete one.
     fs::write(first, b"tessidx1 nothing of use").unwrap();
     fs::copy(files().last().unwrap(), second).unwrap();
     fs::remove_file(files().last().unwrap()).unwrap();

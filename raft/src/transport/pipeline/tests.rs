@@ -9,7 +9,7 @@ fn id(index: u64) -> Option<proto::LogId> {
     (index > 0).then(|| proto::LogId { index, ..proto::LogId::default() })
 }
 
-/// A request with `entries` entries after `previous`.
+/// Builds a request with `entries` entries after index `previous`.
 fn request(previous: u64, entries: u64, committed: u64) -> proto::AppendRequest {
     let entry = |index| proto::Entry { log_id: id(index), payload: None };
     proto::AppendRequest {
@@ -33,7 +33,7 @@ struct Fixture {
 }
 
 impl Fixture {
-    /// The member has just accepted entry 7.
+    /// Creates a pipeline to a follower that has just accepted entry 7.
     fn new() -> Self {
         let (replies, answered) = mpsc::unbounded_channel();
         let mut sent = None;

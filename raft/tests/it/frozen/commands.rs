@@ -1,4 +1,4 @@
-//! What the log carries: transactions with their rows, commands, batches, and the answers to them.
+//! Golden tests for log contents: transactions, history rows, commands, batches and replies.
 
 use std::sync::Arc;
 
@@ -105,8 +105,8 @@ fn commands_and_batches_have_their_frozen_bytes() {
     for (name, bytes) in golden("command") {
         let (_, command) = commands().into_iter().find(|(known, _)| *known == name).unwrap();
         assert_eq!(decode_command(&bytes).unwrap(), command);
-        assert!((0..bytes.len()).all(|end| decode_command(&bytes[..end]).is_err()), "{name} is cut short");
-        assert!(decode_command(&[&bytes[..], &[0]].concat()).is_err(), "{name} goes on");
+        assert!((0..bytes.len()).all(|end| decode_command(&bytes[..end]).is_err()), "truncated {name}");
+        assert!(decode_command(&[&bytes[..], &[0]].concat()).is_err(), "{name} with trailing data");
     }
     check_enum(
         "command_reply",
@@ -121,11 +121,11 @@ fn commands_and_batches_have_their_frozen_bytes() {
         commands().iter().take(4).map(|(_, command)| encode_command(command).unwrap()).collect();
     let batch = Batch { time: NOW, commands };
     let bytes = golden("batch").remove("all").unwrap();
-    assert_eq!(batch.encode().unwrap().0, bytes, "the envelope of a log entry is another one");
+    assert_eq!(batch.encode().unwrap().0, bytes, "the batch encoding has changed");
     assert_eq!(Batch::decode(&Payload(bytes.into())).unwrap(), batch);
 }
 
-/// A node stops at a command that it cannot read, and it reads rows in a way of their own.
+/// Rows inside commands use a separate decoder, and an undecodable command would stop the node.
 #[test]
 fn every_kind_of_row_is_read_in_a_command() {
     let history = golden("history_row").values().map(|row| codec::decode_plain(row).unwrap()).collect();
