@@ -1,7 +1,7 @@
-//! Styles and scripts: one file each, so that a first visit needs three requests.
+//! Bundles the styles and scripts into one file each, so that a first visit takes three requests.
 //!
-//! During an upgrade a page may come from a new node and its styles from an old one. So the names are always the same, and the
-//! version is only a part of the query: every node answers, and only its own version may be kept for ever.
+//! During an upgrade, a page and its assets may come from nodes with different versions. The version is therefore in
+//! the query string, not the path: any node can respond, but it allows caching only for its own version.
 
 pub(crate) mod handler;
 
@@ -11,18 +11,14 @@ use std::sync::LazyLock;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// A file that pages refer to.
 #[derive(Debug)]
 pub(crate) struct Asset {
-    /// Its path.
     pub(crate) path: &'static str,
-    /// Its media type.
     pub(crate) media_type: &'static str,
-    /// Stands for the content.
+    /// A checksum of the content.
     pub(crate) version: String,
-    /// The content.
     pub(crate) text: String,
-    /// The content for clients that accept gzip. It has no secrets, so its length may tell what it likes.
+    /// The compressed content. Assets contain no secrets, so compression leaks nothing.
     pub(crate) gzip: Vec<u8>,
 }
 
@@ -30,18 +26,17 @@ impl Asset {
     fn new(path: &'static str, media_type: &'static str, files: &[&str]) -> Self {
         let text = files.concat();
         let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
-        // Writing to a vector cannot fail; without a result the content is sent as it is.
+        // Writing to a `Vec` cannot fail. If it did, the asset would be served uncompressed.
         let gzip = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish()).unwrap_or_default();
         Self { path, media_type, version: format!("{:08x}", crc32fast::hash(text.as_bytes())), text, gzip }
     }
 
-    /// The address in pages.
     pub(crate) fn address(&self) -> String {
         format!("{}?v={}", self.path, self.version)
     }
 }
 
-/// The styles, in the order of their layers.
+/// The stylesheets, in layer order.
 pub(crate) static STYLES: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new(
         "/static/tessera.css",
@@ -68,7 +63,7 @@ pub(crate) static STYLES: LazyLock<Asset> = LazyLock::new(|| {
     )
 });
 
-/// The scripts. They share one scope; `part.js` is the only one that others use.
+/// The scripts share one scope, but depend only on `part.js`.
 pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new(
         "/static/tessera.js",
@@ -94,7 +89,7 @@ pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
 mod tests {
     use super::*;
 
-    /// A first visit stays small: what a browser loads once is 20 KB at most.
+    /// Keeps the assets of a first visit within 20 KB.
     #[test]
     fn styles_and_scripts_are_small() {
         for asset in [&*STYLES, &*SCRIPTS] {

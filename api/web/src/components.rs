@@ -1,4 +1,4 @@
-//! What pages are made of.
+//! Reusable UI components.
 
 pub(crate) mod breadcrumbs;
 pub(crate) mod event;

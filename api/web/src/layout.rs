@@ -1,4 +1,4 @@
-//! What surrounds every page: the desk of administrators, and the calm frame for one thing at a time.
+//! Page layouts: the full admin UI, and a minimal one for sign-in and errors.
 
 use maud::{DOCTYPE, Markup, html};
 use tessera_api_http::language::Language;
@@ -8,31 +8,21 @@ use crate::assets::{SCRIPTS, STYLES};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Tone, hidden};
 
-/// A part of the desk, as its navigation names it.
+/// A section in the admin UI's navigation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Section {
-    /// Tokens.
     Tokens,
-    /// Users.
     Users,
-    /// Policies.
     Policies,
-    /// The audit trail.
     Audit,
-    /// User stores and realms.
     Stores,
-    /// Message providers.
     Messages,
-    /// Settings, administrators, API keys, reports, subscription.
     Settings,
-    /// Nodes, keys, backups.
     Cluster,
 }
 
 impl Section {
-    /// What one works with every day.
     pub(crate) const DAILY: [Self; 4] = [Self::Tokens, Self::Users, Self::Policies, Self::Audit];
-    /// What is set up once.
     pub(crate) const SET_UP: [Self; 4] = [Self::Stores, Self::Messages, Self::Settings, Self::Cluster];
 
     const fn icon(self) -> Icon {
@@ -48,7 +38,7 @@ impl Section {
         }
     }
 
-    /// The class of its pages. Their styles count only below it, so that two parts of the desk can use the same names.
+    /// Returns the CSS class that scopes this section's styles, so that sections can reuse class names.
     const fn class(self) -> &'static str {
         match self {
             Self::Tokens => "in-tokens",
@@ -62,7 +52,7 @@ impl Section {
         }
     }
 
-    /// The letter that leads there after `g`.
+    /// Returns the shortcut key that follows `g`.
     const fn key(self) -> &'static str {
         match self {
             Self::Tokens => "t",
@@ -76,7 +66,6 @@ impl Section {
         }
     }
 
-    /// Its address.
     pub(crate) const fn address(self) -> &'static str {
         match self {
             Self::Tokens => "/manage/tokens",
@@ -90,14 +79,13 @@ impl Section {
         }
     }
 
-    /// Its name.
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
             Self::Tokens => language.say("Tokens", "Token"),
             Self::Users => language.say("Users", "Benutzer"),
             Self::Policies => language.say("Policies", "Richtlinien"),
-            Self::Audit => language.say("Audit trail", "Protokoll"),
-            Self::Stores => language.say("User stores", "Benutzerquellen"),
+            Self::Audit => language.say("Audit log", "Audit-Log"),
+            Self::Stores => language.say("Resolvers", "Resolver"),
             Self::Messages => language.say("Messages", "Nachrichten"),
             Self::Settings => language.say("Settings", "Einstellungen"),
             Self::Cluster => language.say("Cluster", "Cluster"),
@@ -105,14 +93,11 @@ impl Section {
     }
 }
 
-/// How the cluster is, in a few words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Health {
-    /// Nodes that are members.
     pub(crate) nodes: usize,
-    /// How many may fail; `None` if there is no majority.
+    /// How many failures the cluster tolerates; `None` without a quorum.
     pub(crate) tolerates: Option<usize>,
-    /// Whether something else needs attention.
     pub(crate) has_warnings: bool,
 }
 
@@ -122,15 +107,15 @@ impl Health {
         let text = match (nodes, tolerates) {
             (1, Some(_)) => language.say("1 node", "1 Knoten").to_owned(),
             (_, Some(0)) => {
-                say!(language, "{nodes} nodes, none may fail", "{nodes} Knoten, keiner darf ausfallen")
+                say!(language, "{nodes} nodes, no fault tolerance", "{nodes} Knoten, keine Redundanz")
             }
             (_, Some(1)) => {
-                say!(language, "{nodes} nodes, 1 may fail", "{nodes} Knoten, 1 darf ausfallen")
+                say!(language, "{nodes} nodes, tolerates 1 failure", "{nodes} Knoten, verkraftet 1 Ausfall")
             }
             (_, Some(spare)) => {
-                say!(language, "{nodes} nodes, {spare} may fail", "{nodes} Knoten, {spare} dürfen ausfallen")
+                say!(language, "{nodes} nodes, tolerates {spare} failures", "{nodes} Knoten, verkraftet {spare} Ausfälle")
             }
-            (_, None) => language.say("No majority of nodes", "Keine Mehrheit der Knoten").to_owned(),
+            (_, None) => language.say("No quorum", "Kein Quorum").to_owned(),
         };
         let look = match tolerates {
             None => StatusStyle::Stop,
@@ -142,39 +127,28 @@ impl Health {
     }
 }
 
-/// What was just done, with a way back.
+/// The result of the last action, with an optional undo button.
 #[derive(Clone, Debug)]
 pub(crate) struct Notice<'a> {
-    /// Whether it worked.
     pub(crate) tone: Tone,
-    /// One sentence.
     pub(crate) text: &'a str,
-    /// The button that takes it back.
     pub(crate) undo: Option<Markup>,
 }
 
-/// The frame of the administrators' pages.
 #[derive(Clone, Debug)]
 pub(crate) struct AdminLayout<'a> {
-    /// The language of the page.
     pub(crate) language: Language,
-    /// Where the page belongs.
     pub(crate) place: Section,
-    /// What the administrator may see.
     pub(crate) places: &'a [Section],
-    /// The administrator's login.
     pub(crate) administrator: &'a str,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
-    /// How the cluster is, for those who may know.
+    /// `None` if the administrator may not view the cluster.
     pub(crate) health: Option<Health>,
-    /// How many serious weaknesses the doctor has found; 0 for those who may not know.
+    /// Always 0 if the administrator may not view the findings.
     pub(crate) serious_findings: usize,
-    /// What was just done.
     pub(crate) notice: Option<Notice<'a>>,
 }
 
-/// A whole page, whose body has these classes and this content.
 pub(crate) fn document(language: Language, title: &str, site: &str, class: &str, body: &Markup) -> String {
     let page = html! {
         (DOCTYPE)
@@ -186,7 +160,7 @@ pub(crate) fn document(language: Language, title: &str, site: &str, class: &str,
                 title { (title) " – " (site) }
                 link rel="icon" href="data:,";
                 link rel="stylesheet" href=(STYLES.address());
-                // A slow device would paint what it has read so far, and then move it.
+                // Block rendering until the page is parsed, to avoid layout shifts on slow devices.
                 link rel="expect" href="#page-end" blocking="render";
                 script type="module" src=(SCRIPTS.address()) {}
             }
@@ -196,12 +170,10 @@ pub(crate) fn document(language: Language, title: &str, site: &str, class: &str,
     page.into_string()
 }
 
-/// The first thing that a keyboard reaches.
 fn skip(language: Language) -> Markup {
     html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
 }
 
-/// The mark beside the name.
 pub(crate) fn mark() -> Markup {
     html! {
         svg viewBox="0 0 22 22" aria-hidden="true" {
@@ -213,7 +185,6 @@ pub(crate) fn mark() -> Markup {
 }
 
 impl AdminLayout<'_> {
-    /// The page: title, and everything beside the navigation.
     pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
         let language = self.language;
         let main = html! {
@@ -225,33 +196,33 @@ impl AdminLayout<'_> {
         document(language, title, "Tessera", "desk", &html! { (self.side()) (main) (self.shortcuts()) })
     }
 
-    /// All keys, which `?` shows.
+    /// Renders the shortcut list that `?` opens.
     fn shortcuts(&self) -> Markup {
         let language = self.language;
         let everywhere = [
             ("/", language.say("search", "suchen")),
-            ("?", language.say("these keys", "diese Tasten")),
+            ("?", language.say("show shortcuts", "Tastenkürzel anzeigen")),
             ("Esc", language.say("close", "schließen")),
         ];
         let in_lists = [
             ("↑ ↓", language.say("move", "bewegen")),
             (
                 "x",
-                language.say("select; with Shift all in between", "auswählen; mit Umschalt alle dazwischen"),
+                language.say("select; hold Shift to select a range", "auswählen; mit Umschalt einen Bereich"),
             ),
             ("↵", language.say("open", "öffnen")),
         ];
         let line = |(key, does): (&str, &str)| html! { dt { kbd { (key) } } dd { (does) } };
         html! {
-            section.card.shortcuts #shortcuts popover aria-label=(language.say("Keys", "Tasten")) {
-                h2 { (language.say("Keys", "Tasten")) }
+            section.card.shortcuts #shortcuts popover aria-label=(language.say("Keyboard shortcuts", "Tastenkürzel")) {
+                h2 { (language.say("Keyboard shortcuts", "Tastenkürzel")) }
                 dl.facts {
                     @for key in everywhere { (line(key)) }
                     @for place in self.places { dt { kbd { "g" } " " kbd { (place.key()) } } dd { (place.name(language)) } }
                 }
                 h3 { (language.say("In lists", "In Listen")) }
                 dl.facts { @for key in in_lists { (line(key)) } }
-                label.tick { input type="checkbox" checked; (language.say("Use these keys", "Diese Tasten verwenden")) }
+                label.tick { input type="checkbox" checked; (language.say("Enable keyboard shortcuts", "Tastenkürzel verwenden")) }
             }
         }
     }
@@ -291,7 +262,7 @@ impl AdminLayout<'_> {
                         div { (links(&Section::DAILY)) }
                         @if sets_up {
                             div {
-                                h2 { (language.say("Set up", "Einrichten")) }
+                                h2 { (language.say("Configuration", "Konfiguration")) }
                                 (links(&Section::SET_UP))
                             }
                         }
@@ -321,19 +292,14 @@ impl AdminLayout<'_> {
     }
 }
 
-/// The frame for one thing at a time: signing in, errors.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MinimalLayout<'a> {
-    /// The language of the page.
     pub(crate) language: Language,
-    /// The name of the site.
     pub(crate) site: &'a str,
-    /// Where its name leads.
     pub(crate) home: &'a str,
 }
 
 impl MinimalLayout<'_> {
-    /// The page.
     pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
         let body = html! {
             header { a.brand href=(self.home) { (mark()) (self.site) } }
@@ -344,7 +310,7 @@ impl MinimalLayout<'_> {
     }
 }
 
-/// The link to the page that the navigation shows while there are serious findings.
+/// Renders a link to the doctor page if there are serious findings.
 fn alarm(language: Language, serious: usize) -> Markup {
     let text = match serious {
         1 => say!(language, "1 serious finding", "1 ernster Befund"),

@@ -1,7 +1,8 @@
-//! The web UI: the pages of administrators (`admin`) and the self-service portal (`selfservice`).
+//! The web UI: the admin pages (`admin`) and the self-service portal (`selfservice`).
 //!
-//! `routes` lists all pages. A page's `handler` runs requests on the node and checks rights. Its `view` is a pure function from
-//! data to HTML, built from `components`, with English and German text side by side so that neither can be missing.
+//! `routes` lists all pages. A page's `handler` runs requests on the node and checks permissions. Its `view` is a pure
+//! function from data to HTML, built from `components`, with English and German text side by side so that neither can
+//! be missing.
 //!
 //! Styles are in `css/` and scripts in `js/`; `assets` bundles them. Every page works without scripts.
 

@@ -1,4 +1,4 @@
-//! Moments in the zone of the site.
+//! Converts timestamps to the configured time zone.
 
 use tessera_api_http::call::Call;
 use tessera_core::audit::search::timestamp;
@@ -11,7 +11,7 @@ use crate::components::timestamp::Day;
 
 const DAY: u64 = 86_400;
 
-/// A moment as people tell it now.
+/// Converts `at` to local time, with its date relative to `now`.
 pub(crate) fn when(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
     let (today, moment) = (zone.moment(now), zone.moment(at));
     let yesterday = zone.moment(UnixMillis::from_seconds(now.seconds().saturating_sub(DAY)));
@@ -27,13 +27,13 @@ pub(crate) fn when(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {
     Timestamp { exact: timestamp(at), day: seen, hour: small(moment.hour), minute: small(moment.minute) }
 }
 
-/// The same by the clock and zone of the node.
+/// Converts `at` using the node's clock and time zone.
 pub(crate) fn format_timestamp(call: &Call, at: UnixMillis) -> Timestamp {
     let node = &call.shared.node;
     when(&node.configuration().zone, node.store().now(), at)
 }
 
-/// The seconds since 1970 of what a field for date and time sends (`2026-12-31T23:59`), in UTC.
+/// Parses a `datetime-local` value (`2026-12-31T23:59`) as UTC and returns Unix seconds.
 pub(crate) fn utc_seconds(text: &str) -> Option<u64> {
     let (date, time) = text.split_once('T')?;
     let mut parts = date.split('-').map(|part| part.parse().ok());

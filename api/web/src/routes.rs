@@ -13,7 +13,6 @@ pub fn routes(table: RouteTable) -> RouteTable {
     selfservice(admin(table))
 }
 
-/// The web pages of administrators.
 fn admin(table: RouteTable) -> RouteTable {
     use Access::Open;
     use Methods::{Any, Get, Post};
@@ -77,18 +76,18 @@ fn admin(table: RouteTable) -> RouteTable {
         .add_page("/manage/policies/{name}", Any, DECIDED, admin::policies::handler::one)
 }
 
-/// The portal, or LinOTP's application in its place, and the pages that test a login.
+/// Adds the portal (or LinOTP's self-service app, if configured) and the test login pages.
 fn selfservice(mut table: RouteTable) -> RouteTable {
     use Access::{Open, User};
     use Methods::{Any, Get, Post};
 
-    // They would be a way round it.
+    // The test pages would bypass a disabled `/validate/check`.
     if !table.shared.settings.is_disabled("/validate/check") {
         table = selfservice::test_login::handler::PATHS.iter().fold(table, |table, path| {
             table.add_page(path, Any, Open, selfservice::test_login::handler::page)
         });
     }
-    // What a link needs is there in any case.
+    // Enrollment links need these routes even when LinOTP's app replaces the portal.
     let table = table
         .add_page("/selfservice/link", Any, Open, selfservice::link::link)
         .add_page("/selfservice/ready", Get, Open, selfservice::link::ready)

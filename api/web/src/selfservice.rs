@@ -1,7 +1,8 @@
-//! The self-service portal under `/selfservice/`. Handlers run the same requests as `/userservice`, under the same names in the
-//! audit log.
+//! The self-service portal under `/selfservice/`. Handlers run the same requests as `/userservice`, under the same
+//! names in the audit log.
 //!
-//! A form names its action in the field `do`. The reply is a redirect, unless it contains something that must not be fetched twice.
+//! A form names its action in the field `do`. The reply is a redirect, unless it contains something that must not be
+//! fetched twice.
 
 pub(crate) mod confirm;
 mod context;

@@ -18,11 +18,9 @@ use crate::components::{Timestamp, Tone};
 use crate::layout::{AdminLayout, Health, Notice, Section};
 use crate::local_time;
 
-/// What surrounds a page for the administrator who looks at it.
 pub(crate) struct AdminContext {
     pub(crate) language: Language,
     pub(crate) csrf: String,
-    /// What the administrator may do.
     pub(crate) rights: AdminView,
     /// Cluster time.
     pub(crate) now: UnixMillis,
@@ -33,10 +31,9 @@ pub(crate) struct AdminContext {
 }
 
 impl AdminContext {
-    /// Finds out what every page needs to know.
     pub(crate) async fn open(call: &Call, place: Section) -> Result<Self, Failure> {
-        // By what this node knows, which is at least what the session was checked with. So pages with local access work without a
-        // majority.
+        // Local state is at least as recent as the state that validated the session. Using it lets pages with local
+        // access work without a quorum.
         let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unread)?;
         let health = match rights.has_anywhere("cluster/read") {
             true => Some(call.shared.extension::<HealthCache>().health(&call.shared.node).await),
@@ -63,18 +60,17 @@ impl AdminContext {
         })
     }
 
-    /// Whether the administrator may do this somewhere: a right such as `admin/enable`.
+    /// Returns true if the administrator has `right`, such as `admin/enable`, in any realm.
     pub(crate) fn may(&self, right: &str) -> bool {
         self.rights.has_anywhere(right)
     }
 
-    /// Refuses those who may do this nowhere, for pages whose requests would tell them too late.
+    /// Fails unless the administrator has `right` in some realm, so that a page can deny access up front.
     pub(crate) fn need(&self, right: &str) -> Result<(), Refusal> {
-        let refused = || Refusal::NotAllowed(format!("you do not have the right '{right}'"));
+        let refused = || Refusal::NotAllowed(format!("you do not have the permission '{right}'"));
         self.may(right).then_some(()).ok_or_else(refused)
     }
 
-    /// The parts of the desk that the administrator may see.
     fn places(&self) -> Vec<Section> {
         let needed = |place: &Section| match place {
             Section::Tokens => "admin/show",
@@ -87,7 +83,6 @@ impl AdminContext {
         all.filter(|place| self.may(needed(place))).collect()
     }
 
-    /// The page.
     pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
         let frame = AdminLayout {
             language: self.language,
@@ -102,7 +97,7 @@ impl AdminContext {
         web_page(frame.page(title, content))
     }
 
-    /// The page, with what the last form did.
+    /// Renders the page with the flash message from the previous form, if any.
     pub(crate) fn answer(&self, call: &Call, title: &str, content: &Markup) -> Reply {
         let (did, about) = (call.params.text("did"), call.params.text("about"));
         match did.and_then(|what| {
@@ -121,29 +116,27 @@ impl AdminContext {
         }
     }
 
-    /// The realms of users in which the administrator may do anything.
+    /// Returns the user realms in which the administrator has at least one permission.
     pub(crate) fn realms(&self) -> impl Iterator<Item = &RealmName> {
         let all = self.rights.in_realm.iter();
         all.filter(|(name, rights)| name.as_str() != ADMIN_REALM && !rights.is_empty()).map(|(name, _)| name)
     }
 
-    /// Whether the administrator may make tokens of any type.
     pub(crate) fn may_enroll(&self) -> bool {
         let mut all = self.rights.in_realm.values().flatten().chain(&self.rights.any_realm);
         all.any(|right| right.starts_with("admin/init"))
     }
 
-    /// A moment as the page tells it.
     pub(crate) fn when(&self, call: &Call, at: UnixMillis) -> Timestamp {
         local_time::when(&call.shared.node.configuration().zone, self.now, at)
     }
 }
 
-/// `GET /manage/`: leads to what the administrator works with.
+/// `GET /manage/`: redirects to the first section that the administrator may view.
 pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     match ctx.places().first() {
         Some(place) => Ok(see_other(place.address())),
-        None => Err(Refusal::NotAllowed("no policy gives you a right yet".to_owned()).into()),
+        None => Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
     }
 }

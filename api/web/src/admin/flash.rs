@@ -1,5 +1,5 @@
-//! What a form has done, told on the page that follows it. It travels in the address as a word of a closed list, so that nobody
-//! can put a text of their own on our pages.
+//! Flash messages, shown on the page that follows a form submission. The URL carries a keyword from a fixed list rather
+//! than the message itself.
 
 use maud::Markup;
 use tessera_api_http::language::Language;
@@ -10,17 +10,15 @@ use crate::components::Form;
 use crate::components::form::encoded;
 use crate::components::token::token_address;
 
-/// What was done.
 pub(crate) struct Flash<'a> {
     pub(crate) what: &'a str,
-    /// The serial it was done to.
+    /// The serial or name of the affected object.
     pub(crate) about: &'a str,
-    /// To how many.
     pub(crate) count: usize,
 }
 
 impl Flash<'_> {
-    /// Goes on to a page that tells it.
+    /// Redirects to `page` with this message in the query string.
     pub(crate) fn back_to(&self, page: &str) -> Reply {
         let (page, former) = page.split_once('?').unwrap_or((page, ""));
         let kept = former.split('&').filter(|pair| {
@@ -39,7 +37,7 @@ impl Flash<'_> {
     }
 }
 
-/// The sentence, and the button that takes it back.
+/// Returns the message and, for reversible actions, an undo button.
 pub(crate) fn message(
     language: Language,
     csrf: &str,
@@ -51,29 +49,29 @@ pub(crate) fn message(
         "unlock" => ("unlocked", "entsperrt", ""),
         "enable" => ("enabled", "aktiviert", "disable"),
         "disable" => ("disabled", "deaktiviert", "enable"),
-        "unassign" => ("taken from the owner", "dem Besitzer entzogen", ""),
+        "unassign" => ("unassigned", "nicht mehr zugewiesen", ""),
         "assign" => ("assigned", "zugewiesen", ""),
-        "block" => ("has no usable token any more", "hat kein nutzbares Token mehr", "enable"),
+        "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", "enable"),
         "sign-out" => ("is signed out everywhere", "ist überall abgemeldet", ""),
         "remove" => ("deleted", "gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
         "edit" => ("changed", "geändert", ""),
-        "resync" => ("put right", "nachgestellt", ""),
-        "try" => ("shows the right code", "zeigt den richtigen Code", ""),
+        "resync" => ("resynced", "synchronisiert", ""),
+        "try" => ("generated a valid code", "hat einen gültigen Code erzeugt", ""),
         "password" => ("has a new password", "hat ein neues Passwort", ""),
         "revoke" => ("revoked", "widerrufen", ""),
         "create" => ("created", "angelegt", ""),
         "save" => ("saved", "gespeichert", ""),
-        "default" => ("is the default now", "ist jetzt der Standard", ""),
+        "default" => ("is now the default", "ist jetzt der Standard", ""),
         "no-default" => ("is no longer the default", "ist nicht mehr der Standard", ""),
-        "people" => ("has the people of the file now", "hat jetzt die Personen der Datei", ""),
+        "people" => ("now contains the imported users", "enthält jetzt die importierten Benutzer", ""),
         "test" => ("works", "funktioniert", ""),
-        "forget" => ("is the first day with numbers now", "ist jetzt der erste Tag mit Zahlen", ""),
+        "forget" => ("is now the first day with report data", "ist jetzt der erste Tag mit Daten", ""),
         "leave" => ("is being removed", "wird entfernt", ""),
-        "lead" => ("leads now", "führt jetzt", ""),
-        "snapshot" => ("makes a snapshot", "erstellt einen Snapshot", ""),
-        "compare" => ("hold the same data", "haben dieselben Daten", ""),
-        "switch" => ("is in use now", "ist jetzt in Gebrauch", ""),
+        "lead" => ("is now the leader", "ist jetzt Leader", ""),
+        "snapshot" => ("is taking a snapshot", "erstellt einen Snapshot", ""),
+        "compare" => ("have the same data", "haben dieselben Daten", ""),
+        "switch" => ("is now active", "ist jetzt aktiv", ""),
         _ => return None,
     };
     let deed = language.say(english, german);

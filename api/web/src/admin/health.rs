@@ -1,5 +1,7 @@
-//! How the cluster is, for the foot of every page. Asking all nodes takes a moment, and up to a second if one is dead; so pages
-//! show what was found a few seconds ago, while the next answer is fetched.
+//! Caches cluster health for the page footer.
+//!
+//! Querying all nodes takes up to a second if one is down, so pages show the cached value and refresh it in the
+//! background.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -8,10 +10,8 @@ use tessera_node::Node;
 
 use crate::layout::Health;
 
-/// How old an answer may be before the next page asks again.
 const AGE_MAX: Duration = Duration::from_secs(3);
 
-/// The last answer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HealthCache(Arc<Mutex<Last>>);
 
@@ -22,7 +22,7 @@ struct Last {
 }
 
 impl HealthCache {
-    /// How the cluster is. Waits only for the very first answer.
+    /// Returns the cached health. Waits only if nothing is cached yet.
     pub(crate) async fn health(&self, node: &Node) -> Health {
         let (known, is_due) = self.look();
         match known {

@@ -18,7 +18,7 @@ pub(crate) async fn scripts(call: Call) -> Result<Reply, Failure> {
 }
 
 fn asset(call: &Call, asset: &'static Asset) -> Reply {
-    // During an upgrade another node may have made the page, and its version of this file is not ours.
+    // During an upgrade, the page may come from a node with a different version of this file.
     let is_ours = call.params.text("v") == Some(asset.version.as_str());
     let age = if is_ours { "public, max-age=31536000, immutable" } else { "no-store" };
     let kind = HeaderValue::from_static(asset.media_type);

@@ -1,8 +1,8 @@
-//! The way back, above the title of a page.
+//! Breadcrumb navigation.
 
 use maud::{Markup, html};
 
-/// Links to the pages above this one, by address and name, and what else says where it is.
+/// Renders `(url, label)` links to the parent pages, followed by optional plain text.
 pub(crate) fn breadcrumbs(above: &[(&str, &str)], beside: &str) -> Markup {
     html! {
         p.path {

@@ -1,4 +1,4 @@
-//! What happened: rows of the audit trail in the words of people.
+//! Renders audit log entries in readable form.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -7,47 +7,32 @@ use tessera_api_ops::audit::labels;
 use super::Timestamp;
 use super::status::StatusStyle;
 
-/// A row of the audit trail.
 #[derive(Clone, Debug)]
 pub(crate) struct Event {
-    /// When.
     pub(crate) when: Timestamp,
-    /// What.
     pub(crate) what: EventKind,
-    /// The address it came from.
     pub(crate) client: String,
-    /// The serial of the token, if there is one.
     pub(crate) serial: String,
-    /// The node.
     pub(crate) node: String,
 }
 
-/// What happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum EventKind {
-    /// A login with the right code.
     LoggedIn,
-    /// A code was sent or asked for.
     Asked,
-    /// A wrong code.
     WrongCode,
-    /// A wrong PIN or password.
     WrongPin,
-    /// Another refusal, in the server's words.
+    /// Any other rejection, with the server's reason.
     Refused(String),
-    /// What an administrator did: the call.
+    /// An API call other than a login.
     Call {
-        /// The path of the call.
         path: String,
-        /// Who did it.
         by: String,
-        /// Whether it worked.
         success: bool,
     },
 }
 
 impl EventKind {
-    /// Its shape and colour.
     pub(crate) const fn look(&self) -> StatusStyle {
         match self {
             Self::LoggedIn => StatusStyle::Well,
@@ -58,7 +43,7 @@ impl EventKind {
         }
     }
 
-    /// In words, with who did it.
+    /// Returns the label, followed by the administrator's name if there is one.
     pub(crate) fn text(&self, language: Language) -> String {
         let words = self.words(language);
         if let Self::Call { by, .. } = self
@@ -69,12 +54,11 @@ impl EventKind {
         words
     }
 
-    /// In words.
     pub(crate) fn words(&self, language: Language) -> String {
-        let refused = |what: &str| format!("{}: {what}", language.say("Refused", "Abgelehnt"));
+        let refused = |what: &str| format!("{}: {what}", language.say("Rejected", "Abgelehnt"));
         let (english, german) = match self {
             Self::LoggedIn => ("Logged in", "Angemeldet"),
-            Self::Asked => ("Asked for a code", "Nach einem Code gefragt"),
+            Self::Asked => ("Code requested", "Code angefordert"),
             Self::WrongCode => ("Wrong code", "Falscher Code"),
             Self::WrongPin => ("Wrong PIN or password", "Falsche PIN oder falsches Passwort"),
             Self::Refused(detail) => {
@@ -89,7 +73,6 @@ impl EventKind {
     }
 }
 
-/// A short list of events.
 pub(crate) fn list(language: Language, events: &[Event]) -> Markup {
     html! {
         ol.events {
@@ -104,15 +87,14 @@ pub(crate) fn list(language: Language, events: &[Event]) -> Markup {
     }
 }
 
-/// A table of events.
 pub(crate) fn table(language: Language, events: &[Event]) -> Markup {
     html! {
         table.table {
             thead {
                 tr {
-                    th { (language.say("When", "Wann")) }
-                    th { (language.say("What happened", "Was geschah")) }
-                    th { (language.say("From", "Von")) }
+                    th { (language.say("Time", "Zeit")) }
+                    th { (language.say("Event", "Ereignis")) }
+                    th { (language.say("Client", "Client")) }
                     th { (language.say("Token", "Token")) }
                     th.end { (language.say("Node", "Knoten")) }
                 }

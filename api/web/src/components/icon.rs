@@ -1,63 +1,36 @@
-//! Icons: drawn for a field of 20 × 20, with strokes of 1.5.
+//! Inline SVG icons, drawn on a 20 × 20 grid with a stroke width of 1.5.
 
 use maud::{Markup, PreEscaped, Render, html};
 
-/// An icon. It only accompanies a text, so screen readers pass over it.
+/// A decorative icon, hidden from screen readers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Icon {
-    /// A token with a display.
     Token,
-    /// People.
     People,
-    /// A policy.
     Shield,
-    /// All is well.
     ShieldChecked,
-    /// Lines of the audit trail.
     Lines,
-    /// A user store.
     Store,
-    /// A message.
     Message,
-    /// Settings.
     Sliders,
-    /// Nodes and what connects them.
     Cluster,
-    /// Look for something.
     Search,
-    /// The menu.
     Menu,
-    /// Add something.
     Plus,
-    /// More that can be done.
     More,
-    /// Help.
     Question,
-    /// Back, or the page before.
     Left,
-    /// On, or the next page.
     Right,
-    /// Further up.
     Up,
-    /// A phone.
     Phone,
-    /// A passkey.
     Fingerprint,
-    /// One thing for another.
     Swap,
-    /// Take care.
     Warning,
-    /// Locked.
     Lock,
-    /// Done, or right.
     Check,
-    /// Put something in.
     Import,
-    /// A key that is plugged in.
     Key,
-    /// E-mail.
     Envelope,
-    /// Close, or no.
     Cross,
 }
 

@@ -1,25 +1,19 @@
-//! Notes: what a page says first, with the buttons that put it right.
+//! Callouts that show a status and related actions.
 
 use maud::{Markup, html};
 
 use super::Icon;
 
-/// How a matter stands. What is well needs no colour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Tone {
-    /// For information.
     #[default]
     Plain,
-    /// All is well.
     Good,
-    /// Needs attention.
     Warn,
-    /// Stops somebody.
     Stop,
 }
 
 impl Tone {
-    /// The class of notes and states.
     pub(crate) const fn class(self) -> &'static str {
         match self {
             Self::Plain => "",
@@ -29,7 +23,7 @@ impl Tone {
         }
     }
 
-    /// The icon that says the same without colour.
+    /// Returns an icon, so that the tone does not depend on colour alone.
     pub(crate) const fn icon(self) -> Icon {
         match self {
             Self::Plain => Icon::Question,
@@ -40,26 +34,20 @@ impl Tone {
     }
 }
 
-/// A note.
 #[derive(Clone, Debug)]
 pub(crate) struct Note<'a> {
-    /// How the matter stands.
     pub(crate) tone: Tone,
-    /// One sentence.
     pub(crate) title: &'a str,
-    /// Why; may be empty.
     pub(crate) text: &'a str,
-    /// What to do about it.
     pub(crate) buttons: Option<Markup>,
 }
 
 impl Note<'_> {
-    /// The note on its own.
     pub(crate) fn small(&self) -> Markup {
         self.with_class("")
     }
 
-    /// The answer at the top of a page.
+    /// Renders the note as the prominent summary at the top of a page.
     pub(crate) fn answer(&self) -> Markup {
         self.with_class("answer")
     }

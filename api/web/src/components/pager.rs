@@ -1,4 +1,4 @@
-//! From page to page of a list.
+//! Pagination.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -7,19 +7,16 @@ use tessera_api_http::say;
 
 use super::Icon;
 
-/// A page of a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Pager {
-    /// This page, from 1.
+    /// The current page, starting at 1.
     pub(crate) page: u64,
-    /// Rows on a full page.
     pub(crate) size: u64,
-    /// Rows on all pages.
     pub(crate) total: u64,
 }
 
 impl Pager {
-    /// Where the page is in the list, with links to its neighbours. `address` ends where the number of the page belongs.
+    /// Renders the row range and the previous and next links. The page number is appended to the given URL.
     pub(crate) fn links(&self, language: Language, address: &str) -> Markup {
         let first = self.page.saturating_sub(1).saturating_mul(self.size).saturating_add(1);
         let last = self.page.saturating_mul(self.size).min(self.total);

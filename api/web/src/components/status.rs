@@ -1,24 +1,22 @@
-//! States: a shape and a colour, and the words that say the same.
+//! Status badges, which combine a shape, a colour and a label.
 
 use maud::{Markup, Render, html};
 
-/// The look of a state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StatusStyle {
-    /// A dot: as it should be.
+    /// A dot.
     Well,
-    /// A ring: switched off, or of no account.
+    /// A ring, for disabled or neutral states.
     Off,
-    /// A dashed ring: not begun.
+    /// A dashed ring, for pending states.
     New,
-    /// A diamond: needs attention.
+    /// A diamond.
     Warn,
-    /// A square: stops somebody.
+    /// A square.
     Stop,
 }
 
 impl StatusStyle {
-    /// The state in these words.
     pub(crate) fn state(self, text: &dyn Render) -> Markup {
         let class = match self {
             Self::Well => "",

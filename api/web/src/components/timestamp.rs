@@ -1,44 +1,31 @@
-//! Moments, in words and in the zone that the site has set.
+//! Renders timestamps in the configured time zone.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-/// The day of a moment, as seen from now.
+/// A date relative to today. Months and days start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Day {
-    /// Today.
     Today,
-    /// Yesterday.
     Yesterday,
-    /// Another day of this year.
     ThisYear {
-        /// Counted from 1.
         month: u8,
-        /// Of the month.
         day: u8,
     },
-    /// A day of another year.
     Other {
-        /// The year.
         year: u16,
-        /// Counted from 1.
         month: u8,
-        /// Of the month.
         day: u8,
     },
 }
 
-/// A moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Timestamp {
-    /// In UTC, ISO 8601.
+    /// ISO 8601, in UTC.
     pub(crate) exact: String,
-    /// The day.
     pub(crate) day: Day,
-    /// The hour.
     pub(crate) hour: u8,
-    /// The minute.
     pub(crate) minute: u8,
 }
 
@@ -67,7 +54,7 @@ impl Timestamp {
         format!("{:02}:{:02}", self.hour, self.minute)
     }
 
-    /// As short as it can be in a table: the time today, else the day.
+    /// Renders the time for today, and the date otherwise.
     pub(crate) fn short(&self, language: Language) -> Markup {
         let text = match self.day {
             Day::Today => self.clock(),
@@ -78,7 +65,7 @@ impl Timestamp {
         self.element(&text)
     }
 
-    /// Day and time.
+    /// Renders the time, preceded by the date unless it is today.
     pub(crate) fn long(&self, language: Language) -> Markup {
         let clock = self.clock();
         let text = match self.day {

@@ -1,4 +1,4 @@
-//! Failures as pages.
+//! Converts failures into error pages.
 
 use http::StatusCode;
 use tessera_api_http::error::{self, UNNUMBERED};
@@ -9,10 +9,8 @@ use tessera_core::decision::Refusal;
 use super::view::{ErrorKind, ErrorPage};
 use crate::layout::MinimalLayout;
 
-/// The error pages, for the request pipeline.
 pub const ERROR_PAGES: ErrorPages = ErrorPages { refused, failed: explained };
 
-/// The page for a request that was refused.
 pub(crate) fn refused(page_request: &PageRequest, refusal: &Refusal) -> Reply {
     let (kind, status) = match refusal {
         Refusal::NoSession => return page_request.to_login().ending(ReplyOutcome::Refused),
@@ -47,7 +45,7 @@ pub(crate) fn refused(page_request: &PageRequest, refusal: &Refusal) -> Reply {
     page(page_request, kind, &refusal.to_string(), number).status(status).ending(ReplyOutcome::Refused)
 }
 
-/// Gives a page to failures that have only a status.
+/// Replaces a bare 500 or 503 response with an error page.
 pub(crate) fn explained(page_request: &PageRequest, reply: Reply) -> Reply {
     let kind = match reply.status {
         StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Unknown,
@@ -58,7 +56,7 @@ pub(crate) fn explained(page_request: &PageRequest, reply: Reply) -> Reply {
 }
 
 fn page(page_request: &PageRequest, kind: ErrorKind, detail: &str, number: i32) -> Reply {
-    // A page that is refused would be refused again.
+    // Linking back to a rejected GET request would only fail again.
     let back = if page_request.posts || kind == ErrorKind::Unknown {
         page_request.own_or_home(&page_request.address)
     } else {

@@ -1,44 +1,34 @@
-//! What a page says when something did not work.
+//! Renders error pages.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
 use crate::components::{Note, Tone, button};
 
-/// Something that did not work.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ErrorPage<'a> {
-    /// What it was.
     pub(crate) kind: ErrorKind,
-    /// What the server says about it; may be empty.
     pub(crate) detail: &'a str,
-    /// The number that LinOTP's manuals have for it; 0 if it has none.
+    /// The LinOTP error code, or 0 if there is none.
     pub(crate) number: i32,
-    /// Finds the request in the logs.
+    /// The request ID, for searching the logs.
     pub(crate) request: &'a str,
-    /// The page to go back to.
     pub(crate) back: &'a str,
 }
 
-/// What kind of failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ErrorKind {
-    /// The server understood and says no.
     Refused,
-    /// A right is missing.
     Forbidden,
-    /// No policy lets a user do this.
+    /// No policy allows this self-service action.
     NotOffered,
-    /// There is nothing under the address.
     Missing,
-    /// The cluster did not answer in time. What was asked for may have been done.
+    /// The cluster timed out. The change may or may not have been applied.
     Unknown,
-    /// A defect.
     Defect,
 }
 
 impl ErrorPage<'_> {
-    /// The content of a page that has nothing else to say.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let (title, text) = self.words(language);
         let note = Note {
@@ -54,42 +44,42 @@ impl ErrorPage<'_> {
                 @if !self.detail.is_empty() {
                     p { (self.detail) @if self.number != 0 { " " span.code.soft { "ERR" (self.number) } } }
                 }
-                p.soft.small { (language.say("Request ", "Anfrage ")) span.code { (self.request) } }
+                p.soft.small { (language.say("Request ID ", "Anfrage-ID ")) span.code { (self.request) } }
             }
         }
     }
 
     fn button(&self, language: Language) -> &'static str {
         if self.kind == ErrorKind::Unknown {
-            language.say("Look", "Nachsehen")
+            language.say("Check status", "Status prüfen")
         } else {
             language.say("Back", "Zurück")
         }
     }
 
-    /// The title, and what it means.
     pub(crate) const fn words(&self, language: Language) -> (&'static str, &'static str) {
         match self.kind {
-            ErrorKind::Refused => (language.say("That did not work", "Das ging nicht"), ""),
+            ErrorKind::Refused => (language.say("The action failed", "Aktion fehlgeschlagen"), ""),
             ErrorKind::Forbidden => (
-                language.say("You may not do this", "Das dürfen Sie nicht"),
+                language.say("Access denied", "Zugriff verweigert"),
                 language.say(
-                    "A policy of scope admin or system has to give you the right.",
-                    "Eine Richtlinie im Bereich admin oder system muss Ihnen das Recht geben.",
+                    "You need permission from a policy in the admin or system scope.",
+                    "Sie benötigen die Berechtigung durch eine Richtlinie im Bereich admin oder system.",
                 ),
             ),
-            ErrorKind::NotOffered => (language.say("You cannot do this yourself", "Das können Sie nicht selbst tun"), language.say("Your helpdesk can help.", "Ihr Helpdesk hilft weiter.")),
-ErrorKind::Missing => (language.say("There is nothing here", "Hier ist nichts"), ""),
+            ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your helpdesk.", "Ihr Helpdesk hilft weiter.")),
+ErrorKind::Missing => (language.say("Not found", "Nicht gefunden"), ""),
             ErrorKind::Unknown => (
-                language.say("The cluster did not answer in time", "Der Cluster hat nicht rechtzeitig geantwortet"),
+                language.say("The cluster did not respond in time", "Der Cluster hat nicht rechtzeitig geantwortet"),
                 language.say(
-                    "What you asked for may have been done. Look before you try again.",
-                    "Vielleicht ist es trotzdem geschehen. Sehen Sie nach, bevor Sie es noch einmal versuchen.",
+                    "Your change may still have been applied. Check before you try again.",
+                    "Ihre Änderung wurde möglicherweise trotzdem ausgeführt. Prüfen Sie das, bevor Sie es erneut \
+                     versuchen.",
                 ),
             ),
             ErrorKind::Defect => (
-                language.say("Something is broken", "Etwas ist kaputt"),
-                language.say("The log of the node says more.", "Das Log des Knotens weiß mehr."),
+                language.say("Internal error", "Interner Fehler"),
+                language.say("See the node’s log for details.", "Details finden Sie im Log des Knotens."),
             ),
         }
     }

@@ -16,7 +16,7 @@ use super::second_factor::view::{FactorInput, Question};
 use super::{enroll, recovery, second_factor};
 use crate::components::form::encoded;
 
-/// `ANY /selfservice/confirm`. Afterwards it goes to `next`, or begins a token of the type `then`.
+/// `ANY /selfservice/confirm`. On success, redirects to `next` or starts enrolling a token of type `then`.
 pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::also_at(&call, Stage::Password).await?;
     let chosen =
@@ -26,7 +26,7 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
         Step::Right(issued) => issued,
         Step::Again(open, error) => {
             let ending = if call.page_request.posts { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
-            // That may have been one wrong code too many.
+            // Reload the account, because this attempt may have locked the token.
             let portal = if error.is_some() {
                 &PortalContext::also_at(&call, Stage::Password).await?
             } else {
@@ -89,7 +89,7 @@ fn page(call: &Call, portal: &PortalContext, open: Option<OpenChallenge>, error:
     portal.page(call, &page.show(portal.reader()))
 }
 
-/// The ways that work: the one that was used last comes first, recovery codes last, and one passkey stands for all.
+/// Returns the usable methods, most recently used first and recovery codes last. Passkeys are listed once.
 fn offered(portal: &PortalContext) -> Vec<&OwnToken> {
     let mut has_passkey = false;
     let mut tokens: Vec<&OwnToken> = portal
@@ -105,7 +105,7 @@ fn offered(portal: &PortalContext) -> Vec<&OwnToken> {
             token.answers_as != TokenType::Fido2,
         )
     });
-    // Browsers have no interface for U2F any more.
+    // Browsers no longer support the U2F API.
     tokens.retain(|token| {
         token.answers_as != TokenType::U2f
             && (token.answers_as != TokenType::Fido2 || !std::mem::replace(&mut has_passkey, true))
@@ -113,7 +113,7 @@ fn offered(portal: &PortalContext) -> Vec<&OwnToken> {
     tokens
 }
 
-/// `GET /selfservice/waiting`: 204 while the session's challenge is open, or the phone of the token `serial` has not sent its key.
+/// `GET /selfservice/waiting`: returns 204 while the session's challenge is open or the token `serial` is unpaired.
 pub(crate) async fn waiting(call: Call) -> Result<Reply, Failure> {
     let waits = match call.params.filled("serial") {
         Some(serial) => second_factor::handler::is_unpaired(

@@ -12,7 +12,6 @@ use tessera_core::record::Stage;
 
 use super::layout::{FormError, HOME, PortalLayout, PortalPage, Viewer};
 
-/// What every page in a session needs to know.
 pub(crate) struct PortalContext {
     pub(super) account: Box<Account>,
     pub(super) language: Language,
@@ -20,12 +19,12 @@ pub(crate) struct PortalContext {
 }
 
 impl PortalContext {
-    /// For pages that need a complete session.
+    /// Loads the context, requiring a fully authenticated session.
     pub(super) async fn open(call: &Call) -> Result<Self, Failure> {
         Self::also_at(call, Stage::Complete).await
     }
 
-    /// For pages that also serve another stage.
+    /// Loads the context, also accepting a session at `stage`.
     pub(super) async fn also_at(call: &Call, stage: Stage) -> Result<Self, Failure> {
         let account = call.run_in_session("context", ShowAccount).await?;
         match account.stage {
@@ -38,7 +37,7 @@ impl PortalContext {
         }
     }
 
-    /// Asks for the second factor before a form is filled in, not after it.
+    /// Requires a recent second factor up front, so that the user does not fill in a form in vain.
     pub(super) fn need_fresh(&self) -> Result<(), Failure> {
         if self.account.is_stale { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
     }
@@ -47,7 +46,7 @@ impl PortalContext {
         Viewer { language: self.language, csrf: &self.csrf }
     }
 
-    /// What the user is called.
+    /// Returns the user's given name, falling back to the username.
     pub(super) fn name(&self) -> &str {
         let user = &self.account.user;
         user.entry
@@ -87,7 +86,7 @@ fn portal_layout<'a>(call: &'a Call, entrance: &'a Entrance) -> PortalLayout<'a>
     }
 }
 
-/// A page for which nobody has to be signed in.
+/// Renders a page that needs no session.
 pub(super) async fn public(
     call: &Call,
     sheet: &(dyn Fn(Viewer<'_>, &Entrance) -> PortalPage + Sync),
@@ -97,17 +96,17 @@ pub(super) async fn public(
     Ok(web_page(portal_layout(call, &entrance).page(reader, &sheet(reader, &entrance))))
 }
 
-/// What a form wants; nothing for a link.
+/// Returns the submitted action, or an empty string unless the request is a POST.
 pub(super) fn form_action(call: &Call) -> String {
     call.params.owned("do").filter(|_| call.page_request.posts).unwrap_or_default()
 }
 
-/// Goes home, where it is told what was done.
+/// Redirects to the home page with a flash message.
 pub(super) fn done(what: &str) -> Reply {
     see_other(&format!("{HOME}?did={what}"))
 }
 
-/// A refusal of a page, which is no row of the audit trail.
+/// Wraps a refusal without writing an audit log entry.
 pub(super) const fn refused(refusal: Refusal) -> Failure {
     Failure::Refused { refusal, id: 1 }
 }
@@ -116,7 +115,7 @@ pub(super) fn need(is_allowed: bool) -> Result<(), Failure> {
     if is_allowed { Ok(()) } else { Err(refused(Refusal::NotAllowed(String::new()))) }
 }
 
-/// A refusal that the form can explain; any other failure has a page of its own.
+/// Converts a failure into a form error, or passes it on to the error page.
 pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
     if matches!(refusal, Refusal::NoSession | Refusal::StaleFactor | Refusal::NotAllowed(_)) {
@@ -135,9 +134,8 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     }
 }
 
-/// The page to go on to.
 pub(super) fn next(call: &Call) -> &str {
-    // A session may have ended on one of these, and nobody wants to go back there.
+    // The session may have expired on one of these steps. Do not return to them.
     let is_step = |address: &str| {
         ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
             .iter()

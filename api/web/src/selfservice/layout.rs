@@ -1,4 +1,4 @@
-//! What surrounds the pages of the portal, and what all of them are made with.
+//! The portal's layout and shared building blocks.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -6,15 +6,12 @@ use tessera_api_http::language::Language;
 use crate::components::{Form, Icon, hidden};
 use crate::layout::{document, mark};
 
-/// The portal's home.
 pub(crate) const HOME: &str = "/selfservice/";
 
-/// Whom a page is made for.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Viewer<'a> {
-    /// Their language.
     pub(crate) language: Language,
-    /// The session's secret for forms; empty without a session.
+    /// The CSRF token; empty without a session.
     pub(crate) csrf: &'a str,
 }
 
@@ -23,17 +20,15 @@ impl Viewer<'_> {
         self.language.say(english, german)
     }
 
-    /// A form that does one thing.
     pub(crate) fn form(self, address: &str, does: &str, class: &str, content: &Markup) -> Markup {
         Form { action: address, csrf: self.csrf }.around(class, &html! { (hidden("do", does)) (content) })
     }
 
-    /// A form that is nothing but a button.
     pub(crate) fn button(self, address: &str, does: &str, class: &str, text: &str) -> Markup {
         self.form(address, does, "", &html! { button.button.(class) { (text) } })
     }
 
-    /// A line in a list of things to do. It sends a form if it `does` something, else it is a link.
+    /// Renders a menu item: a form if an action is given, and a link otherwise.
     pub(crate) fn offer(
         self,
         address: &str,
@@ -53,7 +48,7 @@ impl Viewer<'_> {
     }
 }
 
-/// A page without its frame.
+/// A page's content, without the layout.
 #[derive(Clone)]
 // Not `Debug`: it may hold a seed.
 pub(crate) struct PortalPage {
@@ -66,7 +61,7 @@ pub(crate) struct PortalPage {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Layout {
     Home,
-    /// With the way back.
+    /// Includes a link back to the home page.
     Task,
     Narrow,
 }
@@ -77,27 +72,20 @@ impl PortalPage {
     }
 }
 
-/// The frame.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PortalLayout<'a> {
-    /// The name of the site.
     pub(crate) site: &'a str,
-    /// Whether there is a home to go back to.
     pub(crate) is_signed_in: bool,
-    /// What was just done, as a word of a closed list.
+    /// The flash message keyword, from a fixed list.
     pub(crate) did: &'a str,
-    /// The site's words at the bottom.
     pub(crate) footer: Option<&'a str>,
-    /// Where the imprint is.
     pub(crate) imprint: Option<&'a str>,
-    /// Where the privacy notice is.
     pub(crate) privacy: Option<&'a str>,
-    /// Whether the page stands by itself, outside the portal.
+    /// Whether the page is shown outside the portal, without its navigation.
     pub(crate) is_alone: bool,
 }
 
 impl PortalLayout<'_> {
-    /// The page.
     pub(crate) fn page(&self, reader: Viewer<'_>, sheet: &PortalPage) -> String {
         let body = html! {
             header {
@@ -109,7 +97,7 @@ impl PortalLayout<'_> {
                 div.narrow[sheet.layout == Layout::Narrow] {
                     @if let Some(text) = done(reader, self.did) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
                     @if self.is_signed_in && sheet.layout != Layout::Home {
-                        p.back { a href=(HOME) { (Icon::Left) (reader.say("Your logins", "Ihre Anmeldewege")) } }
+                        p.back { a href=(HOME) { (Icon::Left) (reader.say("Your sign-in methods", "Übersicht")) } }
                     }
                     h1 { (sheet.title) }
                     @if !sheet.lead.is_empty() { p.lead { (sheet.lead) } }
@@ -125,7 +113,7 @@ impl PortalLayout<'_> {
         let other = if reader.language == Language::English { Language::German } else { Language::English };
         let links = [
             (self.privacy, reader.say("Privacy", "Datenschutz")),
-            (self.imprint, reader.say("Imprint", "Impressum")),
+            (self.imprint, reader.say("Legal notice", "Impressum")),
         ];
         html! {
             footer {
@@ -142,56 +130,44 @@ impl PortalLayout<'_> {
 fn done(reader: Viewer<'_>, did: &str) -> Option<&'static str> {
     Some(match did {
         "add" => reader.say(
-            "It is set up. You can log in with it now.",
+            "Setup complete. You can now sign in with this method.",
             "Eingerichtet. Sie können sich jetzt damit anmelden.",
         ),
-        "try" => reader.say("That was right. It works.", "Das war richtig. Es funktioniert."),
+        "try" => reader.say("Test successful.", "Test erfolgreich."),
         "block" => reader
-            .say("It is blocked. Nobody can log in with it.", "Gesperrt. Niemand kann sich damit anmelden."),
-        "disable" => reader.say("It is paused.", "Pausiert."),
-        "enable" => reader.say("It is switched on again.", "Wieder eingeschaltet."),
-        "reset" => reader.say("It is unlocked.", "Entsperrt."),
-        "delete" => reader.say("It is deleted.", "Gelöscht."),
-        "unassign" => reader.say("It is given back.", "Zurückgegeben."),
-        "rename" => reader.say("The name is saved.", "Der Name ist gespeichert."),
-        "pin" => reader.say("Your new PIN counts from now on.", "Ihre neue PIN gilt ab sofort."),
+            .say("Disabled. No one can sign in with this method.", "Deaktiviert. Niemand kann sich damit anmelden."),
+        "disable" => reader.say("Sign-in method disabled.", "Methode deaktiviert."),
+        "enable" => reader.say("Sign-in method enabled.", "Methode aktiviert."),
+        "reset" => reader.say("Sign-in method unlocked.", "Methode entsperrt."),
+        "delete" => reader.say("Sign-in method deleted.", "Methode gelöscht."),
+        "unassign" => reader.say("Sign-in method unassigned.", "Zuweisung aufgehoben."),
+        "rename" => reader.say("Name saved.", "Name gespeichert."),
+        "pin" => reader.say("Your PIN has been changed.", "Ihre neue PIN gilt ab sofort."),
         "mend" => reader.say(
-            "Your codes are in step again. Use the next one.",
-            "Ihre Codes sind nachgestellt. Nehmen Sie den nächsten.",
+            "Your codes are back in sync. Use the next code to sign in.",
+            "Ihre Codes sind wieder synchron. Verwenden Sie den nächsten Code.",
         ),
         "leave" => reader.say("You are signed out.", "Sie sind abgemeldet."),
         _ => return None,
     })
 }
 
-/// Why something did not work.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FormError {
-    /// Login, password or code; nobody learns which.
+    /// The username, password or code is wrong. The page does not reveal which.
     Credentials,
-    /// A code.
     Code,
-    /// Two codes.
     Codes,
-    /// A passkey.
     Passkey,
-    /// The phone has not answered.
     NotYet,
-    /// The request was declined, or is over.
+    /// The request was declined or has expired.
     Over,
-    /// No challenge came about.
     NotAsked,
-    /// A PIN breaks the rule.
     Pin,
-    /// Two PINs differ.
     PinsDiffer,
-    /// A limit on tokens is reached.
     TooMany,
-    /// A limit on prompts or messages is reached.
     TooOften,
-    /// No such token can be taken.
     NotInStock,
-    /// Anything else, in the server's words.
     Other(String),
 }
 
@@ -199,51 +175,52 @@ pub(crate) fn error_note(reader: Viewer<'_>, error: Option<&FormError>) -> Marku
     let Some(error) = error else { return html! {} };
     let (english, german) = match error {
         FormError::Credentials => (
-            "That was not right. Check what you typed and try again.",
-            "Das war nicht richtig. Prüfen Sie Ihre Eingaben und versuchen Sie es noch einmal.",
+            "Sign-in failed. Check your details and try again.",
+            "Die Anmeldung ist fehlgeschlagen. Prüfen Sie Ihre Eingaben und versuchen Sie es erneut.",
         ),
         FormError::Code => (
-            "That code was not right. Wait for the next one and try again.",
-            "Der Code war nicht richtig. Warten Sie auf den nächsten und versuchen Sie es noch einmal.",
+            "Incorrect code. Wait for the next one and try again.",
+            "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
         ),
         FormError::Codes => (
-            "These codes fit none of your devices. Is it the right account in the app, and did one follow the other?",
+            "These codes do not match any of your devices. Enter two consecutive codes from the correct account in \
+             your app.",
             "Diese Codes passen zu keinem Ihrer Geräte. Ist es das richtige Konto in der App, und folgten sie aufeinander?",
         ),
         FormError::Passkey => (
-            "That passkey was not accepted. Try again, or take another way.",
-            "Der Passkey wurde nicht angenommen. Versuchen Sie es noch einmal oder auf anderem Weg.",
+            "That passkey was not accepted. Try again or use another method.",
+            "Der Passkey wurde nicht angenommen. Versuchen Sie es erneut oder mit einer anderen Methode.",
         ),
-        FormError::NotYet => ("Your phone has not answered yet.", "Ihr Handy hat noch nicht geantwortet."),
+        FormError::NotYet => ("Your phone has not responded yet.", "Ihr Handy hat noch nicht geantwortet."),
         FormError::Over => (
-            "The request was declined, or its time is over. Ask again.",
-            "Die Anfrage wurde abgelehnt oder ist abgelaufen. Fragen Sie noch einmal an.",
+            "The request was declined or has expired. Try again.",
+            "Die Anfrage wurde abgelehnt oder ist abgelaufen. Versuchen Sie es erneut.",
         ),
         FormError::NotAsked => (
-            "We could not reach you this way. Try again, or take another way.",
-            "Wir konnten Sie auf diesem Weg nicht erreichen. Versuchen Sie es noch einmal oder auf anderem Weg.",
+            "We could not reach you. Try again or use another method.",
+            "Wir konnten Sie nicht erreichen. Versuchen Sie es erneut oder mit einer anderen Methode.",
         ),
         FormError::Pin => (
-            "That PIN does not follow the rule. Choose another one.",
-            "Diese PIN entspricht nicht der Regel. Wählen Sie eine andere.",
+            "That PIN does not meet the requirements. Choose another one.",
+            "Diese PIN erfüllt die Anforderungen nicht. Wählen Sie eine andere.",
         ),
         FormError::PinsDiffer => (
-            "The two PINs are not the same. Type them again.",
-            "Die beiden PINs sind nicht gleich. Geben Sie sie noch einmal ein.",
+            "The PINs do not match. Enter them again.",
+            "Die PINs stimmen nicht überein. Geben Sie sie erneut ein.",
         ),
         FormError::TooMany => (
-            "No more ways to log in are allowed. Delete one, or ask your helpdesk.",
-            "Mehr Anmeldewege sind nicht erlaubt. Löschen Sie einen, oder fragen Sie Ihren Helpdesk.",
+            "You cannot add any more sign-in methods. Delete one or contact your helpdesk.",
+            "Weitere Anmeldemethoden sind nicht erlaubt. Löschen Sie eine oder wenden Sie sich an Ihren Helpdesk.",
         ),
         FormError::TooOften => (
             "Too many requests or codes were sent to you. Try again later, or ask your helpdesk.",
             "Es wurden zu viele Anfragen oder Codes gesendet. Versuchen Sie es später, oder fragen Sie Ihren Helpdesk.",
         ),
         FormError::NotInStock => (
-            "No free token has this number. Check it and try again.",
+            "No available token matches this number. Check it and try again.",
             "Kein freies Token hat diese Nummer. Prüfen Sie sie und versuchen Sie es noch einmal.",
         ),
-        FormError::Other(_) => ("That did not work.", "Das ging nicht."),
+        FormError::Other(_) => ("Something went wrong.", "Ein Fehler ist aufgetreten."),
     };
     html! {
         p.problem role="alert" {

@@ -1,4 +1,4 @@
-//! `/selfservice/link`: where the one-time links lead.
+//! `/selfservice/link`: the target of one-time enrollment links.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;

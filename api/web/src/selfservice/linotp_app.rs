@@ -1,4 +1,4 @@
-//! LinOTP's own self-service application, served from a folder (`http.selfservice_dir`) as its container does.
+//! Serves LinOTP's self-service app from `http.selfservice_dir`, in the same way as LinOTP's container.
 
 use http::StatusCode;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue};
@@ -6,10 +6,10 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, plain_page, see_other};
 
-/// The application brings inline styles and scripts.
+/// A relaxed CSP, because the app uses inline styles and scripts.
 const POLICY: HeaderValue = HeaderValue::from_static("frame-ancestors 'none'");
 
-/// Its paths: there is a build for each language.
+/// The app has a separate build for each language.
 pub(crate) const PATHS: [&str; 4] =
     ["/selfservice/en/", "/selfservice/de/", "/selfservice/en/{*file}", "/selfservice/de/{*file}"];
 
@@ -18,9 +18,9 @@ pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
     Ok(see_other(&format!("/selfservice/{}/", call.page_request.language.code())))
 }
 
-/// A file of the application. What the site has in `custom-assets` goes first; paths that name no file are its views.
+/// Serves a file, preferring overrides in `custom-assets`. Paths without an extension are client-side routes.
 pub(crate) async fn file(call: Call) -> Result<Reply, Failure> {
-    let missing = || Ok(plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL."));
+    let missing = || Ok(plain_page(StatusCode::NOT_FOUND, "The requested URL was not found."));
     let language = if call.caller.action.starts_with("selfservice/de/") { "de" } else { "en" };
     let name = Some(call.at("file")).filter(|name| name.contains('.')).unwrap_or("index.html");
     let is_inside = name.split(['/', '\\']).all(|part| !part.is_empty() && !part.starts_with('.'));

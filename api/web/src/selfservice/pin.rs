@@ -1,4 +1,4 @@
-//! PINs: the rule in words, and the page for another one.
+//! Renders PIN requirements and the form for changing the PIN.
 
 use maud::{Markup, html};
 use tessera_api_http::say;
@@ -23,44 +23,43 @@ fn describe(rule: &PinRule, reader: Viewer<'_>) -> String {
     let name = |group| match group {
         'c' => reader.say("letters", "Buchstaben"),
         'n' => reader.say("digits", "Ziffern"),
-        's' => reader.say("signs such as ! ? #", "Zeichen wie ! ? #"),
+        's' => reader.say("symbols such as ! ? #", "Zeichen wie ! ? #"),
         _ => reader.say("characters such as ä or -", "Zeichen wie ä oder -"),
     };
     let joint = if rule.needs_each { reader.say(" and ", " und ") } else { reader.say(" or ", " oder ") };
     let groups = rule.groups.chars().map(name).collect::<Vec<_>>().join(joint);
     let contents = match rule.is_closed {
         _ if groups.is_empty() => String::new(),
-        true => say!(language, " With {groups}, and nothing else.", " Mit {groups}, und sonst nichts."),
-        false => say!(language, " With {groups}.", " Mit {groups}."),
+        true => say!(language, " Must contain {groups}, and nothing else.", " Muss {groups} enthalten und nichts anderes."),
+        false => say!(language, " Must contain {groups}.", " Muss {groups} enthalten."),
     };
     format!(
         "{}{length}{contents}",
-        reader.say("You type it when you log in.", "Sie geben sie beim Anmelden ein.")
+        reader.say("You enter this PIN when you sign in.", "Sie geben sie beim Anmelden ein.")
     )
 }
 
 pub(crate) fn input(rule: &PinRule, reader: Viewer<'_>, label: &str, has_focus: bool) -> Markup {
-    // No `maxlength`: it would cut a PIN without a word.
+    // No `maxlength`, because it would silently truncate the PIN.
     let input = html! {
         input.input #pin type="password" name="pin" autocomplete="new-password" minlength=(rule.shortest) aria-describedby="pin-help" required autofocus[has_focus];
     };
     field("pin", label, &describe(rule, reader), None, &input)
 }
 
-/// The page for another PIN.
 pub(crate) fn show(rule: &PinRule, reader: Viewer<'_>, problem: Option<&FormError>) -> PortalPage {
     let again =
         html! { input.input #again type="password" name="again" autocomplete="new-password" required; };
     let content = html! {
         (error_note(reader, problem))
         (input(rule, reader, reader.say("New PIN", "Neue PIN"), true))
-        (field("again", reader.say("Once more", "Noch einmal"), "", None, &again))
+        (field("again", reader.say("Confirm PIN", "PIN wiederholen"), "", None, &again))
         button.button.main.wide { (reader.say("Save", "Speichern")) }
     };
-    let lead = reader.say("It counts for all your ways to log in.", "Sie gilt für alle Ihre Anmeldewege.");
+    let lead = reader.say("The PIN applies to all your sign-in methods.", "Die PIN gilt für alle Ihre Anmeldemethoden.");
     PortalPage::new(
         Layout::Narrow,
-        reader.say("Choose another PIN", "Wählen Sie eine andere PIN"),
+        reader.say("Change your PIN", "PIN ändern"),
         lead,
         reader.form("/selfservice/pin", "pin", "card door", &content),
     )

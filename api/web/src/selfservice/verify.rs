@@ -1,4 +1,4 @@
-//! `/selfservice/try/{serial}`: trying a token out, which also finishes a new one.
+//! `/selfservice/try/{serial}`: tests a token, or completes its enrollment.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -41,7 +41,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     enroll::handler::show(&mut call, &enrolled, problem).await
 }
 
-/// Takes one step, and shows what comes of it.
+/// Runs one verification step and renders the result.
 pub(crate) async fn continue_setup(
     call: &mut Call,
     portal: &PortalContext,

@@ -1,4 +1,4 @@
-//! `/manage/administrators`: who may sign in here, and with what rights.
+//! `/manage/administrators`: lists, adds and removes administrators.
 
 use std::collections::BTreeSet;
 
@@ -26,13 +26,12 @@ use crate::admin::settings::view::Tab;
 use crate::admin::tokens::row::full_name;
 use crate::layout::Section;
 
-/// The page.
 const PAGE: &str = Tab::Administrators.address();
-/// People of a user store who are named.
+/// Maximum number of users listed per resolver.
 const PEOPLE: usize = 10;
-/// The scopes that matter for "may do everything".
+/// The scopes that together make up full access.
 const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];
-/// Rights that only show something about tokens.
+/// Read-only token permissions.
 const ONLY_SHOWS: [&str; 5] =
     ["admin/show", "admin/userlist", "admin/tokenowner", "admin/checkstatus", "admin/getserial"];
 
@@ -53,7 +52,7 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// The login of a local administrator who looks at the page.
+/// Returns the caller's username if the caller is a local administrator.
 fn own_login(call: &Call) -> Option<&str> {
     let own = call.caller.administrator.as_ref().filter(|own| is_local_admins(&own.resolver));
     own.map(|own| own.login.as_str())
@@ -68,7 +67,7 @@ async fn act(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failur
             "create"
         }
         "password" if own_login(call) == Some(about) => {
-            return Err(Refusal::Other("your own password is changed with the old one".to_owned()).into());
+            return Err(Refusal::Other("changing your own password requires the current password".to_owned()).into());
         }
         "password" => {
             call.run_as("admins/password", SetAdminPassword { login, password }).await?;
@@ -86,12 +85,12 @@ async fn act(call: &mut Call, action: &str, about: &str) -> Result<Reply, Failur
             call.run_as("admins/remove", RemoveAdmin { login }).await?;
             "remove"
         }
-        _ => return Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+        _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
     Ok(Flash { what, about, count: 1 }.back_to(PAGE))
 }
 
-/// The session has ended with the old password; a new one takes its place.
+/// Starts a new session, because changing the password ended the current one.
 async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<Reply, Failure> {
     let Some(admitted) = call.run_as("admin/login", request).await? else {
         return Ok(see_other("/manage/login"));
@@ -106,7 +105,7 @@ async fn sign_in_again(call: &Call, request: AdminLogin, next: Reply) -> Result<
 
 async fn shown(call: &Call, ask: Dialog, about: &str, problem: Option<String>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
-    // Everybody may change their own password.
+    // Any administrator may change their own password.
     let sees_all = ask != Dialog::Own || ctx.may("system/read");
     let (locals, stores) = match sees_all {
         true => (locals(call).await?, stores(call, &ctx).await?),
@@ -124,7 +123,7 @@ async fn shown(call: &Call, ask: Dialog, about: &str, problem: Option<String>) -
     Ok(ctx.answer(call, Tab::Administrators.name(ctx.language), &page.show(ctx.language)))
 }
 
-/// The resolvers of the administrators' realm.
+/// Returns the resolvers of the admin realm.
 async fn resolvers(call: &Call) -> Result<Vec<ResolverSpec>, Failure> {
     let realms = call.run_as("system/getRealms", GetRealms { realm: Some(ADMIN_REALM.to_owned()) }).await?;
     Ok(realms.into_iter().find(|realm| realm.admin).map(|realm| realm.resolvers).unwrap_or_default())
@@ -142,7 +141,7 @@ async fn locals(call: &Call) -> Result<Vec<Local>, Failure> {
             realm: ADMIN_REALM.to_owned(),
             resolver,
         });
-        // What they would be told about themselves; it leaves no trace in their name.
+        // Evaluating another administrator's permissions writes no audit entry in their name.
         let caller = Caller { administrator, ..call.caller.clone() };
         let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
         let is_own = own_login(call) == Some(&login);
@@ -183,7 +182,6 @@ fn powers(rights: &AdminView) -> AdminRights {
     }
 }
 
-/// The user stores whose people are administrators.
 async fn stores(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
     let specs: Vec<ResolverSpec> =
         resolvers(call).await?.into_iter().filter(|spec| !is_local_admins(spec)).collect();

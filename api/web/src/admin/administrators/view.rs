@@ -1,4 +1,4 @@
-//! Administrators: the local ones, and those from user stores.
+//! Renders local administrators and those that come from resolvers.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -9,22 +9,16 @@ use crate::components::form::encoded;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, button, field, hidden};
 
-/// The page.
 const PAGE: &str = "/manage/administrators";
 
-/// What the page asks before it does something.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
-    /// Nothing.
     #[default]
     Nothing,
-    /// Login and password of a new administrator.
     Add,
-    /// A new password for somebody.
     Password,
-    /// A new password for oneself, and the old one.
+    /// Change the caller's own password.
     Own,
-    /// Whether to remove somebody.
     Remove,
 }
 
@@ -32,48 +26,36 @@ impl Dialog {
     const ALL: [(Self, &'static str); 4] =
         [(Self::Add, "add"), (Self::Password, "password"), (Self::Own, "own"), (Self::Remove, "remove")];
 
-    /// The question with this name in an address.
     pub(crate) fn of(name: &str) -> Self {
         Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Nothing, |(ask, _)| ask)
     }
 }
 
-/// With which tokens an administrator may work.
+/// The realms in which an administrator may manage tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Reach {
-    /// None.
     #[default]
     Nowhere,
-    /// Those in these realms.
     In(Vec<String>),
-    /// All.
     Everywhere,
 }
 
-/// What an administrator may do, in broad strokes.
+/// A summary of an administrator's permissions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct AdminRights {
-    /// Whether there is nothing that is not allowed.
     pub(crate) everything: bool,
-    /// Tokens and users.
     pub(crate) tokens: Reach,
-    /// Whether tokens can only be looked at.
     pub(crate) only_shows: bool,
-    /// Whether settings and policies can be changed.
     pub(crate) changes_settings: bool,
-    /// Whether settings and policies can be seen.
     pub(crate) sees_settings: bool,
-    /// Whether the audit trail can be seen.
     pub(crate) sees_trail: bool,
-    /// Whether nodes can be added and removed.
     pub(crate) commands_cluster: bool,
 }
 
 impl AdminRights {
-    /// The sentence that says it.
     pub(crate) fn sentence(&self, language: Language) -> String {
         if self.everything {
-            return language.say("May do everything.", "Darf alles.").to_owned();
+            return language.say("Has full access.", "Hat Vollzugriff.").to_owned();
         }
         let whose = match &self.tokens {
             Reach::Nowhere => None,
@@ -83,19 +65,19 @@ impl AdminRights {
             Reach::Everywhere => Some(language.say("all tokens", "alle Token").to_owned()),
         };
         let tokens = whose.map(|whose| match self.only_shows {
-            true => say!(language, "see {whose}", "{whose} sehen"),
-            false => say!(language, "work with {whose}", "{whose} bearbeiten"),
+            true => say!(language, "view {whose}", "{whose} sehen"),
+            false => say!(language, "manage {whose}", "{whose} verwalten"),
         });
         let settings = match (self.changes_settings, self.sees_settings) {
             (true, _) => {
                 Some(language.say("change settings and policies", "Einstellungen und Richtlinien ändern"))
             }
             (false, true) => {
-                Some(language.say("see settings and policies", "Einstellungen und Richtlinien sehen"))
+                Some(language.say("view settings and policies", "Einstellungen und Richtlinien sehen"))
             }
             (false, false) => None,
         };
-        let trail = self.sees_trail.then(|| language.say("see the audit trail", "das Protokoll sehen"));
+        let trail = self.sees_trail.then(|| language.say("view the audit log", "das Audit-Log sehen"));
         let cluster = self
             .commands_cluster
             .then(|| language.say("add and remove nodes", "Knoten hinzufügen und entfernen"));
@@ -103,14 +85,14 @@ impl AdminRights {
         let all: Vec<String> = tokens.into_iter().chain(others).collect();
         if all.is_empty() {
             return language
-                .say("May sign in, and nothing else.", "Darf sich anmelden, sonst nichts.")
+                .say("Has no permissions.", "Hat keine Berechtigungen.")
                 .to_owned();
         }
         say!(language, "May {0}.", "Darf {0}.", listed(language, &all))
     }
 }
 
-/// Several things as a sentence has them.
+/// Joins items as "a, b and c".
 fn listed(language: Language, all: &[String]) -> String {
     match all {
         [first @ .., last] if !first.is_empty() => {
@@ -120,51 +102,35 @@ fn listed(language: Language, all: &[String]) -> String {
     }
 }
 
-/// A local administrator.
 #[derive(Clone, Debug)]
 pub(crate) struct Local {
-    /// The login.
     pub(crate) login: String,
-    /// What they may do.
     pub(crate) powers: AdminRights,
-    /// Whether it is the one who looks at the page.
     pub(crate) is_own: bool,
 }
 
-/// A user store whose people are administrators.
 #[derive(Clone, Debug)]
 pub(crate) struct AdminResolver {
-    /// Its name.
     pub(crate) name: String,
-    /// Whether it answers.
     pub(crate) answers: bool,
-    /// Names and logins of the first of its people.
+    /// Full name and username of the first few users.
     pub(crate) people: Vec<(String, String)>,
-    /// How many there are; `None` for those who may not see them.
+    /// `None` if the caller may not list users.
     pub(crate) total: Option<u64>,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Administrators<'a> {
-    /// The local administrators.
     pub(crate) locals: &'a [Local],
-    /// User stores whose people are administrators.
     pub(crate) stores: &'a [AdminResolver],
-    /// What is asked.
     pub(crate) ask: Dialog,
-    /// Whom the question is about.
     pub(crate) about: &'a str,
-    /// Why the answer was refused.
     pub(crate) problem: Option<&'a str>,
-    /// Whether the one who looks at the page may change anything.
     pub(crate) may_write: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Administrators<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person.settings {
@@ -189,14 +155,15 @@ impl Administrators<'_> {
     fn local(&self, language: Language) -> Markup {
         html! {
             section {
-                div.head { h2 { (language.say("With a password here", "Mit einem Passwort hier")) } }
+                div.head { h2 { (language.say("Local administrators", "Lokale Administratoren")) } }
                 ul.card.items.lines {
                     @for local in self.locals { (self.one(language, local)) }
                 }
                 p.soft.small {
-                    (language.say("They can sign in when no user store answers, so one of them always stays.",
-                        "Sie können sich anmelden, wenn keine Benutzerquelle antwortet. Darum bleibt immer einer.")) " "
-                    (language.say("What they may do is laid down by ", "Was sie dürfen, regeln ")) (policies(language)) "."
+                    (language.say("Local administrators can sign in even when all resolvers are down, so the last one cannot be removed.",
+                        "Lokale Administratoren können sich auch anmelden, wenn kein Resolver erreichbar ist. Der \
+                         letzte lässt sich daher nicht entfernen.")) " "
+                    (language.say("Their permissions are set by ", "Ihre Berechtigungen ergeben sich aus ")) (policies(language)) "."
                 }
             }
         }
@@ -215,9 +182,9 @@ impl Administrators<'_> {
                 }
                 div.buttons {
                     @if local.is_own {
-                        (ask("", "own", language.say("My password…", "Mein Passwort…")))
+                        (ask("", "own", language.say("Change password…", "Passwort ändern…")))
                     } @else if self.may_write {
-                        (ask("", "password", language.say("New password…", "Neues Passwort…")))
+                        (ask("", "password", language.say("Reset password…", "Neues Passwort…")))
                     }
                     @if self.may_write && self.locals.len() > 1 { (ask("stop", "remove", language.say("Remove…", "Entfernen…"))) }
                 }
@@ -229,20 +196,21 @@ impl Administrators<'_> {
         html! {
             section {
                 div.head {
-                    h2 { (language.say("From user stores", "Aus Benutzerquellen")) }
-                    a href="/manage/stores" { (language.say("User stores", "Benutzerquellen")) }
+                    h2 { (language.say("From resolvers", "Aus Resolvern")) }
+                    a href="/manage/stores" { (language.say("Resolvers", "Resolver")) }
                 }
                 @if self.stores.is_empty() {
                     p.soft {
-                        (language.say("None. Everybody in a user store becomes an administrator when it is added to the realm ",
-                            "Keine. Alle aus einer Benutzerquelle werden Administratoren, wenn sie zu diesem Realm kommt: "))
+                        (language.say("None. To make all users of a resolver administrators, add it to the realm ",
+                            "Keine. Alle Benutzer eines Resolvers werden Administratoren, wenn Sie ihn diesem Realm \
+                             hinzufügen: "))
                         span.code { "linotp_admins" } "."
                     }
                 } @else {
                     ul.card.items.lines { @for store in self.stores { (store.show(language)) } }
                     p.soft.small {
-                        (language.say("Their passwords are those of the store. What they may do is laid down by ",
-                            "Ihre Passwörter sind die der Quelle. Was sie dürfen, regeln ")) (policies(language)) "."
+                        (language.say("The resolver checks their passwords. Their permissions are set by ",
+                            "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus ")) (policies(language)) "."
                     }
                 }
             }
@@ -256,8 +224,8 @@ impl Administrators<'_> {
             Dialog::Add => (
                 language.say("New administrator", "Neuer Administrator").to_owned(),
                 language.say(
-                    "Without policies, every administrator may do everything.",
-                    "Ohne Richtlinien darf jeder Administrator alles.",
+                    "Without policies, every administrator has full access.",
+                    "Ohne Richtlinien hat jeder Administrator Vollzugriff.",
                 ),
                 html! { (login(language, about)) (new_password(language, false)) },
                 "main",
@@ -267,14 +235,14 @@ impl Administrators<'_> {
             Dialog::Password => (
                 say!(language, "New password for {about}", "Neues Passwort für {about}"),
                 language
-                    .say("Sessions under the old one end at once.", "Sitzungen mit dem alten enden sofort."),
+                    .say("Existing sessions end immediately.", "Bestehende Sitzungen enden sofort."),
                 html! { (hidden("username", about)) (new_password(language, true)) },
                 "main",
                 "password",
                 language.say("Save", "Speichern"),
             ),
             Dialog::Own => (
-                language.say("My new password", "Mein neues Passwort").to_owned(),
+                language.say("Change your password", "Passwort ändern").to_owned(),
                 language.say(
                     "You stay signed in here. Your other sessions end.",
                     "Hier bleiben Sie angemeldet. Ihre anderen Sitzungen enden.",
@@ -306,13 +274,12 @@ impl Administrators<'_> {
         Form { action: PAGE, csrf: self.csrf }.around("question card ask", &content)
     }
 
-    /// What is lost if somebody is removed.
     fn loss(&self, language: Language) -> &'static str {
         if self.locals.iter().any(|local| local.is_own && local.login == self.about) {
             language
-                .say("That’s you: you are signed out at once.", "Das sind Sie: Sie werden sofort abgemeldet.")
+                .say("This is your own account. You will be signed out immediately.", "Das ist Ihr eigenes Konto. Sie werden sofort abgemeldet.")
         } else {
-            language.say("Their sessions end at once.", "Die Sitzungen enden sofort.")
+            language.say("Their sessions end immediately.", "Die Sitzungen enden sofort.")
         }
     }
 }
@@ -330,9 +297,9 @@ impl AdminResolver {
                     h3 { (self.name) }
                     p.soft {
                         @if self.total.is_none() {
-                            (language.say("Everybody in it.", "Alle, die darin stehen."))
+                            (language.say("All users of this resolver.", "Alle Benutzer dieses Resolvers."))
                         } @else if !self.answers {
-                            (language.say("Nobody in it can sign in now.", "Niemand daraus kann sich jetzt anmelden."))
+                            (language.say("These users cannot sign in right now.", "Diese Benutzer können sich derzeit nicht anmelden."))
                         } @else {
                             (names.join(", "))
                             @if more > 0 { (say!(language, " and {0} more", " und {0} weitere", language.number(more))) }
@@ -340,9 +307,9 @@ impl AdminResolver {
                     }
                 }
                 @if !self.answers {
-                    (StatusStyle::Stop.state(&language.say("Does not answer", "Antwortet nicht")))
+                    (StatusStyle::Stop.state(&language.say("Unreachable", "Nicht erreichbar")))
                 } @else if let Some(total) = self.total {
-                    @if total == 0 { (StatusStyle::Warn.state(&language.say("Nobody", "Niemand"))) }
+                    @if total == 0 { (StatusStyle::Warn.state(&language.say("No users", "Keine Benutzer"))) }
                     @else { span.soft { (people(language, total)) } }
                 }
             }
@@ -352,17 +319,16 @@ impl AdminResolver {
 
 fn people(language: Language, total: u64) -> String {
     match total {
-        1 => language.say("1 person", "1 Person").to_owned(),
-        _ => say!(language, "{0} people", "{0} Personen", language.number(total)),
+        1 => language.say("1 user", "1 Benutzer").to_owned(),
+        _ => say!(language, "{0} users", "{0} Benutzer", language.number(total)),
     }
 }
 
-/// The policies that say what administrators may do.
 fn policies(language: Language) -> Markup {
     html! {
-        a href="/manage/policies?scope=admin" { (language.say("policies about tokens", "Richtlinien zu Token")) }
+        a href="/manage/policies?scope=admin" { (language.say("admin policies", "Admin-Richtlinien")) }
         (language.say(" and ", " und "))
-        a href="/manage/policies?scope=system" { (language.say("about settings", "zu Einstellungen")) }
+        a href="/manage/policies?scope=system" { (language.say("system policies", "System-Richtlinien")) }
     }
 }
 
@@ -370,14 +336,14 @@ fn login(language: Language, value: &str) -> Markup {
     let input = html! {
         input.input name="username" id="username" value=(value) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
     };
-    field("username", language.say("Login", "Login"), "", None, &input)
+    field("username", language.say("Username", "Benutzername"), "", None, &input)
 }
 
 fn old_password(language: Language) -> Markup {
     let input = html! {
         input.input type="password" name="old_password" id="old_password" autocomplete="current-password" autofocus;
     };
-    field("old_password", language.say("Old password", "Altes Passwort"), "", None, &input)
+    field("old_password", language.say("Current password", "Aktuelles Passwort"), "", None, &input)
 }
 
 fn new_password(language: Language, is_first: bool) -> Markup {
@@ -396,15 +362,15 @@ mod tests {
     fn powers_are_a_sentence() {
         let realms = |names: &[&str]| Reach::In(names.iter().map(|name| (*name).to_owned()).collect());
         for (powers, english, german) in [
-            (AdminRights { everything: true, ..AdminRights::default() }, "May do everything.", "Darf alles."),
+            (AdminRights { everything: true, ..AdminRights::default() }, "Has full access.", "Hat Vollzugriff."),
             (
                 AdminRights {
                     tokens: realms(&["lab", "office", "shop"]),
                     sees_trail: true,
                     ..AdminRights::default()
                 },
-                "May work with tokens in lab, office and shop and see the audit trail.",
-                "Darf Token in lab, office und shop bearbeiten und das Protokoll sehen.",
+                "May manage tokens in lab, office and shop and view the audit log.",
+                "Darf Token in lab, office und shop verwalten und das Audit-Log sehen.",
             ),
             (
                 AdminRights {
@@ -414,10 +380,10 @@ mod tests {
                     commands_cluster: true,
                     ..AdminRights::default()
                 },
-                "May see all tokens, see settings and policies and add and remove nodes.",
+                "May view all tokens, view settings and policies and add and remove nodes.",
                 "Darf alle Token sehen, Einstellungen und Richtlinien sehen und Knoten hinzufügen und entfernen.",
             ),
-            (AdminRights::default(), "May sign in, and nothing else.", "Darf sich anmelden, sonst nichts."),
+            (AdminRights::default(), "Has no permissions.", "Hat keine Berechtigungen."),
         ] {
             assert_eq!(powers.sentence(Language::English), english);
             assert_eq!(powers.sentence(Language::German), german);

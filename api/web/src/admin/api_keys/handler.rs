@@ -16,15 +16,13 @@ use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::layout::Section;
 
-/// The page.
 const PAGE: &str = Tab::Keys.address();
 
 const DAY: u64 = 86_400;
-/// How far back the last use of a key is looked for.
+/// How far back to search the audit log for a key's last use.
 const LOOKED_BACK_DAYS: u64 = 90;
-/// A key that ends within so many days stands out.
+/// Keys that expire within this many days are highlighted.
 const NEAR_DAYS: u64 = 14;
-/// What is proposed for a new key.
 const PROPOSED_DAYS: &str = "90";
 
 /// `ANY /manage/keys`.
@@ -47,7 +45,7 @@ pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// What was typed about a new key, or what is proposed for it.
+/// Reads the form for a new key, filling in defaults.
 fn draft(params: &Params) -> Draft {
     Draft {
         name: params.text("name").unwrap_or_default().trim().to_owned(),
@@ -78,7 +76,7 @@ async fn act(call: &Call, ask: &Dialog) -> Result<Reply, Failure> {
             }
             Ok(Flash { what: "revoke", about: name, count: 1 }.back_to(PAGE))
         }
-        Dialog::Nothing => Err(Refusal::Other("the page has no such action".to_owned()).into()),
+        Dialog::Nothing => Err(Refusal::Other("unknown action".to_owned()).into()),
     }
 }
 
@@ -117,7 +115,7 @@ fn end(now: UnixMillis, expires_at: Option<UnixMillis>) -> Expiry {
     }
 }
 
-/// When a key was used last, as the audit trail knows it.
+/// Looks up a key's last use in the audit log.
 async fn last_use(call: &Call, now: UnixMillis, name: &str) -> Result<Option<UnixMillis>, Failure> {
     let holder = format!("{name}@{REALM} ({REALM})");
     let column = Column::Administrator;

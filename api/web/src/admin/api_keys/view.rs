@@ -1,4 +1,4 @@
-//! API keys: programs use them instead of login and password.
+//! Renders API keys, which applications use instead of a username and password.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -9,136 +9,111 @@ use crate::components::form::{choice, encoded, tick};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
 
-/// The page.
 const PAGE: &str = "/manage/keys";
 
-/// What a key can be for: the scope, and what it opens in English and German.
+/// Each scope with its English and German description.
 const SCOPES: [(&str, [&str; 2]); 10] = [
     (
         "admin",
         [
-            "Tokens and their owners: look, set up, change, delete",
-            "Token und ihre Besitzer: ansehen, einrichten, ändern, löschen",
+            "View, enroll, edit and delete tokens, and view their owners",
+            "Token ansehen, ausrollen, ändern und löschen, Besitzer ansehen",
         ],
     ),
     (
         "system",
         [
-            "Settings, policies, user stores, realms and message providers",
-            "Einstellungen, Richtlinien, Benutzerquellen, Realms und Nachrichtendienste",
+            "Settings, policies, resolvers, realms and message providers",
+            "Einstellungen, Richtlinien, Resolver, Realms und Anbieter",
         ],
     ),
-    ("audit", ["The audit trail", "Das Protokoll"]),
-    ("monitoring", ["Numbers for monitoring, and /metrics", "Zahlen für die Überwachung, und /metrics"]),
-    ("reporting", ["Reports of how many tokens there were", "Berichte, wie viele Token es gab"]),
+    ("audit", ["Audit log", "Audit-Log"]),
+    ("monitoring", ["Monitoring data and /metrics", "Monitoring-Daten und /metrics"]),
+    ("reporting", ["Token count reports", "Berichte zur Token-Anzahl"]),
     ("cluster", ["Nodes, backups and cluster keys", "Knoten, Sicherungen und Cluster-Schlüssel"]),
     (
         "tools",
         [
-            "Import of users, and moving tokens to another user store",
-            "Import von Benutzern und Umzug von Token in eine andere Benutzerquelle",
+            "Import users and move tokens to another resolver",
+            "Benutzer importieren und Token zu einem anderen Resolver verschieben",
         ],
     ),
     (
         "gettoken",
         [
-            "Codes before they are due, if that is allowed at all",
-            "Codes vor ihrer Zeit, falls das überhaupt erlaubt ist",
+            "Retrieve future codes, if enabled",
+            "Künftige Codes abrufen, falls aktiviert",
         ],
     ),
     (
         "manage",
         [
-            "The lists that LinOTP’s own web interface shows",
-            "Die Listen, die LinOTPs eigene Oberfläche zeigt",
+            "Lists used by LinOTP’s web interface",
+            "Listen für die Oberfläche von LinOTP",
         ],
     ),
-    ("maintenance", ["How much the nodes log", "Wie viel die Knoten loggen"]),
+    ("maintenance", ["Log level of the nodes", "Log-Level der Knoten"]),
 ];
 
-/// How long a key can be valid: days, and the words for it.
+/// Selectable lifetimes in days, with their labels.
 const LIFETIMES: [(&str, [&str; 2]); 5] = [
     ("30", ["30 days", "30 Tage"]),
     ("90", ["90 days", "90 Tage"]),
     ("365", ["1 year", "1 Jahr"]),
     ("1095", ["3 years", "3 Jahre"]),
-    ("", ["until it is revoked", "bis er widerrufen wird"]),
+    ("", ["No expiry", "Unbefristet"]),
 ];
 
-/// A key.
 #[derive(Clone, Debug)]
 pub(crate) struct Key {
-    /// Its name.
     pub(crate) name: String,
-    /// Its scopes.
     pub(crate) scopes: Vec<String>,
-    /// When it was made.
     pub(crate) created: Timestamp,
-    /// Who made it.
     pub(crate) by: String,
-    /// When it ends; `None` for never.
     pub(crate) ends: Option<Timestamp>,
-    /// Whether it has ended, or ends within two weeks.
     pub(crate) end: Expiry,
-    /// Its last use; `None` if there was none within the time that is looked at.
+    /// `None` if the key was not used within the lookback period.
     pub(crate) last: Option<Timestamp>,
 }
 
-/// How near the end of a key is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expiry {
-    /// Far away, or there is none.
     Far,
     /// Within two weeks.
     Near,
-    /// It has ended.
     Over,
 }
 
-/// What was typed about a new key.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Draft {
-    /// Its name.
     pub(crate) name: String,
-    /// Its scopes, without `:read`.
+    /// Scope names without the `:read` suffix.
     pub(crate) scopes: Vec<String>,
-    /// Whether it only reads.
     pub(crate) only_reads: bool,
-    /// The days that it is valid for; empty without end.
+    /// Lifetime in days; empty for no expiry.
     pub(crate) days: String,
 }
 
-/// What the page asks.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Dialog {
-    /// Nothing.
     #[default]
     Nothing,
-    /// What a new key is for.
     Create(Draft),
-    /// Whether to revoke the key with this name.
     Revoke(String),
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Keys<'a> {
-    /// The keys.
     pub(crate) keys: &'a [Key],
-    /// For how many days uses were looked up; `None` for those who may not see the audit trail.
+    /// `None` if the caller may not view the audit log.
     pub(crate) looked_back: Option<u64>,
-    /// What is asked.
     pub(crate) ask: &'a Dialog,
-    /// Why the answer was refused.
     pub(crate) problem: Option<&'a str>,
-    /// Whether the administrator may change anything.
     pub(crate) may_write: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Keys<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let asks = !matches!(self.ask, Dialog::Nothing);
         html! {
@@ -159,14 +134,15 @@ impl Keys<'_> {
                     @if !asks {
                         div.empty {
                             h2 { (language.say("No keys yet", "Noch keine Schlüssel")) }
-                            p.soft { (language.say("Programs use a key instead of login and password. Each gets only what it needs.",
-                                "Programme verwenden einen Schlüssel statt Login und Passwort. Jedes bekommt nur, was es braucht.")) }
+                            p.soft { (language.say("Applications use an API key instead of a username and password. Give each key only the scopes it needs.",
+                                "Anwendungen verwenden einen API-Schlüssel statt Benutzername und Passwort. \
+                                 Vergeben Sie nur die nötigen Berechtigungen.")) }
                         }
                     }
                 } @else {
                     ul.card.items.lines { @for key in self.keys { (self.key(language, key)) } }
-                    p.soft.small { (language.say("Policies treat a key like an administrator of its name.",
-                        "Richtlinien behandeln einen Schlüssel wie einen Administrator seines Namens.")) }
+                    p.soft.small { (language.say("Policies treat a key as an administrator with the same name.",
+                        "Richtlinien behandeln einen Schlüssel wie einen gleichnamigen Administrator.")) }
                 }
             }
         }
@@ -179,7 +155,7 @@ impl Keys<'_> {
                 div {
                     h3 { (key.name) " " span.code.soft { (key.scopes.join(", ")) } }
                     p.soft {
-                        (language.say("Made ", "Erstellt ")) (key.created.short(language))
+                        (language.say("Created ", "Erstellt ")) (key.created.short(language))
                         @if !key.by.is_empty() { (say!(language, " by {0}", " von {0}", key.by)) }
                         @match (&key.last, self.looked_back) {
                             (Some(last), _) => { " · " (language.say("last used ", "zuletzt benutzt ")) (last.long(language)) }
@@ -205,10 +181,10 @@ impl Keys<'_> {
         let content = html! {
             h2 { (language.say("New key", "Neuer Schlüssel")) }
             @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-            (field("name", language.say("Name", "Name"), language.say("Of the program. It stands in policies and in the audit trail.",
-                "Des Programms. Er steht in Richtlinien und im Protokoll."), None, &name))
+            (field("name", language.say("Name", "Name"), language.say("Identifies the application in policies and in the audit log.",
+                "Bezeichnet die Anwendung in Richtlinien und im Audit-Log."), None, &name))
             fieldset.scopes {
-                legend.label { (language.say("What it is for", "Wofür er ist")) }
+                legend.label { (language.say("Scopes", "Bereiche")) }
                 @for (scope, words) in SCOPES {
                     label.tick {
                         input type="checkbox" name="scope[]" value=(scope) checked[draft.scopes.iter().any(|known| known == scope)];
@@ -216,10 +192,10 @@ impl Keys<'_> {
                     }
                 }
             }
-            (tick("read", "1", draft.only_reads, language.say("It only reads, and changes nothing", "Er liest nur und ändert nichts")))
+            (tick("read", "1", draft.only_reads, language.say("Read-only", "Nur Lesezugriff")))
             (field("days", language.say("Valid for", "Gültig für"), "", None, &choice("days", &lifetimes, &draft.days)))
             div.buttons {
-                button.button.main name="action" value="create" { (language.say("Show the key", "Schlüssel zeigen")) }
+                button.button.main name="action" value="create" { (language.say("Create key", "Schlüssel erstellen")) }
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
             }
         };
@@ -229,8 +205,9 @@ impl Keys<'_> {
     fn revoke(&self, language: Language, name: &str) -> Markup {
         let content = html! {
             h2 { (say!(language, "Revoke {name}?", "{name} widerrufen?")) }
-            p.soft { (language.say("Programs with this key are refused at once. It cannot be brought back.",
-                "Programme mit diesem Schlüssel werden sofort abgewiesen. Er lässt sich nicht zurückholen.")) }
+            p.soft { (language.say("Applications that use this key lose access immediately. This cannot be undone.",
+                "Anwendungen mit diesem Schlüssel verlieren sofort den Zugriff. Das lässt sich nicht rückgängig \
+                 machen.")) }
             @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
             (hidden("name", name))
             div.buttons {
@@ -245,27 +222,27 @@ impl Keys<'_> {
 impl Key {
     fn state(&self, language: Language) -> Markup {
         let Some(ends) = &self.ends else {
-            return html! { span.soft { (language.say("Without end", "Ohne Ende")) } };
+            return html! { span.soft { (language.say("Never expires", "Unbefristet")) } };
         };
         let (look, before) = match self.end {
             Expiry::Far => {
                 return html! { span.soft { (language.say("Until ", "Bis ")) (ends.short(language)) } };
             }
-            Expiry::Near => (StatusStyle::Warn, language.say("Ends ", "Endet ")),
-            Expiry::Over => (StatusStyle::Stop, language.say("Ended ", "Abgelaufen ")),
+            Expiry::Near => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),
+            Expiry::Over => (StatusStyle::Stop, language.say("Expired ", "Abgelaufen ")),
         };
         look.state(&html! { (before) (ends.short(language)) })
     }
 }
 
-/// The new key, in the only reply that has it.
+/// Renders a new key. No other response contains it.
 pub(crate) fn created(language: Language, name: &str, key: &str) -> Markup {
     let note = Note {
         tone: Tone::Good,
-        title: &say!(language, "The key {name}", "Der Schlüssel {name}"),
+        title: &say!(language, "API key {name}", "API-Schlüssel {name}"),
         text: language.say(
-            "Copy it now. It is shown only this once; the cluster keeps nothing that it could be made from.",
-            "Kopieren Sie ihn jetzt. Er wird nur dieses eine Mal gezeigt; der Cluster behält nichts, woraus er sich machen ließe.",
+            "Copy the key now. It is shown only once and cannot be recovered.",
+            "Kopieren Sie den Schlüssel jetzt. Er wird nur einmal angezeigt und lässt sich nicht wiederherstellen.",
         ),
         buttons: None,
     };
@@ -273,7 +250,7 @@ pub(crate) fn created(language: Language, name: &str, key: &str) -> Markup {
         div.work.person.settings {
             (note.answer())
             p.secret.code { (key) }
-            p.soft { (language.say("A program sends it with each request, in this header:", "Ein Programm sendet ihn mit jeder Anfrage, in diesem Header:"))
+            p.soft { (language.say("Send it with every request in this header:", "Senden Sie ihn bei jeder Anfrage in diesem Header:"))
                 " " span.code { "Authorization: Bearer …" } }
             p { (button("main", PAGE, None, language.say("Done", "Fertig"))) }
         }

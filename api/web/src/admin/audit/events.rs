@@ -1,4 +1,4 @@
-//! Rows of the audit trail, for the pages that show a few of them.
+//! Recent audit log entries, for embedding in other pages.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -13,10 +13,9 @@ use crate::admin::context::AdminContext;
 use crate::components::event::{Event, EventKind};
 use crate::local_time;
 
-/// Rows on pages about something else.
 const ROWS: u64 = 8;
 
-/// The newest rows whose columns are exactly these texts. Nothing without the right to see the trail.
+/// Returns the newest entries that match `columns` exactly, or `None` if the caller may not view the audit log.
 pub(crate) async fn newest(
     call: &Call,
     ctx: &AdminContext,
@@ -46,7 +45,6 @@ pub(crate) async fn newest(
     Ok(Some(rows.into_iter().map(|row| event(call, row)).collect()))
 }
 
-/// A row in the words of the pages.
 pub(crate) fn event(call: &Call, row: TrailRow) -> Event {
     let TrailRow { row, .. } = row;
     Event {
@@ -58,7 +56,7 @@ pub(crate) fn event(call: &Call, row: TrailRow) -> Event {
     }
 }
 
-/// Calls under `validate/` that are no logins.
+/// Endpoints under `validate/` that are not login attempts.
 const NO_LOGINS: [&str; 6] = [
     "validate/offlinerefill",
     "validate/check_status",
@@ -96,7 +94,7 @@ fn what(row: HistoryRow) -> EventKind {
     }
 }
 
-/// The login of an administrator as the trail names them: `login@realm (resolver)`.
+/// Extracts the username from the audit log's `login@realm (resolver)` format.
 pub(crate) fn login_of(described: &str) -> &str {
     described.rsplit_once('@').map_or(described, |(login, _)| login)
 }
@@ -107,7 +105,7 @@ mod tests {
 
     use tessera_api_ops::audit::labels;
 
-    /// The table has every call there is.
+    /// The permissions table lists every endpoint.
     #[test]
     fn every_call_has_its_words() {
         let table = include_str!("../../../../tests/it/rights/table.txt");

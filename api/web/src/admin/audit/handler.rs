@@ -1,4 +1,4 @@
-//! `/manage/audit`: the audit trail, searched as `/audit/search` does it and recorded in the same way.
+//! `/manage/audit`: searches the audit log. Uses the same query and audit action as `/audit/search`.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -17,7 +17,7 @@ use crate::components::pager::Pager;
 use crate::components::pager::page_number;
 use crate::layout::Section;
 
-/// Rows on a page. Equal ones take one line together.
+/// Entries per page, counted before repeats are collapsed.
 const ROWS: u64 = 50;
 
 /// `GET /manage/audit`.
@@ -32,7 +32,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         take: ROWS,
         ..filter::narrowed(Query::default(), &search, &call.shared.node)
     };
-    // Every look adds a row. So further pages are those of the list as it was.
+    // Viewing the log appends an entry, so later pages are pinned to the time of the first page.
     let until = call.params.number::<u64>("until")?.filter(|_| page > 1);
     query.written.end = query.written.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
     let (trail, found, _turns) = find(&call, query).await?;
@@ -45,7 +45,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         pager: Pager { page, size: ROWS, total: found.total },
         until: until.unwrap_or(newest),
     };
-    let title = ctx.language.say("Audit trail", "Protokoll");
+    let title = ctx.language.say("Audit log", "Audit-Log");
     Ok(ctx.answer(&call, title, &content.show(ctx.language)))
 }
 
@@ -65,7 +65,7 @@ fn shown(call: &Call, TrailRow { number, row, proven }: TrailRow) -> Row {
     }
 }
 
-/// Who did it, and what it was done to.
+/// Returns the actor and the target of an entry.
 fn concerned(row: &AuditRowV1, what: &EventKind) -> (String, String) {
     let user = match &*row.realm {
         "" => row.user.to_string(),
@@ -77,7 +77,7 @@ fn concerned(row: &AuditRowV1, what: &EventKind) -> (String, String) {
         return (if row.user.is_empty() { String::new() } else { user }, row.serial.to_string());
     }
     let by = events::login_of(&row.administrator).to_owned();
-    // Why it was refused matters more than what it was about, which is among the columns.
+    // For a failure, show the reason. The target is still visible in the details.
     let about = match (row.success, &*row.serial) {
         (true, "") if row.info.is_empty() => user,
         (true, "") | (false, _) => row.info.to_string(),

@@ -1,4 +1,4 @@
-//! The audit trail: what happened, the newest first.
+//! Renders the audit log, newest entry first.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -14,36 +14,31 @@ use crate::components::status::StatusStyle;
 use crate::components::timestamp::Day;
 use crate::components::{Icon, Timestamp};
 
-/// Rows this many seconds apart are never told as one.
+/// Entries further apart than this are never collapsed.
 const PAUSE_MAX: u64 = 600;
 
-/// A row of the trail.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
-    /// Its number.
     pub(crate) number: u64,
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     pub(crate) at: u64,
-    /// The same in words.
     pub(crate) when: Timestamp,
-    /// What happened.
     pub(crate) what: EventKind,
-    /// Who did it: a user or an administrator. Empty for the cluster itself, and for unknown callers.
+    /// A user or administrator. Empty for the cluster itself and for unknown callers.
     pub(crate) who: String,
-    /// What it was done to, or why not.
+    /// The target of the action, or the reason it failed.
     pub(crate) about: String,
-    /// The address it came from.
     pub(crate) client: String,
-    /// Whether a signature vouches for it.
+    /// Whether a valid signature covers the entry.
     pub(crate) is_proven: bool,
     pub(crate) stored: AuditRowV1,
 }
 
 impl Row {
-    /// Whether it can be told together with the row before it in time.
+    /// Returns true if this entry can be collapsed with the preceding one.
     fn repeats(&self, earlier: &Self) -> bool {
         let english = Language::English;
-        // An administrator who does the same to many tokens does one thing.
+        // A bulk action on many tokens is shown as one line.
         let same_about = self.about == earlier.about || self.is_successful_call();
         same_about
             && self.at.saturating_sub(earlier.at) <= PAUSE_MAX
@@ -55,7 +50,7 @@ impl Row {
         matches!(self.what, EventKind::Call { success: true, .. })
     }
 
-    /// Hours, minutes and seconds. Zones differ by whole minutes.
+    /// Renders the local time. The seconds come from UTC, since zone offsets are whole minutes.
     fn clock(&self) -> Markup {
         let Timestamp { exact, hour, minute, .. } = &self.when;
         let seconds = exact.get(17..19).unwrap_or("00");
@@ -63,16 +58,12 @@ impl Row {
     }
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct AuditPage<'a> {
-    /// What is looked for.
     pub(crate) search: &'a Search,
-    /// The rows, the newest first.
     pub(crate) rows: &'a [Row],
-    /// The page.
     pub(crate) pager: Pager,
-    /// Where the list began when its first page was shown: later rows must not move the pages.
+    /// Upper time bound, fixed on the first page so that new entries do not shift later pages.
     pub(crate) until: u64,
 }
 
@@ -81,11 +72,10 @@ impl AuditPage<'_> {
         format!("/manage/audit?{}", self.search.query(show))
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work {
-                div.head { h1 { (language.say("Audit trail", "Protokoll")) } }
+                div.head { h1 { (language.say("Audit log", "Audit-Log")) } }
                 (self.form(language))
                 div #found {
                     input type="hidden" form="seek" name="show" value=(self.search.show.code());
@@ -114,7 +104,7 @@ impl AuditPage<'_> {
                 div.search {
                     (Icon::Search)
                     input.input type="search" name="q" value=(text) aria-label=(language.say("Search", "Suchen"))
-                        placeholder=(language.say("A login, a serial, an address, an action", "Ein Login, eine Seriennummer, eine Adresse, eine Aktion"))
+                        placeholder=(language.say("Username, serial, IP address or action", "Benutzername, Seriennummer, IP-Adresse oder Aktion"))
                         autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[text.is_empty()];
                     kbd aria-hidden="true" { "/" }
                 }
@@ -128,7 +118,7 @@ impl AuditPage<'_> {
                 }
                 label.tick {
                     input type="checkbox" name="looked" value="true" checked[*looked];
-                    span { (language.say("Also what was only looked at", "Auch, was nur angesehen wurde")) }
+                    span { (language.say("Include read-only events", "Lesezugriffe einbeziehen")) }
                 }
                 noscript { button.button { (language.say("Search", "Suchen")) } }
             }
@@ -148,7 +138,7 @@ impl AuditPage<'_> {
     }
 
     fn buttons(&self, language: Language) -> Markup {
-        // The call shows everything unless it is told not to.
+        // The endpoint includes read-only events by default.
         let looked = if self.search.looked { "" } else { "looked=false&" };
         let export = format!(
             "/audit/search?{}{looked}outform=csv&headers=true&sortorder=desc",
@@ -167,14 +157,14 @@ impl AuditPage<'_> {
     fn nothing(&self, language: Language) -> Markup {
         html! {
             div.empty {
-                h2 { (language.say("Nothing fits", "Nichts passt")) }
+                h2 { (language.say("No matching events", "Keine Treffer")) }
                 p.soft {
                     @if self.search.looked {
-                        (language.say("Looked for it in logins, serials, addresses, actions and notes.",
-                            "Gesucht in Logins, Seriennummern, Adressen, Aktionen und Anmerkungen."))
+                        (language.say("The search covers usernames, serials, IP addresses, actions and notes.",
+                            "Durchsucht wurden Benutzernamen, Seriennummern, IP-Adressen, Aktionen und Anmerkungen."))
                     } @else {
-                        (language.say("Lists that somebody only looked at are left out.",
-                            "Listen, die jemand nur angesehen hat, sind ausgelassen."))
+                        (language.say("Read-only events are hidden.",
+                            "Lesezugriffe sind ausgeblendet."))
                     }
                 }
             }
@@ -182,7 +172,6 @@ impl AuditPage<'_> {
     }
 }
 
-/// The rows of a day, which are not empty.
 fn of_day(language: Language, rows: &[Row]) -> Markup {
     let Some(when) = rows.first().map(|row| &row.when) else { return html! {} };
     html! {
@@ -206,7 +195,7 @@ fn of_day(language: Language, rows: &[Row]) -> Markup {
     }
 }
 
-/// What stands in the line of a row. `times` says how often it happened.
+/// Renders the summary line of an entry. `times` describes how often it was repeated.
 fn line(language: Language, row: &Row, times: Option<&str>) -> Markup {
     let words = row.what.words(language);
     html! {
@@ -235,7 +224,7 @@ fn one(language: Language, row: &Row) -> Markup {
     }
 }
 
-/// Equal rows as one, which opens to them.
+/// Renders repeated entries as one expandable line.
 fn folded(language: Language, rows: &[Row]) -> Markup {
     let (Some(newest), Some(oldest)) = (rows.first(), rows.last()) else { return html! {} };
     let (count, span) = (rows.len(), span(language, newest.at.saturating_sub(oldest.at)));
@@ -250,7 +239,6 @@ fn folded(language: Language, rows: &[Row]) -> Markup {
     }
 }
 
-/// How long something took.
 fn span(language: Language, seconds: u64) -> String {
     match seconds {
         0 | 1 => language.say("one second", "einer Sekunde").to_owned(),
@@ -260,21 +248,20 @@ fn span(language: Language, seconds: u64) -> String {
     }
 }
 
-/// All columns, and the state of the signature.
 fn columns(language: Language, row: &Row) -> Markup {
     let (stored, date) = (&row.stored, timestamp(row.stored.at));
     // The label, the name in exports, and the value.
     let all: [(&str, &str, &str); 12] = [
         (language.say("Time", "Zeit"), "date", &date),
-        (language.say("Call", "Aufruf"), "action", &stored.action),
-        (language.say("Details", "Einzelheiten"), "action_detail", &stored.action_detail),
+        (language.say("Action", "Aktion"), "action", &stored.action),
+        (language.say("Details", "Details"), "action_detail", &stored.action_detail),
         (language.say("Notes", "Anmerkungen"), "info", &stored.info),
         (language.say("Token", "Token"), "serial", &stored.serial),
         (language.say("Type", "Typ"), "token_type", &stored.token_type),
         (language.say("User", "Benutzer"), "user", &stored.user),
         ("Realm", "realm", &stored.realm),
         ("Administrator", "administrator", &stored.administrator),
-        (language.say("From", "Von"), "client", &stored.client),
+        (language.say("Client", "Client"), "client", &stored.client),
         (language.say("Node", "Knoten"), "linotp_server", &stored.server),
         (language.say("Request", "Anfrage"), "X-Request-Id", &stored.request_id),
     ];
@@ -292,9 +279,9 @@ fn columns(language: Language, row: &Row) -> Markup {
             dt { (language.say("Signature", "Signatur")) " " code { "sig_check" } }
             dd {
                 @if row.is_proven {
-                    (StatusStyle::Well.state(&language.say("Unchanged since it was written", "Unverändert, seit sie geschrieben wurde")))
+                    (StatusStyle::Well.state(&language.say("Valid", "Gültig")))
                 } @else {
-                    (StatusStyle::Stop.state(&language.say("Changed, or no signature vouches for it", "Verändert, oder keine Signatur bürgt dafür")))
+                    (StatusStyle::Stop.state(&language.say("Invalid or missing", "Ungültig oder nicht vorhanden")))
                     " " code { "tessera audit verify" }
                 }
             }
@@ -357,7 +344,7 @@ mod tests {
         let both = page(&[disabled(2, one, true), disabled(2, other, true)], Language::English);
         assert!(both.contains("2 times in one second"), "{both}");
         let refused = page(&[disabled(2, one, false), disabled(2, other, false)], Language::English);
-        assert!(refused.contains("Refused: Token disabled") && !refused.contains("times in"));
+        assert!(refused.contains("Rejected: Token disabled") && !refused.contains("times in"));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What the buttons of the page do with nodes.
+//! Handlers for the node actions on the cluster page.
 
 use std::time::Duration;
 
@@ -15,22 +15,21 @@ use super::handler::shown;
 use super::view::PAGE;
 use crate::admin::flash::Flash;
 
-/// How long a comparison may take.
 const COMPARISON: Duration = Duration::from_secs(8);
 
-/// `POST /manage/cluster/remove`: removes a node, or calls off one that has not come yet.
+/// `POST /manage/cluster/remove`: removes a node or cancels a pending join.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/remove");
     let node = node_param(&call)?;
     let removed = match node == call.shared.node.config().node.id {
-        // It sends its clients elsewhere first.
+        // This node drains its clients before it leaves.
         true => leave_cluster(&call).await,
         false => remove_node(&call, node).await.map(drop),
     };
     told(&call, removed, "leave", node).await
 }
 
-/// `POST /manage/cluster/transfer`: lets a node lead.
+/// `POST /manage/cluster/transfer`: transfers leadership to a node.
 pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/transfer");
     let node = node_param(&call)?;
@@ -38,7 +37,7 @@ pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     told(&call, handed_over, "lead", node).await
 }
 
-/// `POST /manage/cluster/snapshot`: lets a node make a snapshot.
+/// `POST /manage/cluster/snapshot`: triggers a snapshot on a node.
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
     call.run_as("cluster/snapshot", Ordered { what: "snapshot ordered".to_owned() }).await?;
@@ -57,18 +56,18 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
             None => silent += 1,
         }
     }
-    // The page itself says which nodes differ.
+    // The cluster page shows which nodes have diverged.
     if answered.contains(&false) {
         return Ok(see_other(PAGE));
     }
     let about = match silent {
         0 => call.page_request.language.say("All nodes", "Alle Knoten"),
-        _ => call.page_request.language.say("The nodes that answered", "Die Knoten, die geantwortet haben,"),
+        _ => call.page_request.language.say("All reachable nodes", "Alle erreichbaren Knoten"),
     };
     Ok(Flash { what: "compare", about, count: 1 }.back_to(PAGE))
 }
 
-/// Goes back to the page, which tells what was done to the node, or shows it with the reason why not.
+/// Redirects with a flash message on success, or renders the page with the error.
 async fn told(call: &Call, done: Result<(), Failure>, what: &str, node: u64) -> Result<Reply, Failure> {
     match done {
         Ok(()) => {

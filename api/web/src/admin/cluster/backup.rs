@@ -1,4 +1,4 @@
-//! A backup as a download. Browsers cannot encrypt it as `tessera backup create` does, so the node does.
+//! Backup download. The node encrypts the file, since a browser cannot do what `tessera backup create` does.
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
 use tessera_api_http::call::Call;
@@ -14,10 +14,8 @@ use super::confirm::{Backup, BackupProblem};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
-/// Browsers save what they do not know.
 const FILE: HeaderValue = HeaderValue::from_static("application/octet-stream");
 
-/// The question for a passphrase.
 pub(crate) fn question(ctx: &AdminContext, problem: Option<BackupProblem>) -> Reply {
     let question = Backup { characters_min: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
     ctx.page(ctx.language.say("Back up now", "Jetzt sichern"), &question.show(ctx.language), None)
@@ -58,7 +56,7 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     })
 }
 
-/// Gives the file the name that the command would give it.
+/// Returns a `Content-Disposition` value with the same file name as the CLI uses.
 fn disposition(at: UnixMillis) -> String {
     let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
     format!(

@@ -1,4 +1,4 @@
-//! What is asked before something is done to the cluster.
+//! Confirmation pages for cluster operations.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -7,14 +7,11 @@ use tessera_api_http::say;
 use super::view::PAGE;
 use crate::components::{Form, field, hidden};
 
-/// The question whether a node is to be removed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Remove<'a> {
-    /// Its number.
     pub(crate) node: u64,
-    /// The same page on another node, if this node itself goes.
+    /// URL of the cluster page on another node, if the local node is being removed.
     pub(crate) elsewhere: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
@@ -23,13 +20,12 @@ fn cancel(language: Language) -> Markup {
 }
 
 impl Remove<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let node = self.node;
         let form = html! {
             (hidden("node", &node.to_string()))
             div.buttons {
-                button.button.stop { (language.say("Remove for ever", "Für immer entfernen")) }
+                button.button.stop { (language.say("Remove permanently", "Endgültig entfernen")) }
                 (cancel(language))
             }
         };
@@ -38,15 +34,15 @@ impl Remove<'_> {
                 header.head { h1 { (say!(language, "Remove node {node}?", "Knoten {node} entfernen?")) } }
                 p.measure {
                     (language.say(
-                        "It never comes back: its number is not used again, and its data folder is of no use any more. For maintenance it \
-                         is enough to stop it.",
-                        "Er kommt nie wieder: Seine Nummer wird nicht mehr vergeben, und sein Datenordner ist nicht mehr zu gebrauchen. Für \
-                         eine Wartung genügt es, ihn anzuhalten.",
+                        "A removed node cannot rejoin: its ID is retired and its data directory becomes unusable. \
+                         For maintenance, stop the node instead.",
+                        "Ein entfernter Knoten kann nicht wieder beitreten: Seine ID wird nicht mehr vergeben und \
+                         sein Datenverzeichnis wird unbrauchbar. Für eine Wartung genügt es, ihn anzuhalten.",
                     ))
                 }
                 @if let Some(elsewhere) = self.elsewhere {
                     p.measure {
-                        (language.say("This page comes from that very node. Go on at ", "Diese Seite kommt von eben diesem Knoten. Weiter geht es unter "))
+                        (language.say("You are connected to this node. After removing it, continue at ", "Sie sind mit diesem Knoten verbunden. Weiter geht es danach unter "))
                         a href=(elsewhere) { (elsewhere) } "."
                     }
                 }
@@ -56,23 +52,16 @@ impl Remove<'_> {
     }
 }
 
-/// The question for the passphrase of a backup.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Backup<'a> {
-    /// The fewest characters of a passphrase.
     pub(crate) characters_min: usize,
-    /// Why the passphrase was refused.
     pub(crate) problem: Option<BackupProblem>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
-/// Why there is no backup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BackupProblem {
-    /// The passphrase is too short.
     TooShort,
-    /// The two passphrases are not the same.
     Differ,
     /// Another backup is being taken from this node.
     Busy,
@@ -85,23 +74,22 @@ impl Backup<'_> {
             BackupProblem::TooShort => {
                 say!(
                     language,
-                    "At least {least} characters are needed.",
-                    "Mindestens {least} Zeichen sind nötig."
+                    "Enter at least {least} characters.",
+                    "Geben Sie mindestens {least} Zeichen ein."
                 )
             }
             BackupProblem::Differ => {
-                language.say("The two are not the same.", "Die beiden sind nicht gleich.").to_owned()
+                language.say("The passphrases do not match.", "Die Passphrasen stimmen nicht überein.").to_owned()
             }
             BackupProblem::Busy => language
                 .say(
-                    "This node is sending another backup. Wait until that is done.",
+                    "Another backup is in progress on this node. Wait for it to finish.",
                     "Dieser Knoten sendet gerade eine andere Sicherung. Warten Sie, bis sie fertig ist.",
                 )
                 .to_owned(),
         })
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let secret = |name: &str, first: bool| {
             html! { input.input type="password" name=(name) id=(name) required autofocus[first] autocomplete="new-password"; }
@@ -109,14 +97,14 @@ impl Backup<'_> {
         let least = self.characters_min;
         let help = say!(
             language,
-            "At least {least} characters. Without it nobody can read the file.",
-            "Mindestens {least} Zeichen. Ohne sie kann niemand die Datei lesen."
+            "At least {least} characters. The backup cannot be restored without it.",
+            "Mindestens {least} Zeichen. Ohne sie lässt sich die Sicherung nicht wiederherstellen."
         );
         let form = html! {
-            (field("passphrase", language.say("Passphrase of the file", "Passphrase der Datei"), &help, self.problem(language).as_deref(), &secret("passphrase", true)))
-            (field("again", language.say("Once more", "Noch einmal"), "", None, &secret("again", false)))
+            (field("passphrase", language.say("Passphrase", "Passphrase"), &help, self.problem(language).as_deref(), &secret("passphrase", true)))
+            (field("again", language.say("Confirm passphrase", "Passphrase wiederholen"), "", None, &secret("again", false)))
             div.buttons {
-                button.button.main { (language.say("Download the backup", "Sicherung herunterladen")) }
+                button.button.main { (language.say("Download backup", "Sicherung herunterladen")) }
                 a.button href=(PAGE) { (language.say("Back", "Zurück")) }
             }
         };
@@ -125,15 +113,17 @@ impl Backup<'_> {
                 header.head { h1 { (language.say("Back up now", "Jetzt sichern")) } }
                 p.measure {
                     (language.say(
-                        "The file has all tokens, settings, policies and administrators. Not in it are the audit trail and the cluster \
-                         key: keep a copy of cluster.key in another place, or the backup is worthless.",
-                        "Die Datei enthält alle Token, Einstellungen, Richtlinien und Administratoren. Nicht enthalten sind das Protokoll und der \
-                         Cluster-Schlüssel: Bewahren Sie eine Kopie von cluster.key an einem anderen Ort auf, sonst ist die Sicherung wertlos.",
+                        "The backup contains all tokens, settings, policies and administrators, but not the audit \
+                         log or the cluster key. Keep a separate copy of cluster.key: you cannot restore without \
+                         it.",
+                        "Die Datei enthält alle Token, Einstellungen, Richtlinien und Administratoren. Nicht \
+                         enthalten sind das Audit-Log und der Cluster-Schlüssel: Bewahren Sie eine Kopie von \
+                         cluster.key an einem anderen Ort auf, sonst ist die Sicherung wertlos.",
                     ))
                 }
                 (Form { action: "/manage/cluster/backup", csrf: self.csrf }.around("question narrow-form", &form))
                 details {
-                    summary { (language.say("For every night, and to restore", "Für jede Nacht, und zum Wiederherstellen")) }
+                    summary { (language.say("Scheduled backups and restore", "Regelmäßig sichern und wiederherstellen")) }
                     pre.command tabindex="0" { code {
                         "tessera backup create /var/backups/tessera --keep 14 --backup-key backup.key\n"
                         "tessera backup verify FILE --passphrase-file - --cluster-key cluster.key\n"

@@ -1,7 +1,7 @@
-//! `/manage/cluster`: how the cluster is, and what can be done with its nodes.
+//! `/manage/cluster`: cluster status and node operations.
 //!
-//! The page shows what this node knows, and so works without a majority. Each change has an address of its own below it, as the
-//! calls of `/cluster` have, with its right in the route table. It takes only POST, so a link can change nothing.
+//! The page uses local state, so it works without a quorum. As under `/cluster`, each operation has its own route and
+//! permission. These routes accept only POST, so following a link never changes anything.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -31,13 +31,12 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// The page, perhaps with the reason why something was not done.
 pub(super) async fn shown(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::of(&call.shared.node).await;
     let can_decide = cluster_view.members.tolerates.is_some();
     let may = |right: &str| can_decide && ctx.may(right);
-    // A script that keeps the page up to date leaves this part alone, which takes longest.
+    // Polling skips this panel because it is the slowest.
     let safety = match call.page_request.is_part {
         true => None,
         false => Some(safety::handler::found(call, &ctx, &cluster_view).await?),
@@ -65,12 +64,11 @@ pub(super) async fn shown(call: &Call, problem: Option<&str>) -> Result<Reply, F
     })
 }
 
-/// The question whether a node is to be removed.
 async fn remove(call: &Call) -> Result<Reply, Failure> {
     let node = cluster::node_param(call)?;
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::of(&call.shared.node).await;
-    // The link is offered only where it can be done; things may have changed since.
+    // The cluster may have changed since the link was rendered.
     if !ctx.may("cluster/members") || cluster_view.members.may_remove(node).is_err() {
         return Ok(see_other(PAGE));
     }

@@ -1,4 +1,4 @@
-//! The panel on backups, state comparison and the integrity of the audit log.
+//! The panel for backups, data consistency and audit log integrity.
 
 pub(crate) mod handler;
 pub(crate) mod view;

@@ -1,4 +1,4 @@
-//! The cluster: how it is, its nodes, what keeps the data safe, and how busy this node is.
+//! Renders the cluster page: status, nodes, data integrity and load.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -11,100 +11,82 @@ use super::safety::view::{Load, Safety};
 use super::warning::Warning;
 use crate::components::{Icon, Note, Tone, button};
 
-/// The page.
 pub(crate) const PAGE: &str = "/manage/cluster";
 
-/// Who has a vote, and who of them answers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Votes {
-    /// Nodes with a vote.
     pub(crate) all: usize,
-    /// Those of them that do not answer.
     pub(crate) silent: Vec<u64>,
-    /// How many more may fail; `None` without a majority.
+    /// How many more failures the cluster tolerates; `None` without a quorum.
     pub(crate) tolerates: Option<usize>,
 }
 
-/// What the administrator may do now.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ClusterPermissions {
-    /// Add nodes, and replace them.
     pub(crate) add: bool,
-    /// Take backups.
     pub(crate) backup: bool,
-    /// Compare the data of the nodes.
     pub(crate) compare: bool,
-    /// Change the cluster key.
     pub(crate) keys: bool,
 }
 
-/// What the page shows.
 #[derive(Debug)]
 pub(crate) struct Cluster<'a> {
-    /// Who has a vote.
     pub(crate) votes: &'a Votes,
-    /// What needs attention.
     pub(crate) warnings: &'a [Warning],
-    /// The members.
     pub(crate) nodes: &'a [Node],
-    /// Nodes on their way into the cluster.
     pub(crate) coming: &'a [JoiningNode],
-    /// What keeps the data safe; nothing while a script only keeps the page up to date.
+    /// `None` when a script is polling for updates.
     pub(crate) safety: Option<&'a Safety>,
-    /// How busy this node is.
     pub(crate) load: &'a Load,
-    /// What the administrator may do.
     pub(crate) may: ClusterPermissions,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Votes {
-    /// How many have to answer.
     const fn needed(&self) -> usize {
         self.all / 2 + 1
     }
 
-    /// How the cluster is, in one sentence, and why.
+    /// Returns the tone, headline and explanation of the cluster's status.
     fn answer(&self, language: Language, is_well: bool) -> (Tone, String, String) {
         let (all, needed) = (self.all, self.needed());
         let live = all.saturating_sub(self.silent.len());
         let say = |english: &str, german: &str| language.say(english, german).to_owned();
         let answering = say!(
             language,
-            "Only {live} of {all} nodes with a vote can be reached, and {needed} are needed.",
-            "Zu erreichen sind nur {live} von {all} Knoten mit Stimme, gebraucht werden {needed}."
+            "Only {live} of {all} voters are reachable. A quorum requires {needed}.",
+            "Nur {live} von {all} stimmberechtigten Knoten sind erreichbar. Das Quorum erfordert {needed}."
         );
         match self.tolerates {
             None => (
                 Tone::Stop,
                 say(
-                    "No majority. Nobody can log in here.",
-                    "Keine Mehrheit. Hier kann sich niemand anmelden.",
+                    "No quorum. Logins on this node fail.",
+                    "Kein Quorum. Anmeldungen an diesem Knoten schlagen fehl.",
                 ),
                 format!("{answering} {}", self.remedy(language)),
             ),
             Some(0) if all < 2 => (
                 if is_well { Tone::Plain } else { Tone::Warn },
-                say("It works, with a single node.", "Es läuft, mit einem einzigen Knoten."),
+                say("Running on a single node.", "Betrieb mit einem einzelnen Knoten."),
                 say(
-                    "Nobody can log in while it is stopped. With three nodes one may fail.",
-                    "Niemand kann sich anmelden, solange er steht. Mit drei Knoten darf einer ausfallen.",
+                    "Users cannot log in while it is down. Three nodes tolerate 1 failure.",
+                    "Fällt er aus, sind keine Anmeldungen möglich. Drei Knoten verkraften 1 Ausfall.",
                 ),
             ),
             Some(0) if self.silent.is_empty() => (
                 Tone::Warn,
-                say("It works, but no node may fail.", "Es läuft, aber kein Knoten darf ausfallen."),
+                say("Running without fault tolerance.", "In Betrieb, aber ohne Redundanz."),
                 say(
-                    "Two nodes are no safer than one. With three one may fail.",
-                    "Zwei Knoten sind nicht sicherer als einer. Mit dreien darf einer ausfallen.",
+                    "Two nodes are no safer than one. Three nodes tolerate 1 failure.",
+                    "Zwei Knoten sind nicht sicherer als einer. Drei Knoten verkraften 1 Ausfall.",
                 ),
             ),
             Some(0) => (
                 Tone::Warn,
                 say(
-                    "It works, but no other node may fail.",
-                    "Es läuft, aber kein weiterer Knoten darf ausfallen.",
+                    "Degraded. One more failure loses quorum.",
+                    "Beim nächsten Ausfall geht das Quorum verloren.",
                 ),
                 answering,
             ),
@@ -113,42 +95,41 @@ impl Votes {
                 spared(language, spare, is_well),
                 say!(
                     language,
-                    "{live} nodes vote and hold the same data. Logins go on if any {spare} of them should stop.",
-                    "{live} Knoten stimmen ab und haben dieselben Daten. Anmeldungen gehen auch dann weiter, wenn davon so viele ausfallen: {spare}."
+                    "{live} voters are in sync. Logins continue with any {spare} of them down.",
+                    "{live} Knoten sind synchron. Anmeldungen sind auch beim Ausfall von {spare} Knoten möglich."
                 ),
             ),
             Some(spare) => (Tone::Warn, spared(language, spare, is_well), String::new()),
         }
     }
 
-    /// What helps without a majority.
+    /// Returns advice for restoring the quorum.
     fn remedy(&self, language: Language) -> String {
         let silent = node_list(language, &self.silent);
         say!(
             language,
-            "Start {silent} again, or see why they cannot be reached. Nothing is lost, and logins go on by themselves.",
-            "Starten Sie {silent} wieder, oder sehen Sie nach, warum die Verbindung fehlt. Nichts ist verloren, und Anmeldungen \
-             gehen von selbst weiter."
+            "Restart {silent} or check the network. No data is lost, and logins resume automatically.",
+            "Starten Sie {silent} neu oder prüfen Sie das Netzwerk. Es gehen keine Daten verloren, und Anmeldungen \
+             sind danach automatisch wieder möglich."
         )
     }
 }
 
-/// How many nodes may fail, in words.
 fn spared(language: Language, spare: usize, is_well: bool) -> String {
     let begin = match is_well {
-        true => language.say("All is well.", "Alles in Ordnung."),
-        false => language.say("It works.", "Es läuft."),
+        true => language.say("Healthy.", "Alles in Ordnung."),
+        false => language.say("Running with warnings.", "In Betrieb, mit Warnungen."),
     };
     match spare {
-        1 => say!(language, "{begin} One node may fail.", "{begin} Ein Knoten darf ausfallen."),
-        2 => say!(language, "{begin} Two nodes may fail.", "{begin} Zwei Knoten dürfen ausfallen."),
-        3 => say!(language, "{begin} Three nodes may fail.", "{begin} Drei Knoten dürfen ausfallen."),
-        _ => say!(language, "{begin} {spare} nodes may fail.", "{begin} {spare} Knoten dürfen ausfallen."),
+        1 => say!(language, "{begin} Tolerates 1 failure.", "{begin} Verkraftet 1 Ausfall."),
+        2 => say!(language, "{begin} Tolerates 2 failures.", "{begin} Verkraftet 2 Ausfälle."),
+        3 => say!(language, "{begin} Tolerates 3 failures.", "{begin} Verkraftet 3 Ausfälle."),
+        _ => say!(language, "{begin} Tolerates {spare} failures.", "{begin} Verkraftet {spare} Ausfälle."),
     }
 }
 
 impl Cluster<'_> {
-    /// The page. A script keeps the elements with `data-again` up to date.
+    /// Renders the page. A script refreshes the elements marked with `data-again`.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.cluster {
@@ -204,11 +185,11 @@ mod tests {
         for (all, silent, tolerates, expected) in [
             (1, vec![], Some(0), (Tone::Plain, "a single node")),
             (2, vec![], Some(0), (Tone::Warn, "Two nodes are no safer than one")),
-            (3, vec![], Some(1), (Tone::Good, "All is well. One node may fail.")),
-            (3, vec![2], Some(0), (Tone::Warn, "Only 2 of 3 nodes")),
-            (3, vec![2, 3], None, (Tone::Stop, "Start nodes 2 and 3 again")),
-            (5, vec![], Some(2), (Tone::Good, "Two nodes may fail.")),
-            (5, vec![4], Some(1), (Tone::Warn, "It works. One node may fail.")),
+            (3, vec![], Some(1), (Tone::Good, "Healthy. Tolerates 1 failure.")),
+            (3, vec![2], Some(0), (Tone::Warn, "Only 2 of 3 voters")),
+            (3, vec![2, 3], None, (Tone::Stop, "Restart nodes 2 and 3")),
+            (5, vec![], Some(2), (Tone::Good, "Tolerates 2 failures.")),
+            (5, vec![4], Some(1), (Tone::Warn, "Running with warnings. Tolerates 1 failure.")),
         ] {
             let (tone, text) = told(all, &silent, tolerates);
             assert!(tone == expected.0 && text.contains(expected.1), "{all} {silent:?}: {text}");

@@ -1,4 +1,4 @@
-//! `/manage/doctor`: the findings of `/system/doctor` as a page, and their number for the navigation of every page.
+//! `/manage/doctor`: shows the findings of `/system/doctor`.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -32,7 +32,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     Ok(ctx.answer(&call, Tab::Doctor.name(ctx.language), &page.show(ctx.language)))
 }
 
-/// The page that shows the object of a finding, if the administrator may see it.
+/// Returns the URL of the affected object, if the administrator may view it.
 fn address(ctx: &AdminContext, description: &Description) -> Option<String> {
     let name = encoded(description.names.first().map_or("", String::as_str));
     match description.object {

@@ -1,4 +1,4 @@
-//! The weaknesses of the configuration and the cluster, each with its fix.
+//! Renders configuration and cluster findings, each with its fix.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -8,32 +8,25 @@ use crate::admin::settings::view::Tab;
 use crate::components::status::StatusStyle;
 use crate::components::{Note, Tone};
 
-/// A weakness, in the language of the page.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
-    /// The code of the check, as the documentation lists it.
+    /// The check's code, as listed in the documentation.
     pub(crate) code: &'static str,
-    /// False for a warning.
     pub(crate) is_serious: bool,
-    /// What is wrong.
     pub(crate) message: String,
-    /// What to do. Commands in it are between backticks.
+    /// How to fix the finding. Commands are enclosed in backticks.
     pub(crate) fix: String,
-    /// A command line for the fix.
     pub(crate) command: Option<String>,
-    /// The page of the object concerned.
     pub(crate) address: Option<String>,
 }
 
-/// The input of the page.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Doctor<'a> {
-    /// The serious ones first.
+    /// Serious findings come first.
     pub(crate) findings: &'a [Finding],
 }
 
 impl Doctor<'_> {
-    /// The page.
     pub(crate) fn show(self, language: Language) -> Markup {
         html! {
             div.work.person.settings {

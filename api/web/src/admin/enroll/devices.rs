@@ -1,4 +1,4 @@
-//! What follows the form for devices with a key of their own, and for codes on paper.
+//! Enrollment pages for phone pairing, passkeys, recovery codes and enrollment links.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -7,38 +7,34 @@ use tessera_api_http::say;
 use crate::components::token::code_list;
 use crate::components::{Icon, Timestamp, hidden};
 
-/// What a phone is paired by.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pairing<'a> {
-    /// Serial number.
     pub(crate) serial: &'a str,
-    /// The code to scan, as an image in an address (`data:`).
+    /// The QR code as a `data:` URL.
     pub(crate) image: &'a str,
-    /// What the code says, for a phone that shows this page.
+    /// The QR code's content, offered as a link for use on the phone itself.
     pub(crate) url: &'a str,
-    /// Where to go on.
     pub(crate) back: &'a str,
 }
 
 impl Pairing<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person {
-                header.head { h1 { (language.say("Pair the phone", "Das Handy koppeln")) } }
+                header.head { h1 { (language.say("Pair the phone", "Handy koppeln")) } }
                 ol.steps {
                     li.card.step {
                         div.text {
-                            h2 { (language.say("Scan this with the app", "Das mit der App scannen")) }
-                            p.soft { (language.say("The phone sends its own key. Nothing secret stays here.", "Das Handy schickt seinen eigenen Schlüssel. Hier bleibt nichts Geheimes.")) }
+                            h2 { (language.say("Scan the QR code with the app", "QR-Code mit der App scannen")) }
+                            p.soft { (language.say("The phone generates its own key. Its private key is never sent to the server.", "Das Handy erzeugt einen eigenen Schlüssel. Der private Schlüssel wird nie an den Server gesendet.")) }
                             p { a href=(self.url) { (language.say("Open the app on this device", "Die App auf diesem Gerät öffnen")) } }
                         }
-                        img.qr data-secret src=(self.image) alt=(language.say("Code to scan", "Code zum Scannen"));
+                        img.qr data-secret src=(self.image) alt=(language.say("QR code", "QR-Code"));
                     }
                     li.card.step {
                         div.text {
                             h2 { (language.say("Log in once", "Einmal anmelden")) }
-                            p.soft { (say!(language, "{0} counts as soon as the phone has confirmed a login.", "{0} zählt, sobald das Handy eine Anmeldung bestätigt hat.", self.serial)) }
+                            p.soft { (say!(language, "{0} is activated once the phone has approved a login.", "{0} wird aktiviert, sobald das Handy eine Anmeldung bestätigt hat.", self.serial)) }
                         }
                     }
                 }
@@ -48,29 +44,25 @@ impl Pairing<'_> {
     }
 }
 
-/// A passkey that this browser makes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Passkey<'a> {
-    /// Serial number.
     pub(crate) serial: &'a str,
-    /// What the browser is asked for, as JSON.
+    /// The credential creation options, as JSON.
     pub(crate) wished: &'a str,
-    /// The domain of the passkey.
     pub(crate) domain: &'a str,
-    /// Who gets it: login and realm.
+    /// Username and realm.
     pub(crate) owner: (&'a str, &'a str),
-    /// Why the last one was refused.
     pub(crate) problem: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Passkey<'_> {
-    /// The page. The browser's problems are in it, hidden until one of them happens.
+    /// Renders the page, including hidden error messages that the script reveals as needed.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let elsewhere = say!(
             language,
-            "The address of this page does not belong to {0}. Open it under a name below that domain, or let the person register in your portal.",
+            "This page is not served from {0}. Open it under that domain, or have the user register in the \
+             self-service portal.",
             "Die Adresse dieser Seite gehört nicht zu {0}. Öffnen Sie sie unter einem Namen dieser Domain, oder lassen Sie die Person sich in Ihrem Portal registrieren.",
             self.domain
         );
@@ -79,8 +71,8 @@ impl Passkey<'_> {
                 "InvalidStateError",
                 language
                     .say(
-                        "This device has a passkey for this person already.",
-                        "Dieses Gerät hat schon einen Passkey für diese Person.",
+                        "This device already has a passkey for this user.",
+                        "Dieses Gerät hat bereits einen Passkey für diesen Benutzer.",
                     )
                     .to_owned(),
             ),
@@ -89,21 +81,21 @@ impl Passkey<'_> {
                 "NotAllowedError",
                 language
                     .say(
-                        "Nobody confirmed it in time, or it was cancelled.",
-                        "Niemand hat es rechtzeitig bestätigt, oder es wurde abgebrochen.",
+                        "The request timed out or was cancelled.",
+                        "Die Anfrage ist abgelaufen oder wurde abgebrochen.",
                     )
                     .to_owned(),
             ),
             (
                 "",
                 language
-                    .say("This browser cannot make passkeys.", "Dieser Browser kann keine Passkeys anlegen.")
+                    .say("This browser does not support passkeys.", "Dieser Browser unterstützt keine Passkeys.")
                     .to_owned(),
             ),
         ];
         html! {
             div.work.person {
-                header.head { h1 { (language.say("Connect the security key", "Den Sicherheitsschlüssel verbinden")) } }
+                header.head { h1 { (language.say("Register the security key", "Schlüssel registrieren")) } }
                 form.card.door method="post" action="/manage/tokens/new" data-passkey=(self.wished) {
                     (hidden("csrf_token", self.csrf))
                     (hidden("type", "fido2"))
@@ -114,28 +106,27 @@ impl Passkey<'_> {
                     (hidden("attestationResponse", ""))
                     @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                     @for (name, text) in &problems { p.problem role="alert" hidden data-problem=(name) { (text) } }
-                    p { (language.say("Plug it in, press the button, then touch the key.", "Einstecken, den Knopf drücken, dann den Schlüssel berühren.")) }
+                    p { (language.say("Insert the key, select Register, then touch the key.", "Stecken Sie den Schlüssel ein, wählen Sie „Registrieren“ und berühren Sie ihn.")) }
                     noscript { p { (language.say("This step needs JavaScript.", "Dieser Schritt braucht JavaScript.")) } }
-                    div.buttons { button.button.main { (Icon::Fingerprint) (language.say("Connect", "Verbinden")) } }
+                    div.buttons { button.button.main { (Icon::Fingerprint) (language.say("Register", "Registrieren")) } }
                 }
             }
         }
     }
 }
 
-/// Recovery codes.
 pub(crate) fn codes(language: Language, serial: &str, codes: &[String], back: &str) -> Markup {
     html! {
         div.work.person {
             header.head { h1 { (language.say("Recovery codes", "Notfallcodes")) } }
-            p.soft { (say!(language, "Each is good once, for the day the phone is gone. They are shown only now; print them or write them down. Serial: {0}", "Jeder gilt einmal, für den Tag, an dem das Handy weg ist. Sie sind nur jetzt zu sehen; drucken oder aufschreiben. Seriennummer: {0}", serial)) }
+            p.soft { (say!(language, "Each code can be used once if the phone is unavailable. Print them or write them down now: they will not be shown again. Serial: {0}", "Jeder Code gilt einmal, falls das Handy nicht verfügbar ist. Drucken oder notieren Sie die Codes jetzt, sie werden nicht erneut angezeigt. Seriennummer: {0}", serial)) }
             (code_list(codes))
             p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
         }
     }
 }
 
-/// A link that was made for somebody: where it went, or the link itself if it was not sent.
+/// Shows where an enrollment link was sent, or the link itself if it was not sent.
 pub(crate) fn link(
     language: Language,
     link: &str,
@@ -146,15 +137,16 @@ pub(crate) fn link(
     html! {
         div.work.person {
             @if let Some(address) = sent_to {
-                header.head { h1 { (say!(language, "The link is on its way to {address}", "Der Link ist unterwegs an {address}")) } }
+                header.head { h1 { (say!(language, "Link sent to {address}", "Link an {address} gesendet")) } }
             } @else {
-                header.head { h1 { (language.say("Pass this link on yourself", "Geben Sie diesen Link selbst weiter")) } }
-                p.soft { (language.say("It was not sent: that needs the person’s address and an e-mail provider that works.",
-                    "Er wurde nicht gesendet: Dazu braucht es die Adresse der Person und einen E-Mail-Anbieter, der funktioniert.")) }
+                header.head { h1 { (language.say("Share this link with the user", "Geben Sie diesen Link selbst weiter")) } }
+                p.soft { (language.say("The link was not sent. Sending requires the user’s email address and a working email provider.",
+                    "Der Link wurde nicht gesendet. Dafür sind die E-Mail-Adresse des Benutzers und ein \
+                     funktionierender E-Mail-Anbieter nötig.")) }
                 p.code.secret data-secret { (link) }
             }
-            p { (language.say("It works once, until ", "Er gilt einmal, bis ")) (until.long(language)) ". "
-                (language.say("Delete the token to take it back.", "Löschen Sie das Token, um ihn zurückzunehmen.")) }
+            p { (language.say("The link can be used once and is valid until ", "Der Link gilt einmal, bis ")) (until.long(language)) ". "
+                (language.say("To revoke it, delete the token.", "Um ihn zu widerrufen, löschen Sie das Token.")) }
             p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
         }
     }

@@ -1,4 +1,4 @@
-//! `/manage/tokens/new`: sets up a token and waits for its first right code.
+//! `/manage/tokens/new`: enrolls a token and verifies its first code.
 
 use maud::Markup;
 use tessera_api_http::call::Call;
@@ -30,9 +30,8 @@ use crate::components::token::grouped;
 use crate::components::token::token_address;
 use crate::layout::Section;
 
-/// Tokens in stock that are offered; any other can be typed.
+/// Maximum number of unassigned tokens to suggest. Any other serial can be typed in.
 const STOCK: u64 = 50;
-/// Digits of a code, unless the token has others.
 const DIGITS: u32 = 6;
 
 /// `ANY /manage/tokens/new`.
@@ -45,7 +44,7 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
         "assign" => assign(&call).await,
         "register" => register(&mut call).await,
         "confirm" => return first_code(&mut call).await,
-        _ => Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+        _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     };
     match done {
         Ok(reply) => Ok(reply),
@@ -56,7 +55,7 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// Who gets the token: login and realm.
+/// Returns the new owner's username and realm.
 fn owner(call: &Call) -> (String, String) {
     let user = call.params.text("user").unwrap_or_default().trim();
     match call.params.filled("realm") {
@@ -72,7 +71,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     if !ctx.may_enroll() && !ctx.may("admin/assign") {
         return Err(
-            Refusal::NotAllowed("you do not have the right to make or assign tokens".to_owned()).into()
+            Refusal::NotAllowed("you do not have permission to enroll or assign tokens".to_owned()).into()
         );
     }
     let way = EnrollMethod::of(call.params.text("type").unwrap_or_default());
@@ -99,7 +98,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     Ok(ctx.answer(call, ctx.language.say("New token", "Neues Token"), &content.show(ctx.language)))
 }
 
-/// A free serial number. The form sends it back, so that a form that is sent twice makes one token.
+/// Returns an unused serial. The form posts it back, so submitting twice creates only one token.
 async fn proposal(call: &Call, way: EnrollMethod) -> Result<String, Failure> {
     match TokenType::find(way.code()).filter(|_| way.has_code()) {
         Some(token_type) => {
@@ -126,7 +125,6 @@ async fn stock(call: &Call) -> Result<Vec<String>, Failure> {
         .collect())
 }
 
-/// What the user store knows about somebody.
 #[derive(Default)]
 struct Contact {
     name: String,
@@ -160,7 +158,7 @@ impl Contact {
     }
 }
 
-/// The page that a new token leads to.
+/// Returns the owner's page, or the token's page if it is unassigned.
 fn page_of_owner(login: &str, realm: &str, serial: &str) -> String {
     if login.is_empty() { token_address(serial) } else { person_address(realm, login) }
 }
@@ -205,7 +203,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     Ok(Flash { what: "create", about: serial, count: 1 }.back_to(&back))
 }
 
-/// For somebody who is not there.
+/// Creates an enrollment link for a user who is not present.
 async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
     let request = Invite { token: enroll::read(call)?, sends: true };
@@ -216,7 +214,7 @@ async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
 }
 
-/// The page for devices that make their own key, and for codes on paper.
+/// Renders the follow-up page for phone pairing, passkeys and recovery codes.
 fn own_key(enrolled: &Enrolled, owner: (&str, &str), back: &str, ctx: &AdminContext) -> Option<Markup> {
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
     enrolled.detail.iter().find_map(|(name, shown)| match (*name, shown) {
@@ -244,7 +242,7 @@ fn passkey(
     Passkey { serial, wished, domain, owner, problem, csrf: &ctx.csrf }.show(ctx.language)
 }
 
-/// The browser has made a passkey. If it is refused, another one can be made.
+/// Registers the passkey that the browser created. If it is rejected, offers another attempt.
 async fn register(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
     let request = enroll::read(call)?;
@@ -269,7 +267,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
     Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
 }
 
-/// What the type shows once, besides its serial.
+/// Returns the enrollment details that are shown only once.
 fn once(enrolled: &Enrolled) -> Vec<(String, String)> {
     let shown = enroll::texts(enrolled);
     shown
@@ -278,7 +276,7 @@ fn once(enrolled: &Enrolled) -> Vec<(String, String)> {
         .collect()
 }
 
-/// Gives a token from stock to somebody, by its serial or by a code that it shows.
+/// Assigns an unassigned token, identified by its serial or its current code.
 async fn assign(call: &Call) -> Result<Reply, Failure> {
     let typed = call.params.text("serial").unwrap_or_default().trim().to_owned();
     let (login, realm) = owner(call);
@@ -300,7 +298,7 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
     Ok(Flash { what: "assign", about: &serial, count: 1 }.back_to(&person_address(&realm, &login)))
 }
 
-/// The first code of the token: it counts from now on, or the field says that the code was wrong.
+/// Verifies the first code and activates the token, or shows the form again with an error.
 async fn first_code(call: &mut Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").unwrap_or_default();
     let serial = call.params.owned("serial").unwrap_or_default();
@@ -312,8 +310,8 @@ async fn first_code(call: &mut Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let language = ctx.language;
     let problem = language.say(
-        "That code was not right. Wait for the next one and try again.",
-        "Der Code war nicht richtig. Warten Sie auf den nächsten und versuchen Sie es noch einmal.",
+        "Incorrect code. Wait for the next one and try again.",
+        "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
     );
     let page = Confirm { serial: &serial, digits, back: &back, problem: Some(problem), csrf: &ctx.csrf }
         .page(language);

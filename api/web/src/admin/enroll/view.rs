@@ -1,4 +1,4 @@
-//! A new token: what it is, whom it is for, and the first right code.
+//! Renders the enrollment form, the QR code and the prompt for the first code.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -7,56 +7,38 @@ use tessera_api_http::say;
 use crate::components::form::{choice, encoded, text};
 use crate::components::{Form, Icon, field, hidden};
 
-/// What can be set up here.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum EnrollMethod {
-    /// An app that shows a code every 30 seconds.
+    /// A TOTP app.
     #[default]
     App,
-    /// A device from stock.
+    /// An existing, unassigned hardware token.
     Stock,
-    /// SMS.
     Sms,
-    /// E-mail.
     Email,
-    /// A phone call.
     Voice,
     /// A YubiKey whose seed is known.
     Yubikey,
-    /// A YubiKey that Yubico's server checks.
+    /// A YubiKey validated by Yubico's service.
     Yubico,
-    /// An app that counts logins.
     Counter,
-    /// An mOTP app.
     Motp,
-    /// A password.
     Password,
-    /// Nothing but the PIN.
     PinOnly,
-    /// A password that changes every day.
     DayPassword,
-    /// An app that signs what it is asked.
     Ocra,
-    /// The codes of another token.
     Forward,
-    /// Another server with this interface.
+    /// Another LinOTP-compatible server.
     Remote,
-    /// A RADIUS server.
     Radius,
-    /// A phone that asks.
     Push,
-    /// A phone that reads codes.
     Qr,
-    /// A passkey or security key.
     Passkey,
-    /// Codes on paper.
     Codes,
 }
 
 impl EnrollMethod {
-    /// The ways that most people want.
     const FREQUENT: [Self; 6] = [Self::App, Self::Stock, Self::Push, Self::Passkey, Self::Sms, Self::Codes];
-    /// The others.
     const OTHERS: [Self; 14] = [
         Self::Email,
         Self::Yubikey,
@@ -74,7 +56,7 @@ impl EnrollMethod {
         Self::Radius,
     ];
 
-    /// The type of token, as calls name it; `stock` for tokens that exist.
+    /// Returns the API name of the token type, or `stock` for existing tokens.
     pub(crate) const fn code(self) -> &'static str {
         match self {
             Self::App => "totp",
@@ -100,7 +82,6 @@ impl EnrollMethod {
         }
     }
 
-    /// The way with this code.
     pub(crate) fn of(code: &str) -> Self {
         let mut all = Self::FREQUENT.into_iter().chain(Self::OTHERS);
         all.find(|way| way.code() == code).unwrap_or_default()
@@ -111,54 +92,45 @@ impl EnrollMethod {
             Self::App => language.say("Authenticator app", "Authenticator-App"),
             Self::Stock => language.say("Hardware token", "Hardware-Token"),
             Self::Sms => "SMS",
-            Self::Email => language.say("E-mail", "E-Mail"),
+            Self::Email => language.say("Email", "E-Mail"),
             Self::Voice => language.say("Phone call", "Anruf"),
             Self::Yubikey => "YubiKey",
-            Self::Yubico => language.say("YubiKey, checked by Yubico", "YubiKey, von Yubico geprüft"),
-            Self::Counter => language.say("App that counts (HOTP)", "App, die zählt (HOTP)"),
+            Self::Yubico => language.say("YubiKey (YubiCloud)", "YubiKey (YubiCloud)"),
+            Self::Counter => language.say("Counter-based app (HOTP)", "Zählerbasierte App (HOTP)"),
             Self::Motp => "mOTP",
             Self::Password => language.say("Password", "Passwort"),
             Self::PinOnly => language.say("PIN only", "Nur PIN"),
-            Self::DayPassword => language.say("Day password", "Tagespasswort"),
+            Self::DayPassword => language.say("Daily password", "Tagespasswort"),
             Self::Ocra => language.say("Signing app (OCRA2)", "Signatur-App (OCRA2)"),
-            Self::Forward => language.say("Another token’s code", "Code eines anderen Tokens"),
-            Self::Remote => language.say("Another server", "Anderer Server"),
+            Self::Forward => language.say("Forwarding token", "Weiterleitung"),
+            Self::Remote => language.say("Remote server", "Remote-Server"),
             Self::Radius => language.say("RADIUS server", "RADIUS-Server"),
-            Self::Push => language.say("Phone that asks", "Handy, das fragt"),
-            Self::Qr => language.say("Phone that scans", "Handy, das scannt"),
+            Self::Push => language.say("Push notification", "Push-Nachricht"),
+            Self::Qr => language.say("QR code login", "QR-Code-Anmeldung"),
             Self::Passkey => language.say("Security key", "Sicherheitsschlüssel"),
             Self::Codes => language.say("Recovery codes", "Notfallcodes"),
         }
     }
 
-    /// Whether the token shows codes that can be tried out at once.
+    /// Returns true if the token generates codes that can be verified immediately.
     pub(crate) const fn has_code(self) -> bool {
         matches!(self, Self::App | Self::Counter)
     }
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct EnrollForm<'a> {
-    /// What is set up.
     pub(crate) way: EnrollMethod,
-    /// The owner's name, if it is known who gets the token.
     pub(crate) name: &'a str,
-    /// The owner's login.
     pub(crate) login: &'a str,
-    /// The owner's realm.
     pub(crate) realm: &'a str,
-    /// Realms to choose from.
     pub(crate) realms: &'a [String],
-    /// The serial number that the token will have. So a form that is sent twice makes one token.
+    /// Chosen in advance, so that submitting twice creates only one token.
     pub(crate) serial: &'a str,
-    /// The owner's phone number or address.
+    /// The owner's phone number or email address.
     pub(crate) target: &'a str,
-    /// Serial numbers of tokens without owner.
     pub(crate) stock: &'a [String],
-    /// Why it did not work.
     pub(crate) problem: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
@@ -167,7 +139,6 @@ impl EnrollForm<'_> {
         if self.login.is_empty() { String::new() } else { format!("{}@{}", self.login, self.realm) }
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let title = match self.name {
             "" => language.say("New token", "Neues Token").to_owned(),
@@ -176,7 +147,7 @@ impl EnrollForm<'_> {
         html! {
             div.work.person {
                 header.head { h1 { (title) } }
-                nav.chips.ways aria-label=(language.say("Kind of token", "Art des Tokens")) {
+                nav.chips.ways aria-label=(language.say("Token type", "Token-Typ")) {
                     @for way in EnrollMethod::FREQUENT { (self.way(language, way)) }
                     details open[EnrollMethod::OTHERS.contains(&self.way)] {
                         summary.chip { (language.say("More", "Mehr")) }
@@ -196,7 +167,7 @@ impl EnrollForm<'_> {
     fn fields(&self, language: Language) -> Markup {
         let (action, verb) = match self.way {
             EnrollMethod::App | EnrollMethod::Counter => {
-                ("create", language.say("Show the code", "Code zeigen"))
+                ("create", language.say("Show QR code", "QR-Code anzeigen"))
             }
             EnrollMethod::Stock => ("assign", language.say("Assign", "Zuweisen")),
             EnrollMethod::Sms
@@ -215,7 +186,7 @@ impl EnrollForm<'_> {
             | EnrollMethod::Qr
             | EnrollMethod::Passkey
             | EnrollMethod::Codes
-            | EnrollMethod::Radius => ("create", language.say("Set up", "Einrichten")),
+            | EnrollMethod::Radius => ("create", language.say("Enroll", "Ausrollen")),
         };
         let has_pin = !matches!(self.way, EnrollMethod::Stock);
         html! {
@@ -226,7 +197,7 @@ impl EnrollForm<'_> {
             @if has_pin {
                 details open[self.way == EnrollMethod::PinOnly] {
                     summary { (language.say("PIN and description", "PIN und Beschreibung")) }
-                    (field("pin", "PIN", language.say("Typed in front of the code. Empty: none.", "Vor dem Code einzugeben. Leer: keine."), None,
+                    (field("pin", "PIN", language.say("Optional. Entered before the code.", "Optional. Wird vor dem Code eingegeben."), None,
                         &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password"; }))
                     (field("description", language.say("Description", "Beschreibung"), language.say("For example: iPhone", "Zum Beispiel: iPhone"), None, &text("description", "text", "")))
                     (field("serial", language.say("Serial", "Seriennummer"), "", None, &text("serial", "text", self.serial)))
@@ -249,18 +220,17 @@ impl EnrollForm<'_> {
             self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())).collect();
         html! {
             div.pair {
-                (field("user", language.say("For whom? (login)", "Für wen? (Login)"), language.say("Empty: for the stock", "Leer: fürs Lager"), None,
+                (field("user", language.say("Username", "Benutzername"), language.say("Leave empty to create an unassigned token.", "Leer lassen, um das Token nicht zuzuweisen."), None,
                     &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" spellcheck="false" autofocus; }))
                 (field("realm", "Realm", "", None, &choice("realm", &realms, self.realm)))
             }
         }
     }
 
-    /// What only this way needs.
     fn special(&self, language: Language) -> Markup {
         match self.way {
             EnrollMethod::App => html! {
-                p.soft { (language.say("Google Authenticator, Microsoft Authenticator, Aegis, 2FAS: any app will do.", "Google Authenticator, Microsoft Authenticator, Aegis, 2FAS: jede App ist recht.")) }
+                p.soft { (language.say("Works with any authenticator app, such as Google Authenticator, Microsoft Authenticator, Aegis or 2FAS.", "Funktioniert mit jeder Authenticator-App, etwa Google Authenticator, Microsoft Authenticator, Aegis oder 2FAS.")) }
                 (device(language, true))
             },
             EnrollMethod::Counter => html! {
@@ -273,28 +243,28 @@ impl EnrollForm<'_> {
                 (hidden("genkey", "1"))
             },
             EnrollMethod::Email => html! {
-                (line("email_address", language.say("E-mail address", "E-Mail-Adresse"), "", self.target))
+                (line("email_address", language.say("Email address", "E-Mail-Adresse"), "", self.target))
                 (hidden("genkey", "1"))
             },
             EnrollMethod::Yubikey => html! {
-                (secret("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file that the YubiKey Manager writes. Many keys at once: Import, or the command tessera token program-yubikeys.", "Aus der Datei, die der YubiKey Manager schreibt. Viele auf einmal: Importieren, oder der Befehl tessera token program-yubikeys.")))
-                (line("public_uid", language.say("Public identity", "Öffentliche Kennung"), language.say("What it types in front of every code; empty if nothing", "Was er vor jeden Code setzt; leer, wenn nichts"), ""))
+                (secret("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. For many keys, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
+                (line("public_uid", language.say("Public ID", "Öffentliche Kennung"), language.say("The fixed prefix of every code, if any", "Das feste Präfix jedes Codes, falls vorhanden"), ""))
             },
             EnrollMethod::Yubico => line(
                 "yubico.tokenid",
-                language.say("First 12 characters it types", "Die ersten 12 Zeichen, die er tippt"),
+                language.say("Public ID (first 12 characters of a code)", "Öffentliche Kennung (die ersten 12 Zeichen eines Codes)"),
                 "",
                 "",
             ),
             EnrollMethod::Motp => html! {
-                (secret("otpkey", language.say("Secret of the app", "Geheimnis der App"), language.say("16 or 32 hexadecimal digits", "16 oder 32 hexadezimale Ziffern")))
-                (secret("otppin", language.say("PIN of the app", "PIN der App"), ""))
+                (secret("otpkey", language.say("App secret", "Secret der App"), language.say("16 or 32 hexadecimal digits", "16 oder 32 hexadezimale Ziffern")))
+                (secret("otppin", language.say("App PIN", "PIN der App"), ""))
             },
             EnrollMethod::Password => secret("otpkey", language.say("Password", "Passwort"), ""),
             EnrollMethod::PinOnly => {
-                html! { p.soft { (language.say("Whoever knows the PIN gets in. Good for tests and emergencies only.", "Wer die PIN kennt, kommt hinein. Nur für Tests und Notfälle gut.")) } }
+                html! { p.soft { (language.say("Anyone who knows the PIN can log in. Use only for tests and emergencies.", "Zur Anmeldung genügt die PIN. Nur für Tests und Notfälle geeignet.")) } }
             }
-            EnrollMethod::DayPassword => secret("otpkey", language.say("Secret", "Geheimnis"), ""),
+            EnrollMethod::DayPassword => secret("otpkey", language.say("Secret", "Secret"), ""),
             EnrollMethod::Ocra => html! {
                 (line("ocrasuite", language.say("Suite", "Suite"), "OCRA-1:HOTP-SHA256-8:QN08", ""))
                 (hidden("genkey", "1"))
@@ -302,23 +272,23 @@ impl EnrollForm<'_> {
             },
             EnrollMethod::Forward => line(
                 "forward.serial",
-                language.say("Serial of the token that decides", "Seriennummer des Tokens, das entscheidet"),
+                language.say("Target token serial", "Seriennummer des Ziel-Tokens"),
                 "",
                 "",
             ),
             EnrollMethod::Remote => remote(language),
             EnrollMethod::Radius => radius(language),
             EnrollMethod::Push => html! {
-                p.soft { (language.say("The phone asks whether it is its owner who logs in. For the privacyIDEA Authenticator or LinOTP’s app, as a policy says.", "Das Handy fragt, ob sich wirklich sein Besitzer anmeldet. Mit dem privacyIDEA Authenticator oder der App von LinOTP, je nach Regel.")) }
+                p.soft { (language.say("The user approves each login on their phone. A policy selects either privacyIDEA Authenticator or the LinOTP app.", "Jede Anmeldung wird auf dem Handy bestätigt, je nach Richtlinie mit dem privacyIDEA Authenticator oder der LinOTP-App.")) }
             },
             EnrollMethod::Qr => html! {
-                p.soft { (language.say("The phone scans a code at each login and shows another one. It needs no network.", "Das Handy scannt bei jeder Anmeldung einen Code und zeigt einen anderen. Es braucht kein Netz.")) }
+                p.soft { (language.say("The user scans a QR code at each login and enters the response. The phone can be offline.", "Bei jeder Anmeldung wird ein QR-Code gescannt und die Antwort eingegeben. Das Handy darf offline sein.")) }
             },
             EnrollMethod::Passkey => html! {
-                p.soft { (language.say("A key that is plugged into this computer, to be handed over. People add the passkey of their own phone themselves.", "Ein Schlüssel, der in diesem Computer steckt und dann übergeben wird. Den Passkey des eigenen Handys fügen die Leute selbst hinzu.")) }
+                p.soft { (language.say("Register a key on this computer, then hand it to the user. Users add passkeys on their own phones themselves.", "Registrieren Sie einen Schlüssel an diesem Computer und übergeben Sie ihn dann. Passkeys auf dem eigenen Handy richten Benutzer selbst ein.")) }
             },
             EnrollMethod::Codes => html! {
-                p.soft { (language.say("Ten codes on paper, each good once.", "Zehn Codes auf Papier, jeder gilt einmal.")) }
+                p.soft { (language.say("Ten printable single-use codes.", "Zehn Einmalcodes zum Ausdrucken.")) }
             },
         }
     }
@@ -330,8 +300,8 @@ impl EnrollForm<'_> {
             datalist #stock { @for serial in self.stock { option value=(serial) {} } }
         };
         let help = language.say(
-            "It stands on the back. A code that it shows will do, too.",
-            "Sie steht auf der Rückseite. Ein Code, den es zeigt, geht auch.",
+            "It is printed on the back. You can also enter a code from the token.",
+            "Sie steht auf der Rückseite. Sie können auch einen Code des Tokens eingeben.",
         );
         field("serial", language.say("Serial", "Seriennummer"), help, None, &input)
     }
@@ -346,21 +316,21 @@ fn secret(name: &str, label: &str, help: &str) -> Markup {
     field(name, label, help, None, &input)
 }
 
-/// What is different for some devices: a key that they have already, and the form of their codes.
+/// Renders the options for an existing seed and the code format.
 fn device(language: Language, has_clock: bool) -> Markup {
-    let usual = language.say("As usual", "Wie üblich");
+    let usual = language.say("Default", "Standard");
     html! {
         details {
-            summary { (language.say("For certain devices", "Für bestimmte Geräte")) }
-            (secret("otpkey", language.say("Its key, if it has one already", "Sein Schlüssel, falls es schon einen hat"),
-                language.say("Hexadecimal. Empty: a new one is made.", "Hexadezimal. Leer: Ein neuer wird gemacht.")))
+            summary { (language.say("Advanced options", "Erweiterte Optionen")) }
+            (secret("otpkey", language.say("Seed", "Seed"),
+                language.say("Hexadecimal. Leave empty to generate one.", "Hexadezimal. Leer lassen, um einen zu erzeugen.")))
             div.pair {
-                (field("otplen", language.say("Digits of a code", "Ziffern eines Codes"), "", None,
+                (field("otplen", language.say("Code length", "Code-Länge"), "", None,
                     &choice("otplen", &[("", usual), ("6", "6"), ("8", "8")], "")))
                 (field("hashlib", "Hash", "", None,
                     &choice("hashlib", &[("", usual), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
                 @if has_clock {
-                    (field("timeStep", language.say("Seconds between codes", "Sekunden zwischen Codes"), "", None,
+                    (field("timeStep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", None,
                         &choice("timeStep", &[("", usual), ("30", "30"), ("60", "60")], "")))
                 }
             }
@@ -368,44 +338,37 @@ fn device(language: Language, has_clock: bool) -> Markup {
     }
 }
 
-/// Another server with this interface that checks the codes.
 fn remote(language: Language) -> Markup {
     html! {
-        (line("remote.server", language.say("Address of the server", "Adresse des Servers"), "https://otp.example.com", ""))
-        (line("remote.serial", language.say("Serial of the token there", "Seriennummer des Tokens dort"), language.say("Or the user, below", "Oder der Benutzer, unten"), ""))
-        (line("remote.user", language.say("User there", "Benutzer dort"), "", ""))
-        (line("remote.realm", language.say("Realm there", "Realm dort"), "", ""))
+        (line("remote.server", language.say("Server URL", "Server-URL"), "https://otp.example.com", ""))
+        (line("remote.serial", language.say("Remote serial", "Remote-Seriennummer"), language.say("Or enter a remote user below", "Oder unten einen Benutzer angeben"), ""))
+        (line("remote.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
+        (line("remote.realm", language.say("Remote realm", "Remote-Realm"), "", ""))
     }
 }
 
-/// A RADIUS server that checks the codes.
 fn radius(language: Language) -> Markup {
     html! {
         (line("radius.server", "Server", "radius.example.com:1812", ""))
-        (line("radius.user", language.say("User there", "Benutzer dort"), "", ""))
-        (secret("radius.secret", language.say("Shared secret", "Gemeinsames Geheimnis"), ""))
+        (line("radius.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
+        (secret("radius.secret", language.say("Shared secret", "Shared Secret"), ""))
     }
 }
 
-/// A new seed on its way to the phone. It is in this reply only.
+/// The page that shows a new seed. No other response contains the seed.
 #[derive(Clone, Copy)]
 // Not `Debug`: it holds a seed.
 pub(crate) struct Scan<'a> {
-    /// Serial number.
     pub(crate) serial: &'a str,
-    /// The owner's name; may be empty.
     pub(crate) name: &'a str,
-    /// The code to scan, as an image in an address (`data:`).
+    /// The QR code as a `data:` URL.
     pub(crate) image: &'a str,
-    /// What the code says, for a phone that shows this page.
+    /// The QR code's content, offered as a link for use on the phone itself.
     pub(crate) url: &'a str,
-    /// The key to type instead, in groups.
+    /// The key for manual entry, split into groups.
     pub(crate) key: &'a str,
-    /// Digits of a code.
     pub(crate) digits: u32,
-    /// Where to go on.
     pub(crate) back: &'a str,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
@@ -415,54 +378,48 @@ impl Scan<'_> {
         Confirm { serial, digits, back, problem: None, csrf }
     }
 
-    /// The code to scan, and the field for the first code.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 header.head {
                     h1 {
                         @if self.name.is_empty() { (language.say("Set up the phone", "Das Handy einrichten")) }
-                        @else { (say!(language, "Set up the phone of {0}", "Das Handy von {0} einrichten", self.name)) }
+                        @else { (say!(language, "Set up the phone for {0}", "Das Handy von {0} einrichten", self.name)) }
                     }
                 }
                 ol.steps {
                     li.card.step {
                         div.text {
                             h2 { (language.say("Add the account to the app", "Das Konto zur App hinzufügen")) }
-                            p.soft { (language.say("Choose “add” or “+” in the app, then point the camera here.", "In der App „Hinzufügen“ oder „+“ wählen, dann die Kamera hierher halten.")) }
+                            p.soft { (language.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie in der App auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) }
                             details data-secret {
-                                summary { (language.say("I cannot scan it", "Das lässt sich nicht scannen")) }
+                                summary { (language.say("Can’t scan the code?", "Scannen nicht möglich?")) }
                                 p { (language.say("Type this key into the app: ", "Diesen Schlüssel in die App eingeben: ")) span.code { (self.key) } }
                                 p { a href=(self.url) { (language.say("Open the app on this device", "Die App auf diesem Gerät öffnen")) } }
                             }
                         }
-                        img.qr data-secret src=(self.image) alt=(language.say("Code to scan", "Code zum Scannen"));
+                        img.qr data-secret src=(self.image) alt=(language.say("QR code", "QR-Code"));
                     }
                     li.card.step { (self.confirm().show(language)) }
                 }
-                p.soft.small { (language.say("The token counts as soon as the code is right. Until then nothing has changed.", "Das Token zählt, sobald der Code stimmt. Bis dahin hat sich nichts geändert.")) }
+                p.soft.small { (language.say("The token is activated once you enter a valid code.", "Das Token wird aktiviert, sobald Sie einen gültigen Code eingeben.")) }
             }
         }
     }
 }
 
-/// The field for the first code of a token. It stays on the page until the code is right.
+/// The prompt for a token's first code. It stays on the page until a valid code is entered.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Confirm<'a> {
-    /// Serial number.
     pub(crate) serial: &'a str,
-    /// Digits of a code.
     pub(crate) digits: u32,
-    /// Where to go on.
     pub(crate) back: &'a str,
-    /// Why the last code was refused.
     pub(crate) problem: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Confirm<'_> {
-    /// The field on a page of its own, for browsers without scripts. The seed is not shown again.
+    /// Renders the prompt as a full page for browsers without JavaScript. The seed is not shown again.
     pub(crate) fn page(&self, language: Language) -> Markup {
         html! { div.work.person { div.card.step { (self.show(language)) } } }
     }
@@ -476,9 +433,9 @@ impl Confirm<'_> {
                 (hidden("serial", serial))
                 (hidden("back", back))
                 (hidden("digits", &digits.to_string()))
-                h2 { label for="code" { (language.say("Enter the code the app shows", "Den Code eingeben, den die App zeigt")) } }
+                h2 { label for="code" { (language.say("Enter the code from the app", "Code aus der App eingeben")) } }
                 @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
-                @else { p.soft { (language.say("It is checked as soon as it is complete.", "Er wird geprüft, sobald er vollständig ist.")) } }
+                @else { p.soft { (language.say("The code is checked as soon as you finish typing.", "Er wird geprüft, sobald er vollständig ist.")) } }
                 div.try {
                     input.input.digits #code name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) required autofocus;
                     button.button.main { (language.say("Finish", "Fertig")) }
@@ -488,12 +445,11 @@ impl Confirm<'_> {
     }
 }
 
-/// What a type shows once: names and texts.
 pub(crate) fn shown_once(language: Language, serial: &str, texts: &[(String, String)], back: &str) -> Markup {
     html! {
         div.work.person {
-            header.head { h1 { (say!(language, "{serial} is set up", "{serial} ist eingerichtet")) } }
-            p.soft { (language.say("This is shown only now.", "Das wird nur jetzt angezeigt.")) }
+            header.head { h1 { (say!(language, "{serial} enrolled", "{serial} ausgerollt")) } }
+            p.soft { (language.say("These details will not be shown again.", "Diese Angaben werden nur einmal angezeigt.")) }
             dl.facts data-secret { @for (name, text) in texts { dt { (name) } dd.code { (text) } } }
             p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
         }

@@ -1,4 +1,4 @@
-//! Signing in and out, and the language of the pages.
+//! Handles sign-in, sign-out and language selection.
 
 use http::StatusCode;
 use http::header::{HeaderValue, SET_COOKIE};
@@ -24,7 +24,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let login = call.params.text("username").unwrap_or_default().to_owned();
     let password = call.params.take_secret("password");
     let Some(password) = password else {
-        // Whoever comes by himself knows that he has to sign in.
+        // Mention the expired session only if the user was redirected here.
         let ended = call.page_request.was_signed_in && call.params.has("next");
         let problem = ended.then_some(Problem::Ended);
         return Ok(page(&call, &Login { login: &login, next: &next, problem }));
@@ -49,14 +49,13 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         return Ok(Reply::unavailable());
     };
     let step = SecondPage { prompt: "", proof: &proof, transaction: "", next: &next, problem: None };
-    // As with all challenges: the right answer makes up for it.
+    // As with any challenge, this counts as a rejection until it is answered correctly.
     Ok(ask(&call, &step).ending(ReplyOutcome::Rejected))
 }
 
-/// The name of the call in the audit trail.
+/// The action name in the audit log.
 const LOGIN: &str = "admin/login";
 
-/// The code that follows the password.
 async fn second_step(call: &mut Call, proof: &str, next: &str) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("code");
     let shared = call.shared.clone();
@@ -122,7 +121,7 @@ pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
     Ok(cookie::clear(reply, &names))
 }
 
-/// `POST /manage/language`: remembers the language, and goes back to the page.
+/// `POST /manage/language`: stores the language in a cookie and redirects back.
 pub(crate) async fn language(call: Call) -> Result<Reply, Failure> {
     let language = call.params.text("language").and_then(Language::of).unwrap_or_default();
     let line = format!("{LANGUAGE_COOKIE}={}; Max-Age=31536000; Path=/; SameSite=Lax", language.code());

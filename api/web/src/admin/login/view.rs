@@ -1,29 +1,22 @@
-//! The sign-in of administrators.
+//! Renders the administrator sign-in pages.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
 use crate::components::{Form, field, hidden};
 
-/// What the page shows.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Login<'a> {
-    /// What was typed before.
     pub(crate) login: &'a str,
-    /// Where to go afterwards.
     pub(crate) next: &'a str,
-    /// Why the last attempt failed.
     pub(crate) problem: Option<Problem>,
 }
 
-/// Why nobody was signed in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Problem {
-    /// Login or password are wrong; nobody learns which.
+    /// The username or password is wrong. The page does not reveal which.
     Wrong,
-    /// The code is wrong.
     WrongCode,
-    /// The session was over.
     Ended,
 }
 
@@ -31,16 +24,16 @@ impl Problem {
     const fn text(self, language: Language) -> &'static str {
         match self {
             Self::Wrong => language.say(
-                "Login or password is wrong. Try again.",
-                "Login oder Passwort stimmen nicht. Versuchen Sie es noch einmal.",
+                "Incorrect username or password. Try again.",
+                "Benutzername oder Passwort ist falsch. Versuchen Sie es erneut.",
             ),
             Self::WrongCode => language.say(
-                "That code was not right. Wait for the next one and try again.",
-                "Der Code war nicht richtig. Warten Sie auf den nächsten und versuchen Sie es noch einmal.",
+                "Incorrect code. Wait for the next one and try again.",
+                "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
             ),
             Self::Ended => language.say(
-                "You have been signed out. Sign in to go on.",
-                "Sie wurden abgemeldet. Melden Sie sich an, um weiterzumachen.",
+                "You have been signed out. Sign in to continue.",
+                "Sie wurden abgemeldet. Melden Sie sich an, um fortzufahren.",
             ),
         }
     }
@@ -51,7 +44,6 @@ fn problem(language: Language, problem: Option<Problem>) -> Markup {
 }
 
 impl Login<'_> {
-    /// Login and password.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let name = html! {
             input.input type="text" name="username" id="username" value=(self.login) autocomplete="username"
@@ -67,7 +59,7 @@ impl Login<'_> {
                 form.card.door method="post" action="/manage/login" {
                     (problem(language, self.problem))
                     (hidden("next", self.next))
-                    (field("username", language.say("Login", "Login"), "", None, &name))
+                    (field("username", language.say("Username", "Benutzername"), "", None, &name))
                     (field("password", language.say("Password", "Passwort"), "", None, &password))
                     button.button.main.wide { (language.say("Sign in", "Anmelden")) }
                 }
@@ -76,30 +68,25 @@ impl Login<'_> {
     }
 }
 
-/// The second step: a code.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SecondPage<'a> {
-    /// What the server says about the code to type.
     pub(crate) prompt: &'a str,
-    /// Shows the server that the password was right.
+    /// Proves that the password step succeeded.
     pub(crate) proof: &'a str,
-    /// The challenge that is answered; may be empty.
+    /// The transaction ID of the challenge; may be empty.
     pub(crate) transaction: &'a str,
-    /// Where to go afterwards.
     pub(crate) next: &'a str,
-    /// Why the last attempt failed.
     pub(crate) problem: Option<Problem>,
 }
 
 impl SecondPage<'_> {
-    /// The field for the code.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let content = html! {
             (problem(language, self.problem))
             (hidden("next", self.next))
             (hidden("proof", self.proof))
             (hidden("transaction", self.transaction))
-            label.label for="code" { (language.say("Code of your token", "Code Ihres Tokens")) }
+            label.label for="code" { (language.say("Code from your token", "Code Ihres Tokens")) }
             div.try {
                 input.input.digits #code name="code" inputmode="numeric" autocomplete="one-time-code" required autofocus;
                 button.button.main { (language.say("Sign in", "Anmelden")) }
@@ -107,7 +94,7 @@ impl SecondPage<'_> {
         };
         html! {
             div.narrow {
-                h1 { (language.say("Confirm that it is you", "Bestätigen Sie, dass Sie es sind")) }
+                h1 { (language.say("Verify your identity", "Bestätigen Sie, dass Sie es sind")) }
                 p.lead {
                     @if self.prompt.is_empty() { (language.say("Password accepted. One more step.", "Das Passwort stimmt. Noch ein Schritt.")) }
                     @else { (self.prompt) }

@@ -1,16 +1,15 @@
-//! Actions of policies in the words of people: a sentence with a blank for the value. Actions without a sentence here are shown
-//! with their names.
+//! Sentence templates for policy actions. Actions without a template are shown by name.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-/// A text in English and German.
+/// An English and a German string.
 type Both = [&'static str; 2];
 
-/// Values that mean the same, and what stands in the blank for them.
+/// Equivalent stored values and their label.
 type Value = (&'static [&'static str], Both);
 
-/// An action as a sentence. The blank is written `{}`.
+/// A sentence template, with `{}` as the placeholder for the value.
 struct Phrase {
     scope: &'static str,
     action: &'static str,
@@ -31,58 +30,57 @@ const ON: &[&str] = &["true"];
 const OFF: &[&str] = &["false"];
 
 const PIN: &[Value] = &[
-    (&["0", "token_pin"], ["the PIN of the token, then the code", "die PIN des Tokens und dann den Code"]),
+    (&["0", "token_pin"], ["the token PIN, then the code", "die Token-PIN und dann den Code"]),
     (
         &["1", "password"],
         [
-            "the password of the user store, then the code",
-            "das Passwort der Benutzerquelle und dann den Code",
+            "their password, then the code",
+            "ihr Passwort und dann den Code",
         ],
     ),
     (&["2", "only_otp"], ["only the code", "nur den Code"]),
-    (&["3", "ignore_pin"], ["anything, then the code", "irgendetwas und dann den Code"]),
+    (&["3", "ignore_pin"], ["any PIN, then the code", "eine beliebige PIN und dann den Code"]),
 ];
-const LET_IN: &[Value] = &[(ON, ["are let in", "kommt"]), (OFF, ["are not let in", "kommt nicht"])];
+const LET_IN: &[Value] = &[(ON, ["can log in", "können sich"]), (OFF, ["cannot log in", "können sich nicht"])];
 const IS_SENT: &[Value] = &[(ON, ["is sent", "wird"]), (OFF, ["is not sent", "wird nicht"])];
 const IS_TOLD: &[Value] = &[(ON, ["is told", "wird"]), (OFF, ["is not told", "wird nicht"])];
-const GETS_IT: &[Value] = &[(ON, ["gets it", "bekommt es"]), (OFF, ["does not get it", "bekommt es nicht"])];
+const GETS_IT: &[Value] = &[(ON, ["is assigned that token", "bekommt es"]), (OFF, ["is not assigned that token", "bekommt es nicht"])];
 const MAY: &[Value] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
-/// The blank of a right.
 const RIGHT: &[Value] = &[(ON, ["may", "dürfen sie"]), (OFF, ["may not", "dürfen sie nicht"])];
 
 const PHRASES: &[Phrase] = &[
-    phrase(LOGIN, "otppin", ["People type {}", "Man gibt {} ein"], PIN),
+    phrase(LOGIN, "otppin", ["Users enter {}", "Benutzer geben {} ein"], PIN),
     phrase(
         LOGIN,
         "passthru",
         [
-            "People without a token {} with the password of the user store",
-            "Wer kein Token hat, {} mit dem Passwort der Benutzerquelle hinein",
+            "Users without a token {} with their password",
+            "Benutzer ohne Token {} mit ihrem Passwort anmelden",
         ],
         LET_IN,
     ),
     phrase(
         LOGIN,
         "passOnNoToken",
-        ["People without a token {} whatever they type", "Wer kein Token hat, {} mit jeder Eingabe hinein"],
+        ["Users without a token {} with any input", "Benutzer ohne Token {} mit beliebiger Eingabe anmelden"],
         LET_IN,
     ),
     phrase(
         LOGIN,
         "challenge_response",
         [
-            "After the PIN alone, the code is asked for with tokens of type {}",
-            "Nach der PIN allein wird der Code verlangt, bei Token vom Typ {}",
+            "Challenge-response is enabled for tokens of type {}",
+            "Challenge-Response ist aktiv für Token vom Typ {}",
         ],
         &[],
     ),
     phrase(
         LOGIN,
         "lock_ends",
-        ["A locked token unlocks itself after {}", "Ein gesperrtes Token entsperrt sich nach {}"],
+        ["Locked tokens are unlocked after {}", "Gesperrte Token werden nach {} entsperrt"],
         &[],
     ),
-    phrase(LOGIN, "smstext", ["An SMS reads {}", "Eine SMS lautet {}"], &[]),
+    phrase(LOGIN, "smstext", ["The SMS text is {}", "Der SMS-Text lautet {}"], &[]),
     phrase(
         LOGIN,
         "autosms",
@@ -92,11 +90,11 @@ const PHRASES: &[Phrase] = &[
         ],
         IS_SENT,
     ),
-    phrase(LOGIN, "sms_provider", ["SMS go out through {}", "SMS gehen über {} hinaus"], &[]),
-    phrase(LOGIN, "emailtext", ["An e-mail reads {}", "Eine E-Mail lautet {}"], &[]),
-    phrase(LOGIN, "emailsubject", ["The subject of an e-mail is {}", "Der Betreff einer E-Mail ist {}"], &[]),
-    phrase(LOGIN, "email_provider", ["E-mails go out through {}", "E-Mails gehen über {} hinaus"], &[]),
-    phrase(LOGIN, "forward_server", ["Logins are decided by {}", "Über Anmeldungen entscheidet {}"], &[]),
+    phrase(LOGIN, "sms_provider", ["SMS messages are sent via {}", "SMS werden über {} gesendet"], &[]),
+    phrase(LOGIN, "emailtext", ["The email text is {}", "Der E-Mail-Text lautet {}"], &[]),
+    phrase(LOGIN, "emailsubject", ["The email subject is {}", "Der E-Mail-Betreff lautet {}"], &[]),
+    phrase(LOGIN, "email_provider", ["Emails are sent via {}", "E-Mails werden über {} gesendet"], &[]),
+    phrase(LOGIN, "forward_server", ["Logins are forwarded to {}", "Anmeldungen werden an {} weitergeleitet"], &[]),
     phrase(
         PERMIT,
         "authorize",
@@ -115,7 +113,7 @@ const PHRASES: &[Phrase] = &[
     phrase(
         PERMIT,
         "setrealm",
-        ["They are looked for in the realm {}", "Sie werden im Realm {} gesucht"],
+        ["They are looked up in the realm {}", "Sie werden im Realm {} gesucht"],
         &[],
     ),
     phrase(
@@ -136,7 +134,7 @@ const PHRASES: &[Phrase] = &[
     phrase(
         ENROL,
         "maxtoken",
-        ["One person has at most {} tokens", "Eine Person hat höchstens {} Token"],
+        ["Each user can have up to {} tokens", "Jeder Benutzer hat höchstens {} Token"],
         &[],
     ),
     phrase(
@@ -154,14 +152,14 @@ const PHRASES: &[Phrase] = &[
         ],
         &[],
     ),
-    phrase(ENROL, "tokenlabel", ["In the app a token is called {}", "In der App heißt ein Token {}"], &[]),
-    phrase(ENROL, "tokenissuer", ["The app names {} as the issuer", "Als Aussteller nennt die App {}"], &[]),
+    phrase(ENROL, "tokenlabel", ["The token label in the app is {}", "In der App heißt ein Token {}"], &[]),
+    phrase(ENROL, "tokenissuer", ["The issuer shown in the app is {}", "Als Aussteller nennt die App {}"], &[]),
     phrase(
         ENROL,
         "autoassignment",
         [
-            "Whoever has no token, and sends password and code of a free one, {}",
-            "Wer kein Token hat und Passwort und Code eines freien sendet, {}",
+            "A user without a token who enters their password and the code of an unassigned token {}",
+            "Wer kein Token hat und sein Passwort mit dem Code eines freien Tokens eingibt, {}",
         ],
         GETS_IT,
     ),
@@ -187,20 +185,20 @@ const PHRASES: &[Phrase] = &[
         ],
         &[],
     ),
-    phrase(SELF, "helpdesk_text", ["The way to the helpdesk is {}", "Der Weg zum Helpdesk ist {}"], &[]),
-    phrase(SELF, "footer_text", ["At the bottom of pages stands {}", "Unten auf den Seiten steht {}"], &[]),
+    phrase(SELF, "helpdesk_text", ["The helpdesk contact is {}", "Der Helpdesk-Kontakt lautet {}"], &[]),
+    phrase(SELF, "footer_text", ["The page footer is {}", "Die Fußzeile lautet {}"], &[]),
 ];
 
-/// Rights, as what somebody may do.
+/// Scope, action and a verb phrase for each permission.
 const RIGHTS: &[(&str, &str, Both)] = &[
-    ("admin", "show", ["see tokens", "Token sehen"]),
+    ("admin", "show", ["view tokens", "Token sehen"]),
     ("admin", "enable", ["enable tokens", "Token aktivieren"]),
     ("admin", "disable", ["disable tokens", "Token deaktivieren"]),
     ("admin", "remove", ["delete tokens", "Token löschen"]),
     ("admin", "reset", ["unlock tokens", "Token entsperren"]),
-    ("admin", "resync", ["put tokens right", "Token nachstellen"]),
-    ("admin", "assign", ["give tokens to people", "Token zuweisen"]),
-    ("admin", "unassign", ["take tokens from their owners", "Token ihren Besitzern entziehen"]),
+    ("admin", "resync", ["resync tokens", "Token synchronisieren"]),
+    ("admin", "assign", ["assign tokens", "Token zuweisen"]),
+    ("admin", "unassign", ["unassign tokens", "Zuweisungen aufheben"]),
     ("admin", "losttoken", ["replace lost tokens", "verlorene Token ersetzen"]),
     (
         "admin",
@@ -212,98 +210,98 @@ const RIGHTS: &[(&str, &str, Both)] = &[
         "copytokenuser",
         ["copy the owner of a token to another one", "den Besitzer eines Tokens auf ein anderes übertragen"],
     ),
-    ("admin", "unpair", ["part a token from its app", "ein Token von seiner App trennen"]),
-    ("admin", "totp_lookup", ["ask when a token showed a code", "fragen, wann ein Token einen Code zeigte"]),
-    ("admin", "tokenowner", ["ask whose a token is", "fragen, wem ein Token gehört"]),
-    ("admin", "checkstatus", ["see whether a login waits for an answer", "offene Anmeldungen sehen"]),
-    ("admin", "set", ["change settings of tokens", "Einstellungen von Token ändern"]),
+    ("admin", "unpair", ["unpair tokens", "Token entkoppeln"]),
+    ("admin", "totp_lookup", ["look up when a code was valid", "abfragen, wann ein Code gültig war"]),
+    ("admin", "tokenowner", ["look up token owners", "Token-Besitzer abfragen"]),
+    ("admin", "checkstatus", ["view pending challenges", "offene Anmeldungen sehen"]),
+    ("admin", "set", ["change token settings", "Einstellungen von Token ändern"]),
     ("admin", "setOTPPIN", ["set PINs", "PINs setzen"]),
     ("admin", "setMOTPPIN", ["set the device PINs of mOTP apps", "Geräte-PINs von mOTP-Apps setzen"]),
     ("admin", "setOCRAPIN", ["set the device PINs of signing apps", "Geräte-PINs von Signatur-Apps setzen"]),
     ("admin", "manageToken", ["move tokens to other realms", "Token in andere Realms verschieben"]),
     ("admin", "import", ["import token files", "Token-Dateien importieren"]),
     ("admin", "getserial", ["find a token by its code", "ein Token an seinem Code erkennen"]),
-    ("admin", "userlist", ["see people", "Personen sehen"]),
-    ("admin", "getotp", ["fetch codes of tokens", "Codes von Token abrufen"]),
-    ("admin", "*", ["do everything with tokens and people", "alles mit Token und Personen tun"]),
-    ("system", "read", ["see settings and policies", "Einstellungen und Richtlinien sehen"]),
+    ("admin", "userlist", ["view users", "Benutzer sehen"]),
+    ("admin", "getotp", ["retrieve token codes", "Codes von Token abrufen"]),
+    ("admin", "*", ["fully manage tokens and users", "Token und Benutzer voll verwalten"]),
+    ("system", "read", ["view settings and policies", "Einstellungen und Richtlinien sehen"]),
     ("system", "write", ["change settings and policies", "Einstellungen und Richtlinien ändern"]),
     (
         "system",
         "*",
-        ["see and change settings and policies", "Einstellungen und Richtlinien sehen und ändern"],
+        ["view and change settings and policies", "Einstellungen und Richtlinien sehen und ändern"],
     ),
-    ("audit", "view", ["see the audit trail", "das Protokoll sehen"]),
+    ("audit", "view", ["view the audit log", "das Audit-Log sehen"]),
     (
         "tools",
         "migrate_resolver",
         [
-            "move tokens from one user store to another",
-            "Token von einer Benutzerquelle zu einer anderen umziehen",
+            "move tokens between resolvers",
+            "Token zwischen Resolvern verschieben",
         ],
     ),
-    ("tools", "import_users", ["import people", "Personen importieren"]),
-    ("cluster", "read", ["see nodes and keys", "Knoten und Schlüssel sehen"]),
+    ("tools", "import_users", ["import users", "Benutzer importieren"]),
+    ("cluster", "read", ["view nodes and keys", "Knoten und Schlüssel sehen"]),
     ("cluster", "backup", ["take backups", "Sicherungen anlegen"]),
     ("cluster", "members", ["add and remove nodes", "Knoten hinzufügen und entfernen"]),
-    ("cluster", "keys", ["change the cluster key", "den Schlüssel des Clusters wechseln"]),
+    ("cluster", "keys", ["rotate the cluster key", "den Schlüssel des Clusters wechseln"]),
     (
         "cluster",
         "maintenance",
-        ["order snapshots and set log levels", "Snapshots anordnen und Log-Stufen setzen"],
+        ["take snapshots and set log levels", "Snapshots erstellen und Log-Level setzen"],
     ),
-    ("monitoring", "config", ["see how much is configured", "sehen, wie viel eingerichtet ist"]),
-    ("monitoring", "license", ["see the subscription", "die Subskription sehen"]),
+    ("monitoring", "config", ["view configuration statistics", "Statistiken zur Konfiguration sehen"]),
+    ("monitoring", "license", ["view the subscription", "die Subskription sehen"]),
     (
         "monitoring",
         "storageEncryption",
-        ["see whether secrets are encrypted", "sehen, ob Geheimnisse verschlüsselt sind"],
+        ["view the encryption status", "den Status der Verschlüsselung sehen"],
     ),
-    ("monitoring", "tokens", ["see numbers of tokens", "Zahlen zu Token sehen"]),
-    ("monitoring", "userinfo", ["see numbers of people", "Zahlen zu Personen sehen"]),
+    ("monitoring", "tokens", ["view token counts", "die Anzahl der Token sehen"]),
+    ("monitoring", "userinfo", ["view user counts", "die Anzahl der Benutzer sehen"]),
     (
         "monitoring",
         "activeUsers",
-        ["see how many people have tokens", "sehen, wie viele Personen Token haben"],
+        ["view the number of users with tokens", "die Anzahl der Benutzer mit Token sehen"],
     ),
-    ("reporting.access", "maximum", ["see the highest number of tokens", "die höchste Zahl von Token sehen"]),
-    ("reporting.access", "period", ["see numbers over a time", "Zahlen über eine Zeit sehen"]),
-    ("reporting.access", "show", ["see reports", "Berichte sehen"]),
+    ("reporting.access", "maximum", ["view peak token counts", "die höchste Zahl von Token sehen"]),
+    ("reporting.access", "period", ["view reports for a period", "Berichte für einen Zeitraum sehen"]),
+    ("reporting.access", "show", ["view reports", "Berichte sehen"]),
     ("reporting.access", "delete_all", ["delete all reports", "alle Berichte löschen"]),
     ("reporting.access", "delete_before", ["delete old reports", "alte Berichte löschen"]),
-    (SELF, "assign", ["take a free token", "sich ein freies Token nehmen"]),
-    (SELF, "unassign", ["give a token back", "ein Token zurückgeben"]),
+    (SELF, "assign", ["claim an unassigned token", "sich ein freies Token zuweisen"]),
+    (SELF, "unassign", ["unassign their tokens", "ein Token zurückgeben"]),
     (SELF, "delete", ["delete their tokens", "eigene Token löschen"]),
     (SELF, "disable", ["disable their tokens", "eigene Token deaktivieren"]),
     (SELF, "enable", ["enable their tokens", "eigene Token aktivieren"]),
-    (SELF, "resync", ["put their tokens right", "eigene Token nachstellen"]),
-    (SELF, "verify", ["try their tokens out", "eigene Token ausprobieren"]),
+    (SELF, "resync", ["resync their tokens", "eigene Token synchronisieren"]),
+    (SELF, "verify", ["test their tokens", "eigene Token testen"]),
     (SELF, "reset", ["unlock their tokens", "eigene Token entsperren"]),
     (SELF, "setOTPPIN", ["set their PIN", "die eigene PIN setzen"]),
-    (SELF, "setDescription", ["name their tokens", "eigene Token benennen"]),
+    (SELF, "setDescription", ["rename their tokens", "eigene Token benennen"]),
     (
         SELF,
         "setMOTPPIN",
         ["set the device PIN of their mOTP app", "die Geräte-PIN der eigenen mOTP-App setzen"],
     ),
-    (SELF, "history", ["see what was done with their tokens", "sehen, was mit den eigenen Token geschah"]),
+    (SELF, "history", ["view their token history", "den Verlauf der eigenen Token sehen"]),
     (SELF, "getserial", ["find a token by its code", "ein Token an seinem Code erkennen"]),
 ];
 
-/// Rights that end with a type of token.
+/// Permissions whose names end in a token type.
 const FAMILIES: [(&str, &str, Both); 2] = [
-    ("admin", "init", ["set up tokens of type ", "neue Token einrichten vom Typ "]),
+    ("admin", "init", ["enroll tokens of type ", "Token ausrollen vom Typ "]),
     (SELF, "enroll", ["set up their own tokens of type ", "eigene Token einrichten vom Typ "]),
 ];
 
-/// What somebody with a right may do.
+/// Describes a permission as a verb phrase.
 pub(crate) fn right(language: Language, scope: &str, action: &str) -> Option<String> {
     let say = |[english, german]: Both| language.say(english, german);
     if let Some((.., text)) = RIGHTS.iter().find(|(of, name, _)| (*of, *name) == (scope, action)) {
         return Some(say(*text).to_owned());
     }
     if action == "*" {
-        return Some(language.say("do everything here", "hier alles tun").to_owned());
+        return Some(language.say("do everything in this scope", "in diesem Bereich alles tun").to_owned());
     }
     FAMILIES.iter().filter(|(of, ..)| *of == scope).find_map(|(_, prefix, text)| {
         let kind = action.strip_prefix(prefix)?;
@@ -313,7 +311,7 @@ pub(crate) fn right(language: Language, scope: &str, action: &str) -> Option<Str
     })
 }
 
-/// Whether somebody may do something, behind their name.
+/// Returns "may ..." or "may not ...", to follow a username.
 pub(crate) fn granted(language: Language, scope: &str, action: &str, is_granted: bool) -> Option<String> {
     let right = right(language, scope, action)?;
     Some(match is_granted {
@@ -322,17 +320,17 @@ pub(crate) fn granted(language: Language, scope: &str, action: &str, is_granted:
     })
 }
 
-/// A sentence around a blank.
+/// A sentence, split at its placeholder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sentence {
     pub(crate) before: String,
     pub(crate) after: String,
-    /// What can stand in the blank: the value, as it is stored if it is the present one, and its text. Empty if one types.
+    /// Selectable values with their labels; empty for free text. The current value keeps its stored spelling.
     pub(crate) values: Vec<(String, &'static str)>,
 }
 
 impl Sentence {
-    /// The sentence about an action that has this value now; `None` if it has none of its own.
+    /// Returns the sentence for an action and its current value, or `None` if there is no template.
     pub(crate) fn of(language: Language, scope: &str, action: &str, present: &str) -> Option<Self> {
         let (text, values) = match right(language, scope, action) {
             Some(right) => (say!(language, "They {{}} {right}", "{right} {{}}"), RIGHT),
@@ -353,7 +351,6 @@ impl Sentence {
     }
 }
 
-/// An action with its value, in words.
 pub(crate) fn action_sentence(language: Language, scope: &str, action: &str, value: &str) -> String {
     let Some(Sentence { before, after, values }) = Sentence::of(language, scope, action, value) else {
         return if value == "true" { action.to_owned() } else { format!("{action}: {value}") };
@@ -384,22 +381,22 @@ mod tests {
                 "authentication",
                 "otppin",
                 "1",
-                "People type the password of the user store, then the code",
+                "Users enter their password, then the code",
             ),
             (
                 english,
                 "authentication",
                 "otppin",
                 "password",
-                "People type the password of the user store, then the code",
+                "Users enter their password, then the code",
             ),
-            (german, "authentication", "otppin", "2", "Man gibt nur den Code ein"),
-            (german, "enrollment", "maxtoken", "3", "Eine Person hat höchstens 3 Token"),
-            (english, "authentication", "smstext", "Hello, <otp>", "An SMS reads “Hello, <otp>”"),
+            (german, "authentication", "otppin", "2", "Benutzer geben nur den Code ein"),
+            (german, "enrollment", "maxtoken", "3", "Jeder Benutzer hat höchstens 3 Token"),
+            (english, "authentication", "smstext", "Hello, <otp>", "The SMS text is “Hello, <otp>”"),
             (english, "admin", "enable", "true", "They may enable tokens"),
             (german, "admin", "enable", "false", "Token aktivieren dürfen sie nicht"),
-            (english, "admin", "initHMAC", "true", "They may set up tokens of type HMAC"),
-            (english, "audit", "*", "true", "They may do everything here"),
+            (english, "admin", "initHMAC", "true", "They may enroll tokens of type HMAC"),
+            (english, "audit", "*", "true", "They may do everything in this scope"),
             (english, "authentication", "qrtanurl", "https://a", "qrtanurl: https://a"),
             (english, "authentication", "nosuch", "true", "nosuch"),
         ] {

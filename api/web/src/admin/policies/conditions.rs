@@ -1,11 +1,11 @@
-//! How a sentence about a policy begins: who, from where and when. It depends on the scope.
+//! Scope-specific wording for a policy's user, realm, client and time conditions.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::view::Policy;
 
-/// What stands before each blank, and behind the last one. A scope that does not look at a condition has no blank for it.
+/// The text before each input and after the last one. `None` marks a condition that the scope ignores.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lead {
     pub(crate) user: &'static str,
@@ -13,31 +13,27 @@ pub(crate) struct Lead {
     pub(crate) client: Option<&'static str>,
     pub(crate) time: &'static str,
     pub(crate) end: &'static str,
-    /// What an empty text for users stands for.
     pub(crate) nobody_named: &'static str,
-    /// What an empty text for addresses stands for.
     pub(crate) anywhere: &'static str,
 }
 
-/// Whether the users of a scope are administrators.
 pub(crate) fn is_about_administrators(scope: &str) -> bool {
     ["admin", "system", "audit", "cluster", "monitoring", "reporting.access", "tools"].contains(&scope)
 }
 
-/// Whether an empty text for users stands for everybody.
+/// Returns true if an empty user field matches all users in this scope.
 pub(crate) fn knows_everybody(scope: &str) -> bool {
     ["admin", "authentication", "authorization", "enrollment", "selfservice"].contains(&scope)
 }
 
-/// The beginning in a scope.
 pub(crate) fn lead(language: Language, scope: &str) -> Lead {
     let say = |english, german| language.say(english, german);
-    let (anybody, nobody) = (say("anybody", "irgendjemand"), say("nobody yet", "noch niemand"));
+    let (anybody, nobody) = (say("any user", "ein Benutzer"), say("no user yet", "noch niemand"));
     let (logs_in, end) = match scope {
         "authentication" | "authorization" => (say(" logs in from ", " von "), say(":", " anmeldet:")),
         "enrollment" => (say(" gets a token from ", " von "), say(":", " ein Token bekommt:")),
         "selfservice" => {
-            (say(" looks after their tokens from ", " von "), say(":", " um die eigenen Token kümmert:"))
+            (say(" manages their tokens from ", " von "), say(":", " um die eigenen Token kümmert:"))
         }
         "admin" => (say("", ""), say(":", " arbeitet:")),
         scope if is_about_administrators(scope) => (say(" works from ", " von "), say(":", " arbeitet:")),
@@ -70,29 +66,28 @@ pub(crate) fn lead(language: Language, scope: &str) -> Lead {
     }
 }
 
-/// Times that many want, as they are stored, with their names.
+/// Returns common time windows in stored form, with their labels.
 pub(crate) fn times(language: Language) -> [(&'static str, &'static str); 4] {
     [
         ("* * * * * *;", language.say("at any time", "zu jeder Zeit")),
-        ("* 8-17 * * 1-5 *", language.say("on weekdays from 8 to 18", "werktags von 8 bis 18 Uhr")),
-        ("* 20-23,0-5 * * * *", language.say("at night from 20 to 6", "nachts von 20 bis 6 Uhr")),
+        ("* 8-17 * * 1-5 *", language.say("on weekdays from 08:00 to 18:00", "werktags von 8 bis 18 Uhr")),
+        ("* 20-23,0-5 * * * *", language.say("at night from 20:00 to 06:00", "nachts von 20 bis 6 Uhr")),
         ("* * * * 0,6 *", language.say("at the weekend", "am Wochenende")),
     ]
 }
 
-/// Whether a text puts no limit: only stars and what separates them.
+/// Returns true if `text` contains only wildcards and separators.
 pub(crate) fn is_open(text: &str) -> bool {
     text.contains('*') && text.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
 }
 
-/// Whom a policy is for, from where and when, in a few words.
 pub(crate) fn whom(language: Language, policy: &Policy) -> String {
     let Policy { scope, user, realm, client, time, .. } = policy;
     let about_administrators = is_about_administrators(scope);
     let mut text = match (is_open(user), about_administrators) {
-        (true, false) => language.say("everybody", "alle").to_owned(),
+        (true, false) => language.say("all users", "alle Benutzer").to_owned(),
         (true, true) => language.say("every administrator", "alle Administratoren").to_owned(),
-        (false, _) if user.is_empty() => language.say("nobody", "niemand").to_owned(),
+        (false, _) if user.is_empty() => language.say("no users", "keine Benutzer").to_owned(),
         (false, _) => user.clone(),
     };
     let names_realm = !is_open(realm) && (!about_administrators || scope == "admin");
@@ -131,11 +126,11 @@ mod tests {
         };
         let always = "* * * * * *;";
         for (policy, english, german) in [
-            (policy("authentication", "*", "*", "*", always), "everybody", "alle"),
+            (policy("authentication", "*", "*", "*", always), "all users", "alle Benutzer"),
             (
                 policy("authentication", "*", "office", "10.0.0.0/8", "* 8-17 * * 1-5 *"),
-                "everybody in office, from 10.0.0.0/8, on weekdays from 8 to 18",
-                "alle aus office, von 10.0.0.0/8, werktags von 8 bis 18 Uhr",
+                "all users in office, from 10.0.0.0/8, on weekdays from 08:00 to 18:00",
+                "alle Benutzer aus office, von 10.0.0.0/8, werktags von 8 bis 18 Uhr",
             ),
             (policy("admin", "eve", "office", "*", always), "eve, for office", "eve, für office"),
             (
@@ -143,7 +138,7 @@ mod tests {
                 "every administrator, at certain times",
                 "alle Administratoren, zu bestimmten Zeiten",
             ),
-            (policy("audit", "", "*", "*", always), "nobody", "niemand"),
+            (policy("audit", "", "*", "*", always), "no users", "keine Benutzer"),
         ] {
             assert_eq!(whom(Language::English, &policy), english);
             assert_eq!(whom(Language::German, &policy), german);

@@ -1,4 +1,4 @@
-//! From what the core says about policies to what pages show.
+//! Converts core policy types into page data.
 
 use tessera_core::policy::catalogue::{self, Definition, Values, definitions};
 use tessera_core::policy::value::Kind;
@@ -8,7 +8,6 @@ use super::draft::actions_of;
 use super::editor::{Action, ValueInput};
 use super::view;
 
-/// A policy in words.
 pub(crate) fn policy(policy: &Policy) -> view::Policy {
     let Fields { active, scope, action, realm, user, client, time } = &policy.fields;
     let actions = actions_of(policy.scope, action).into_iter().map(|entry| (entry.key, entry.value));
@@ -24,7 +23,7 @@ pub(crate) fn policy(policy: &Policy) -> view::Policy {
     }
 }
 
-/// The texts in which two versions of a policy differ: name, the one, and the other.
+/// Returns the name and both values of each field that differs.
 pub(crate) fn differences(one: &Fields, other: &Fields) -> Vec<(&'static str, String, String)> {
     let active = |fields: &Fields| if fields.active { "True" } else { "False" }.to_owned();
     let texts = [
@@ -58,14 +57,13 @@ fn action(definition: Option<&Definition>, name: &str, value: String) -> Action 
     }
 }
 
-/// The actions of a policy.
 pub(crate) fn actions(scope: Option<Scope>, text: &str) -> Vec<Action> {
     let entries = actions_of(scope, text).into_iter();
     let known = |key: &str| scope.and_then(|scope| catalogue::find(scope, key));
     entries.map(|entry| action(known(&entry.key), &entry.key, entry.value)).collect()
 }
 
-/// The actions of a scope that a policy does not have yet.
+/// Returns the scope's actions that the policy does not use yet.
 pub(crate) fn offers(scope: Option<Scope>, text: &str) -> Vec<Action> {
     let Some(scope) = scope else { return Vec::new() };
     let taken = actions_of(Some(scope), text);

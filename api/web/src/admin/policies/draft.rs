@@ -1,4 +1,4 @@
-//! What the form says about a policy. Each text comes from the sentence, unless the text itself was changed.
+//! Parses the policy form. Each field comes from the sentence editor, unless its raw text was edited.
 
 use std::net::IpAddr;
 
@@ -13,22 +13,18 @@ use tessera_core::policy::{Fields, Policy, Scope};
 
 use super::editor::{FieldError, OTHER};
 
-/// A policy as it is in the form.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Draft {
-    /// The policy.
     pub(crate) policy: SetPolicy,
     /// The stored policy as it was when the form was opened.
     pub(crate) seen: String,
     pub(crate) is_new: bool,
-    /// Whether its last action was just added.
+    /// Whether the last action was just added.
     pub(crate) is_added: bool,
-    /// What is looked for among the actions.
     pub(crate) find: String,
-    /// Who it is tried out with, and from where.
+    /// The user and client address for the dry run.
     pub(crate) user: String,
     pub(crate) client: String,
-    /// What is wrong with the form itself.
     pub(crate) faults: Vec<FieldError>,
 }
 
@@ -48,17 +44,15 @@ fn set(name: &str, fields: &Fields) -> SetPolicy {
 }
 
 impl Draft {
-    /// A stored policy.
     pub(crate) fn stored(policy: &Policy) -> Self {
         Self { policy: set(policy.name.as_str(), &policy.fields), seen: export([policy]), ..Self::default() }
     }
 
-    /// A new policy like a stored one.
     pub(crate) fn copy(fields: &Fields, name: &str) -> Self {
         Self { policy: set(name, fields), is_new: true, ..Self::default() }
     }
 
-    /// A new policy that lays this down, for everybody where an empty text means everybody.
+    /// Creates a draft with the given action. It applies to all users if that is the scope's default.
     pub(crate) fn begin(scope: &str, action: &str, name: &str) -> Self {
         let everybody = Scope::find(scope).is_some_and(Scope::completes_empty_fields);
         let fields = Fields {
@@ -73,7 +67,7 @@ impl Draft {
         Self::copy(&fields, name)
     }
 
-    /// What was sent; `name` is that of a stored policy.
+    /// Reads a submitted form. `name` is set when an existing policy is being edited.
     pub(crate) fn sent(params: &Params, name: Option<&str>) -> Self {
         let sent = Sent(params);
         let text = |name: &str| params.text(name).unwrap_or_default().to_owned();
@@ -96,7 +90,7 @@ impl Draft {
         });
         let client = text("try_client");
         if !client.trim().is_empty() && client.trim().parse::<IpAddr>().is_err() {
-            let reason = format!("'{}' is not an address such as 10.1.2.3", client.trim());
+            let reason = format!("'{}' is not a valid IP address", client.trim());
             faults.push(FieldError { place: None, reason });
         }
         let policy = SetPolicy {
@@ -130,7 +124,6 @@ impl Draft {
         self.policy.name.clone().unwrap_or_default()
     }
 
-    /// Tries it out.
     pub(crate) fn trial(&self) -> TryPolicy {
         TryPolicy {
             policy: self.policy.clone(),
@@ -141,16 +134,15 @@ impl Draft {
     }
 }
 
-/// The fields of the form.
 struct Sent<'a>(&'a Params);
 
-/// Browsers send line ends of their own.
+/// Converts the CRLF line endings that browsers submit.
 fn lines(text: &str) -> String {
     text.replace("\r\n", "\n")
 }
 
 impl Sent<'_> {
-    /// A text: as it was changed, or else what the sentence makes of the one that was shown.
+    /// Returns the raw field if it was edited, and otherwise applies `sentence` to its original value.
     fn text(&self, name: &str, sentence: impl FnOnce(String) -> String) -> String {
         let read = |prefix: &str| self.0.text(&format!("{prefix}.{name}")).map(lines);
         let shown = read("s").unwrap_or_default();
@@ -160,14 +152,14 @@ impl Sent<'_> {
         }
     }
 
-    /// What was chosen in a menu, or typed because it was not in it.
+    /// Returns the selected option, or the free-text value if "other" was selected.
     fn chosen(&self, menu: &str, field: &str) -> Option<String> {
         let chosen = self.0.text(menu)?;
         let text = if chosen == OTHER { self.0.text(field).unwrap_or_default() } else { chosen };
         Some(text.trim().to_owned())
     }
 
-    /// The actions with their values, after what a button does to them.
+    /// Returns the actions after applying the add or remove button.
     fn actions(&self) -> Vec<Entry> {
         let dropped = self.0.text("drop").and_then(|place| place.parse().ok());
         let fields = self.0.iter().filter_map(|(name, value)| {
@@ -183,7 +175,6 @@ impl Sent<'_> {
     }
 }
 
-/// What an action has as its value before somebody chooses one.
 fn first_value(scope: Option<Scope>, key: &str) -> String {
     let Some(definition) = scope.and_then(|scope| catalogue::find(scope, key)) else {
         return "true".to_owned();
@@ -198,7 +189,7 @@ fn first_value(scope: Option<Scope>, key: &str) -> String {
     }
 }
 
-/// The actions of a text; none if it cannot be read.
+/// Parses an action list. Invalid input yields an empty list.
 pub(crate) fn actions_of(scope: Option<Scope>, text: &str) -> Vec<Entry> {
     entries(scope, text).unwrap_or_default()
 }
@@ -210,7 +201,7 @@ mod tests {
 
     use super::*;
 
-    /// The form of a policy `otppin=1, smstext='a, b'` for everybody in `office`, with these changes.
+    /// Submits the form for `otppin=1, smstext='a, b'` in realm `office`, with `changes` applied.
     fn sent(changes: &[(&str, &str)]) -> Draft {
         let mut fields = vec![
             ("who", ""),

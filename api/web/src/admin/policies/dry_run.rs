@@ -1,4 +1,4 @@
-//! What a policy that is not saved yet would do, in words, with the reason for each policy that was looked at.
+//! Renders the effect of an unsaved policy, and why each candidate policy does or does not apply.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -16,18 +16,14 @@ use super::view::Policy;
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, Tone};
 
-/// What was found out.
 #[derive(Clone, Debug)]
 pub(crate) struct DryRun<'a> {
-    /// Who it was tried out with.
     pub(crate) user: &'a str,
-    /// From where.
     pub(crate) client: &'a str,
     pub(crate) result: &'a Trial,
 }
 
 impl DryRun<'_> {
-    /// The answer, for a policy with these faults.
     pub(crate) fn show(&self, language: Language, policy: &Policy, faults: &[FieldError]) -> Markup {
         let is_empty = policy.actions.is_empty();
         html! {
@@ -36,8 +32,8 @@ impl DryRun<'_> {
                     ul.faults { @for fault in faults { li.problem { (place(language, fault.place.as_ref())) (fault.reason) } } }
                 }
             } @else if self.user.trim().is_empty() {
-                p.soft { (language.say("Name somebody to see what would hold for them.",
-                    "Nennen Sie jemanden, um zu sehen, was dann für diese Person gilt.")) }
+                p.soft { (language.say("Enter a user to see the effective policies.",
+                    "Geben Sie einen Benutzer ein, um die wirksamen Richtlinien zu sehen.")) }
             } @else {
                 (self.person(language))
                 @for (place, effect) in self.result.effects.iter().enumerate() { (self.effect(language, policy, place, effect)) }
@@ -52,13 +48,13 @@ impl DryRun<'_> {
         let text = match self.result.user {
             Identified::Unknown(_) => say!(
                 language,
-                "No user store knows {user}. This is what would hold for the name.",
-                "Keine Benutzerquelle kennt {user}. Das gälte für den Namen."
+                "{user} was not found in any resolver. The result is based on the name alone.",
+                "{user} wurde in keinem Resolver gefunden. Das Ergebnis beruht nur auf dem Namen."
             ),
             Identified::Ambiguous(_) => say!(
                 language,
-                "Several people have the login {user}.",
-                "Mehrere Personen haben das Login {user}."
+                "Several users have the username {user}.",
+                "Mehrere Benutzer haben den Benutzernamen {user}."
             ),
             Identified::Known(_) | Identified::NoUser => return html! {},
         };
@@ -80,8 +76,8 @@ impl DryRun<'_> {
                 }
                 (None, None) => say!(
                     language,
-                    "For {user} nothing is laid down about {action}",
-                    "Für {user} ist über {action} nichts festgelegt"
+                    "No policy sets {action} for {user}",
+                    "Keine Richtlinie legt {action} für {user} fest"
                 ),
             }
         };
@@ -91,8 +87,8 @@ impl DryRun<'_> {
                 @if after.is_some() { (Icon::Check) } @else { (Icon::Cross) }
                 span {
                     b { (say(after)) "." } " "
-                    @if before == after { (language.say("As today.", "Wie heute.")) }
-                    @else { (language.say("Today: ", "Heute: ")) (say(before)) "." }
+                    @if before == after { (language.say("No change.", "Keine Änderung.")) }
+                    @else { (language.say("Currently: ", "Bisher: ")) (say(before)) "." }
                 }
             }
             @if place == 0 { (reasons) } @else {
@@ -104,12 +100,12 @@ impl DryRun<'_> {
     fn reason(&self, language: Language, found: &Explained, draft: &Policy) -> Markup {
         let (policy, verdict) = (&found.policy, &found.verdict);
         let (look, state) = match verdict {
-            Applicability::Counts => (StatusStyle::Well, language.say("Counts", "Zählt")),
-            Applicability::Broken(_) => (StatusStyle::Stop, language.say("Broken", "Defekt")),
+            Applicability::Counts => (StatusStyle::Well, language.say("Applies", "Gilt")),
+            Applicability::Broken(_) => (StatusStyle::Stop, language.say("Invalid", "Ungültig")),
             Applicability::Hidden(_)
             | Applicability::Differs(_)
             | Applicability::Never(_)
-            | Applicability::Inactive => (StatusStyle::Off, language.say("Passed over", "Übergangen")),
+            | Applicability::Inactive => (StatusStyle::Off, language.say("Skipped", "Gilt nicht")),
         };
         let mut reason = self.why(language, &policy.fields, verdict);
         if policy.name.as_str() == draft.name {
@@ -121,19 +117,18 @@ impl DryRun<'_> {
         }
     }
 
-    /// The reason that is behind a verdict.
     fn why(&self, language: Language, fields: &Fields, verdict: &Applicability) -> String {
         let Fields { user, realm, client, time, .. } = fields;
         let (who, from) = (self.user, self.client);
         match verdict {
             Applicability::Counts => String::new(),
-            Applicability::Inactive => language.say("it is switched off", "sie ist ausgeschaltet").to_owned(),
+            Applicability::Inactive => language.say("it is disabled", "sie ist deaktiviert").to_owned(),
             Applicability::Broken(problem) | Applicability::Never(problem) => problem.clone(),
             Applicability::Differs(Column::Action) => {
-                language.say("it switches this off", "sie schaltet das aus").to_owned()
+                language.say("it disables this action", "sie deaktiviert diese Aktion").to_owned()
             }
             Applicability::Differs(Column::User) => {
-                say!(language, "{who} is not among: {user}", "{who} gehört nicht zu: {user}")
+                say!(language, "{who} does not match: {user}", "{who} gehört nicht zu: {user}")
             }
             Applicability::Differs(Column::Realm) => {
                 say!(language, "it is for the realm {realm}", "sie ist für den Realm {realm}")
@@ -142,29 +137,28 @@ impl DryRun<'_> {
                 say!(language, "{from} is not in {client}", "{from} ist nicht in {client}")
             }
             Applicability::Differs(Column::Time) => {
-                say!(language, "it is not the time: {time}", "es ist nicht die Zeit: {time}")
+                say!(language, "outside the time window: {time}", "außerhalb des Zeitfensters: {time}")
             }
             Applicability::Hidden(column) => closer(language, *column).to_owned(),
         }
     }
 }
 
-/// Why another policy goes first.
 const fn closer(language: Language, column: Column) -> &'static str {
     match column {
         Column::User => language
-            .say("another one names the user and goes first", "eine andere nennt den Benutzer und geht vor"),
+            .say("a policy that names the user takes precedence", "eine andere nennt den Benutzer und geht vor"),
         Column::Realm => language
-            .say("another one names the realm and goes first", "eine andere nennt den Realm und geht vor"),
+            .say("a policy that names the realm takes precedence", "eine andere nennt den Realm und geht vor"),
         Column::Client => language.say(
-            "another one names the address and goes first",
+            "a policy that names the client takes precedence",
             "eine andere nennt die Adresse und geht vor",
         ),
-        Column::Action | Column::Time => language.say("another one goes first", "eine andere geht vor"),
+        Column::Action | Column::Time => language.say("another policy takes precedence", "eine andere geht vor"),
     }
 }
 
-/// What a fault is about; actions name themselves.
+/// Returns the field label that prefixes an error. Action errors already name the action.
 fn place(language: Language, place: Option<&Text>) -> &'static str {
     match place {
         Some(Text::Name) => language.say("Name: ", "Name: "),
@@ -176,14 +170,14 @@ fn place(language: Language, place: Option<&Text>) -> &'static str {
         Some(Text::User) => language.say("Users: ", "Benutzer: "),
         Some(Text::Client) => language.say("Addresses: ", "Adressen: "),
         Some(Text::Time) => language.say("Time: ", "Zeit: "),
-        None => language.say("From: ", "Von: "),
+        None => language.say("Client IP: ", "Client-IP: "),
     }
 }
 
 fn reach_note(language: Language, reach: Reach, policy: &Policy) -> Markup {
     let people = match reach.owners {
-        1 => language.say("1 person", "1 Person").to_owned(),
-        many => say!(language, "{0} people", "{0} Personen", language.number(many as u64)),
+        1 => language.say("1 user", "1 Benutzer").to_owned(),
+        many => say!(language, "{0} users", "{0} Benutzer", language.number(many as u64)),
     };
     let there = match is_open(&policy.realm) {
         true => String::new(),
@@ -191,29 +185,29 @@ fn reach_note(language: Language, reach: Reach, policy: &Policy) -> Markup {
     };
     let title = match (reach.is_for_all, reach.concerns_others) {
         (true, false) => {
-            say!(language, "Concerns {people} with tokens{there}", "Betrifft {people} mit Token{there}")
+            say!(language, "Affects {people} with tokens{there}", "Betrifft {people} mit Token{there}")
         }
         (true, true) => {
-            say!(language, "Concerns at least {people}{there}", "Betrifft mindestens {people}{there}")
+            say!(language, "Affects at least {people}{there}", "Betrifft mindestens {people}{there}")
         }
         (false, _) => say!(
             language,
-            "Concerns up to {people} with tokens{there}",
+            "Affects up to {people} with tokens{there}",
             "Betrifft höchstens {people} mit Token{there}"
         ),
     };
     let (english, german) = match (reach.is_for_all, reach.concerns_others) {
         (true, false) => ("", ""),
         (true, true) => (
-            "So many have a token. Only the user stores know how many have none.",
-            "So viele haben ein Token. Wie viele keines haben, wissen nur die Benutzerquellen.",
+            "Users without a token are not counted.",
+            "Benutzer ohne Token sind nicht mitgezählt.",
         ),
         (false, true) => (
-            "Which of them, and who without a token, only the user stores know.",
-            "Wen davon und wen ohne Token, wissen nur die Benutzerquellen.",
+            "The exact number depends on the resolvers. Users without a token are not counted.",
+            "Die genaue Zahl hängt von den Resolvern ab. Benutzer ohne Token sind nicht mitgezählt.",
         ),
         (false, false) => {
-            ("Which of them, only the user stores know.", "Wen davon, wissen nur die Benutzerquellen.")
+            ("The exact number depends on the resolvers.", "Die genaue Zahl hängt von den Resolvern ab.")
         }
     };
     let text = language.say(english, german);
@@ -222,37 +216,37 @@ fn reach_note(language: Language, reach: Reach, policy: &Policy) -> Markup {
     }
 }
 
-/// Who could still change policies; a warning if that is nobody, or not the reader.
+/// Lists the administrators who could still edit policies, and warns about a lockout.
 pub(crate) fn writers_note(language: Language, writers: &Writers) -> Markup {
     let names = writers.names().join(", ");
     let (tone, title) = if writers.is_nobody() {
         (
             Tone::Stop,
-            language.say("Nobody could change policies any more", "Niemand könnte mehr Richtlinien ändern"),
+            language.say("No administrator would be able to change policies", "Niemand könnte mehr Richtlinien ändern"),
         )
     } else if !writers.caller {
         (
             Tone::Warn,
             language
-                .say("You could not change policies any more", "Sie könnten keine Richtlinien mehr ändern"),
+                .say("You would no longer be able to change policies", "Sie könnten keine Richtlinien mehr ändern"),
         )
     } else {
         (
             Tone::Plain,
-            language.say("You could still change policies", "Sie könnten weiterhin Richtlinien ändern"),
+            language.say("You would still be able to change policies", "Sie könnten weiterhin Richtlinien ändern"),
         )
     };
     let text = match (writers.is_nobody(), writers.everybody) {
         (true, _) => language
             .say(
-                "So it cannot be saved. Name an administrator who exists.",
-                "Deshalb lässt es sich nicht speichern. Nennen Sie einen Administrator, den es gibt.",
+                "This cannot be saved. Specify an existing administrator.",
+                "Speichern ist daher nicht möglich. Geben Sie einen vorhandenen Administrator an.",
             )
             .to_owned(),
         (false, true) => language
-            .say("So could every other administrator.", "Und jeder andere Administrator auch.")
+            .say("So would all other administrators.", "Und jeder andere Administrator auch.")
             .to_owned(),
-        (false, false) => say!(language, "These could: {names}.", "Das könnten: {names}."),
+        (false, false) => say!(language, "Administrators with write access: {names}.", "Administratoren mit Schreibzugriff: {names}."),
     };
     html! { div.note.(tone.class()) { (tone.icon()) h3 { (title) } p { (text) } } }
 }

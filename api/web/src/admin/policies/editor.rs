@@ -1,4 +1,4 @@
-//! A policy as a form: sentences with blanks, a try-out, and the texts as they are stored. The texts win where they were changed.
+//! The policy editor: fill-in sentences, a dry run, and the raw fields. Edits to raw fields take precedence.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -13,97 +13,70 @@ use crate::components::form::{choice, encoded, text};
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, button, field, hidden};
 
-/// The choice that lets one type something else.
+/// The menu option that reveals a free-text input.
 pub(crate) const OTHER: &str = "…";
-/// From this length on, a value gets a field of several lines.
+/// Longer values get a multi-line input.
 const LINE_MAX: usize = 60;
 
-/// What fits in the blank of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ValueInput {
-    /// On or off.
     Switch,
-    /// One of these.
     Choice(&'static [&'static str]),
-    /// A number, between these if there are any.
+    /// A number with optional bounds.
     Number(Option<(i64, i64)>),
-    /// A text.
     Text,
 }
 
-/// An action.
 #[derive(Clone, Debug)]
 pub(crate) struct Action {
-    /// Its name.
     pub(crate) name: String,
-    /// Its value: `true` or `false` for switches.
     pub(crate) value: String,
-    /// What can be its value.
     pub(crate) blank: ValueInput,
-    /// What it does, in the words of the manual.
     pub(crate) about: String,
-    /// The feature without which it has no effect yet.
+    /// A missing feature that this action depends on.
     pub(crate) waits_for: Option<&'static str>,
 }
 
-/// Something that is wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FieldError {
     /// The field of the policy; `None` for the client address of the dry run.
     pub(crate) place: Option<Text>,
-    /// What.
     pub(crate) reason: String,
 }
 
-/// What somebody else has made of the policy meanwhile.
+/// A concurrent change by another administrator.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Version {
-    /// Whether it is gone.
     pub(crate) is_gone: bool,
-    /// The texts that differ: their names, the stored one, and the one in the form.
+    /// Name, stored value and form value of each field that differs.
     pub(crate) texts: Vec<(&'static str, String, String)>,
 }
 
-/// The form.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Editor<'a> {
-    /// The policy as it is in the form.
     pub(crate) policy: &'a Policy,
-    /// Its actions as one text.
     pub(crate) column: &'a str,
-    /// Whether it is not stored yet.
     pub(crate) is_new: bool,
     /// The stored policy as it was when the form was opened.
     pub(crate) seen: &'a str,
-    /// Its actions.
     pub(crate) actions: &'a [Action],
-    /// Actions that could be added.
     pub(crate) offers: &'a [Action],
-    /// What is looked for among those.
     pub(crate) find: &'a str,
-    /// All realms.
     pub(crate) realms: &'a [String],
-    /// All scopes.
     pub(crate) scopes: &'a [&'static str],
-    /// What is wrong.
     pub(crate) faults: &'a [FieldError],
-    /// Why it was not saved.
     pub(crate) problem: Option<&'a str>,
-    /// What somebody else has made of it.
     pub(crate) overtaken: Option<&'a Version>,
-    /// What was found out about it.
     pub(crate) trial: &'a DryRun<'a>,
-    /// The action that was just added.
+    /// Index of the action that was just added.
     pub(crate) added: Option<usize>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
-/// Whether a policy is in force.
 pub(crate) fn state(language: Language, active: bool) -> Markup {
     let (look, text) = match active {
-        true => (StatusStyle::Well, language.say("In force", "In Kraft")),
-        false => (StatusStyle::Off, language.say("Switched off", "Ausgeschaltet")),
+        true => (StatusStyle::Well, language.say("Enabled", "Aktiviert")),
+        false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
     };
     look.state(&text)
 }
@@ -113,11 +86,10 @@ impl Editor<'_> {
         if self.is_new { view::NEW.to_owned() } else { address(&self.policy.name) }
     }
 
-    /// The form.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             form.rule #rule method="post" action=(self.address()) data-draft="answer texts" {
-                // Enter in a field presses the first button of a form.
+                // Pressing Enter in a field activates the form's first button.
                 button.hidden name="action" value="look" data-draft="answer texts" tabindex="-1" aria-hidden="true" {}
                 (hidden("csrf_token", self.csrf))
                 (hidden("seen", self.seen))
@@ -132,7 +104,7 @@ impl Editor<'_> {
                 }
                 (self.try_out(language))
                 details.raw #as-text open[self.must_see_texts()] {
-                    summary { (language.say("As text", "Als Text")) }
+                    summary { (language.say("Edit as text", "Als Text bearbeiten")) }
                     div #texts { (self.texts(language)) }
                 }
                 (self.buttons(language))
@@ -158,7 +130,6 @@ impl Editor<'_> {
         }
     }
 
-    /// What is wrong at a place.
     fn fault(&self, place: &Text, label: &str) -> Markup {
         html! {
             @for fault in self.faults.iter().filter(|fault| fault.place.as_ref() == Some(place)) {
@@ -167,14 +138,13 @@ impl Editor<'_> {
         }
     }
 
-    /// Faults that the sentences have no blank for are shown beside the texts.
+    /// Returns true if an error can only be shown next to a raw field.
     fn must_see_texts(&self) -> bool {
         let is_text =
             |fault: &FieldError| matches!(fault.place, Some(Text::Scope | Text::Active | Text::Actions));
         self.faults.iter().any(is_text) && !(self.is_new && self.actions.is_empty())
     }
 
-    /// Who, from where and when.
     fn lead(&self, language: Language) -> Markup {
         let Policy { scope, user, client, .. } = self.policy;
         let lead = lead(language, scope);
@@ -217,7 +187,6 @@ impl Editor<'_> {
         menu_or_text(["when", "whens"], &options, (time, other), (language.say("Time", "Zeit"), hint))
     }
 
-    /// An action with its blank.
     fn sentence(&self, language: Language, place: usize, action: &Action) -> Markup {
         let Action { name, value, about, .. } = action;
         let id = format!("do.{place}.{name}");
@@ -245,7 +214,6 @@ impl Editor<'_> {
         }
     }
 
-    /// Whether an action fits what is looked for.
     fn is_looked_for(&self, language: Language, action: &Action) -> bool {
         let Action { name, value, about, .. } = action;
         let text = format!("{name} {about} {}", action_sentence(language, &self.policy.scope, name, value))
@@ -253,7 +221,7 @@ impl Editor<'_> {
         self.find.to_lowercase().split_whitespace().all(|word| text.contains(word))
     }
 
-    /// Everything else that the scope knows, beginning with what has words of its own.
+    /// Renders the scope's remaining actions, starting with those that have a sentence template.
     fn offers(&self, language: Language) -> Markup {
         let has_words =
             |offer: &&Action| Sentence::of(language, &self.policy.scope, &offer.name, &offer.value).is_some();
@@ -264,11 +232,11 @@ impl Editor<'_> {
             details.offers #more open[self.actions.is_empty() || !self.find.is_empty()] {
                 summary { (Icon::Plus) (language.say("Add another rule", "Weitere Regel hinzufügen")) }
                 input.input type="search" name="find" value=(self.find) data-draft="offers" autocomplete="off"
-                    aria-label=(language.say("Search the rules", "Regeln suchen"))
-                        placeholder=(language.say("What is to be laid down?", "Was soll festgelegt werden?"));
+                    aria-label=(language.say("Search rules", "Regeln suchen"))
+                        placeholder=(language.say("Search by name or description", "Nach Name oder Beschreibung suchen"));
                 ul #offers {
                     @for offer in &offers { (self.offer(language, offer)) }
-                    @if offers.is_empty() { li.soft { (language.say("No rule fits.", "Keine Regel passt.")) } }
+                    @if offers.is_empty() { li.soft { (language.say("No matching rules.", "Keine Treffer.")) } }
                 }
             }
         }
@@ -295,12 +263,12 @@ impl Editor<'_> {
         let who = if conditions::is_about_administrators(&self.policy.scope) { "eve" } else { "bob@office" };
         html! {
             section.card.try-out aria-labelledby="try" {
-                h2 #try { (language.say("Try it before you save", "Vor dem Speichern ausprobieren")) }
+                h2 #try { (language.say("Test before saving", "Vor dem Speichern testen")) }
                 div.pair {
-                    (field("try_user", language.say("Who", "Wer"), "", None,
+                    (field("try_user", language.say("User", "Benutzer"), "", None,
                         &html! { input.input #try_user name="try_user" value=(user) placeholder=(who)
                             autocomplete="off" autocapitalize="none" spellcheck="false"; }))
-                    (field("try_client", language.say("From", "Von"), "", None,
+                    (field("try_client", language.say("Client IP", "Client-IP"), "", None,
                         &html! { input.input #try_client name="try_client" value=(client) placeholder="10.4.2.17"
                             autocomplete="off" spellcheck="false"; }))
                 }
@@ -309,7 +277,7 @@ impl Editor<'_> {
         }
     }
 
-    /// The texts as they are stored, and what they were here: whichever differs was changed.
+    /// Renders the raw fields, with hidden copies of their values so that edits can be detected.
     fn texts(&self, language: Language) -> Markup {
         let Policy { scope, user, realm, client, time, active, .. } = self.policy;
         let say = |english, german| language.say(english, german);
@@ -331,19 +299,19 @@ impl Editor<'_> {
             ("active", active),
         ];
         html! {
-            (field("t.scope", "scope", say("The part of the system.",
-                "Der Teil des Systems."), None, &choice("t.scope", &scopes, scope)))
-            (field("t.action", "action", say("What is laid down, with commas: otppin=1, autosms.",
-                "Was gilt, mit Kommas: otppin=1, autosms."),
+            (field("t.scope", "scope", say("The part of the system that the policy applies to.",
+                "Der Bereich, für den die Richtlinie gilt."), None, &choice("t.scope", &scopes, scope)))
+            (field("t.action", "action", say("Comma-separated actions, such as otppin=1, autosms.",
+                "Aktionen, durch Kommas getrennt, etwa otppin=1, autosms."),
                 actions.map(|fault| fault.reason.as_str()),
                 &html! { textarea.input.code name="t.action" id="t.action" rows="2" spellcheck="false" { (self.column) } }))
-            (one("user", say("Logins with commas; * for all, ! in front for “not”.",
-                "Logins mit Kommas; * für alle, ! davor für „nicht“."), &Text::User, user))
-            (one("realm", say("Realms with commas; * for all.", "Realms mit Kommas; * für alle."), &Text::Realm, realm))
-            (one("client", say("Addresses and networks with commas.",
-                "Adressen und Netze mit Kommas."), &Text::Client, client))
-            (one("time", say("Minute, hour, day, month, day of the week, year; windows with semicolons.",
-                "Minute, Stunde, Tag, Monat, Wochentag, Jahr; Fenster mit Semikolon."), &Text::Time, time))
+            (one("user", say("Comma-separated usernames. Use * for all, or the prefix ! to exclude.",
+                "Benutzernamen, durch Kommas getrennt. * für alle, ! davor zum Ausschließen."), &Text::User, user))
+            (one("realm", say("Comma-separated realms. Use * for all.", "Realms, durch Kommas getrennt. * für alle."), &Text::Realm, realm))
+            (one("client", say("Comma-separated IP addresses and networks.",
+                "IP-Adressen und Netze, durch Kommas getrennt."), &Text::Client, client))
+            (one("time", say("Minute, hour, day, month, weekday, year. Separate time windows with semicolons.",
+                "Minute, Stunde, Tag, Monat, Wochentag, Jahr. Zeitfenster durch Semikolons trennen."), &Text::Time, time))
             (field("t.active", "active", "", None, &choice("t.active", &[("True", "True"), ("False", "False")], active)))
             @for (name, value) in shown { (hidden(&format!("s.{name}"), value)) }
         }
@@ -352,8 +320,8 @@ impl Editor<'_> {
     fn buttons(&self, language: Language) -> Markup {
         let Policy { name, active, .. } = self.policy;
         let (switch, text) = match active {
-            true => ("off", language.say("Switch off", "Ausschalten")),
-            false => ("on", language.say("Switch on", "Einschalten")),
+            true => ("off", language.say("Disable", "Deaktivieren")),
+            false => ("on", language.say("Enable", "Aktivieren")),
         };
         html! {
             footer.buttons {
@@ -368,15 +336,15 @@ impl Editor<'_> {
         }
     }
 
-    /// Both versions side by side. Saving once more takes the one in the form.
+    /// Renders both versions side by side. Saving again overwrites the stored version.
     fn versions(&self, language: Language, version: &Version) -> Markup {
         let title = match version.is_gone {
             true => language.say(
-                "Somebody has deleted this policy meanwhile",
+                "This policy was deleted while you were editing it",
                 "Jemand hat diese Richtlinie inzwischen gelöscht",
             ),
             false => language.say(
-                "Somebody has changed this policy meanwhile",
+                "This policy was changed while you were editing it",
                 "Jemand hat diese Richtlinie inzwischen geändert",
             ),
         };
@@ -385,33 +353,31 @@ impl Editor<'_> {
             div.note.warn role="alert" {
                 (Icon::Warning)
                 h2 { (title) }
-                p { (language.say("Nothing was overwritten. “Save” below takes your version.",
-                    "Nichts wurde überschrieben. „Speichern“ unten nimmt Ihre Fassung.")) }
+                p { (language.say("Nothing was overwritten. Save again to apply your version.",
+                    "Nichts wurde überschrieben. Speichern Sie erneut, um Ihre Fassung zu übernehmen.")) }
                 @if !version.texts.is_empty() {
                     table.versions {
-                        thead { tr { th {} th { (language.say("Now", "Jetzt")) } th { (language.say("Yours", "Ihre")) } } }
+                        thead { tr { th {} th { (language.say("Current", "Aktuell")) } th { (language.say("Yours", "Ihre")) } } }
                         tbody {
                             @for (name, stored, mine) in &version.texts { tr { th.code { (name) } td.code { (stored) }
                                 td.code { (mine) } } }
                         }
                     }
                 }
-                div.buttons { (button("", &theirs, None, language.say("Drop mine", "Meine verwerfen"))) }
+                div.buttons { (button("", &theirs, None, language.say("Discard my changes", "Änderungen verwerfen"))) }
             }
         }
     }
 }
 
-/// Says that an action has no effect yet.
 fn waiting(language: Language, action: &Action) -> Markup {
     html! {
         @if let Some(feature) = action.waits_for {
-            " " span.soft { (say!(language, "Waits for: {feature}.", "Wartet auf: {feature}.")) }
+            " " span.soft { (say!(language, "Requires: {feature}.", "Erfordert: {feature}.")) }
         }
     }
 }
 
-/// A blank that one types into.
 fn typed(name: &str, value: &str, hint: &str, label: &str) -> Markup {
     let size = value.chars().count().max(hint.chars().count()).clamp(4, 32);
     html! {
@@ -420,7 +386,7 @@ fn typed(name: &str, value: &str, hint: &str, label: &str) -> Markup {
     }
 }
 
-/// A menu, with a field that appears if one chooses something that is not in it.
+/// Renders a menu with a text input that appears when "other" is selected.
 fn menu_or_text(
     [menu, field]: [&str; 2],
     options: &[(String, String)],
@@ -438,7 +404,6 @@ fn menu_or_text(
     }
 }
 
-/// The blank of an action.
 fn blank(language: Language, id: &str, action: &Action, values: &[(String, &str)], is_first: bool) -> Markup {
     let Action { name, value, blank, .. } = action;
     let switch =

@@ -1,4 +1,4 @@
-//! `/manage/policies`: the list, and one policy beside it that is tried out while it is changed.
+//! `/manage/policies`: the policy list and the editor with its live dry run.
 
 use std::sync::Arc;
 
@@ -28,7 +28,6 @@ use crate::admin::flash::Flash;
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
 
-/// The right to change policies.
 pub(super) const WRITE: &str = "system/write";
 
 /// `GET /manage/policies`.
@@ -85,7 +84,7 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
         return match (call.params.text("action"), call.params.has("s.action")) {
             (Some("remove"), _) => remove(&call, &name).await,
             (_, true) => changed(&call, Draft::sent(&call.params, Some(&name))).await,
-            // The button that takes something back knows nothing but what it has seen.
+            // The undo button submits only the original version, not the form fields.
             (_, false) => {
                 let stored = stored(&call, &name).await?;
                 let seen = call.params.text("seen").unwrap_or_default().to_owned();
@@ -109,7 +108,6 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
     Ok(answer(&call, &ctx, &told.title(ctx.language), &content, Some(policy)))
 }
 
-/// The scopes that still have actions.
 fn scopes() -> Vec<templates::Scope> {
     let all = Scope::ALL.into_iter();
     let scopes =
@@ -131,7 +129,7 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
     let seen = call.params.text("seen").unwrap_or_default().to_owned();
     match call.run_as("system/delPolicy", RevisePolicy { name: name.to_owned(), seen, becomes: None }).await {
         Ok(Revised::Done) => Ok(Flash { what: "remove", about: name, count: 1 }.back_to(view::ADDRESS)),
-        // The page shows it as it is now, with the question again.
+        // Ask again, showing the current version.
         Ok(Revised::Overtaken(Some(_))) => Ok(see_other(&format!("{}?ask=remove", address(name)))),
         Ok(Revised::Overtaken(None)) => Ok(see_other(view::ADDRESS)),
         Err(Failure::Refused { refusal, .. }) => {
@@ -142,14 +140,12 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
     }
 }
 
-/// Why a form is shown again.
 #[derive(Default)]
 struct SaveError {
     problem: Option<String>,
     overtaken: Option<Version>,
 }
 
-/// Does what a button of the form says.
 async fn changed(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     let action = call.params.text("action").unwrap_or_default();
     match action {
@@ -162,8 +158,8 @@ async fn changed(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     let trial = call.run_as("system/explainPolicy", draft.trial()).await?;
     if !trial.problems.is_empty() || !draft.faults.is_empty() {
         let problem = language.say(
-            "It is not saved yet. What is wrong stands beside it.",
-            "Noch nicht gespeichert. Was nicht stimmt, steht daneben.",
+            "The policy was not saved. Fix the marked fields.",
+            "Die Richtlinie wurde nicht gespeichert. Korrigieren Sie die markierten Felder.",
         );
         return edited(call, draft, SaveError { problem: Some(problem.to_owned()), ..SaveError::default() })
             .await;
@@ -188,15 +184,13 @@ async fn changed(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     }
 }
 
-/// The form with what was sent.
 async fn edited(call: &Call, draft: Draft, save_error: SaveError) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Policies).await?;
-    // While somebody fills in the form, the list beside it is not looked at.
+    // Live updates of the form do not need the policy list.
     let found = if call.page_request.is_part { Found::default() } else { Found::run(call, &ctx).await? };
     form(call, &ctx, found, draft, save_error).await
 }
 
-/// The form, with what its policy would do.
 async fn form(
     call: &Call,
     ctx: &AdminContext,
@@ -246,7 +240,6 @@ async fn form(
     Ok(answer(call, ctx, &title, &content, is_stored.then_some(&*trial.policy)))
 }
 
-/// The page, with what the last form did to the policy that is open, or to others.
 pub(super) fn answer(
     call: &Call,
     ctx: &AdminContext,
@@ -268,14 +261,14 @@ fn told_about(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(Strin
     match (call.params.text("did")?, policy.fields.active) {
         ("save", _) => Some((say!(language, "{name} saved", "{name} gespeichert"), None)),
         ("off", false) => {
-            Some((say!(language, "{name} is switched off", "{name} ist ausgeschaltet"), undo("on")))
+            Some((say!(language, "{name} disabled", "{name} deaktiviert"), undo("on")))
         }
-        ("on", true) => Some((say!(language, "{name} is in force", "{name} ist in Kraft"), undo("off"))),
+        ("on", true) => Some((say!(language, "{name} enabled", "{name} aktiviert"), undo("off"))),
         _ => None,
     }
 }
 
-/// The name comes from the address, where anybody may have written it: so it has to be one.
+/// Returns the flash message for the list. The name comes from the URL and is untrusted, so it is validated.
 fn told_about_others(call: &Call, ctx: &AdminContext) -> Option<String> {
     let language = ctx.language;
     let name = call.params.text("about").unwrap_or_default();
@@ -291,7 +284,6 @@ fn told_about_others(call: &Call, ctx: &AdminContext) -> Option<String> {
     }
 }
 
-/// All policies, and those that fit the search.
 #[derive(Default)]
 pub(super) struct Found {
     all: Vec<Arc<Policy>>,
@@ -314,7 +306,7 @@ impl Found {
         self.all.iter().find(|policy| policy.name.as_str() == name).map(AsRef::as_ref)
     }
 
-    /// A name that begins like this and that no policy has.
+    /// Returns an unused policy name derived from `text`.
     fn free_name(&self, text: &str) -> String {
         let legal = |letter: &char| letter.is_ascii_alphanumeric() || *letter == '_';
         let base: String = text.chars().take_while(legal).collect();

@@ -1,4 +1,4 @@
-//! Beginnings for new policies: what one wants, in words. Each leads to the form, filled in as far as that is known.
+//! Templates for new policies. Each one opens a prefilled editor.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -7,21 +7,19 @@ use super::action_labels::action_sentence;
 use super::view::NEW;
 use crate::components::form::encoded;
 
-/// A beginning: the scope, the actions, and words of its own if one sentence does not say it all.
+/// Scope, actions, and an optional label that replaces the generated sentence.
 type Template = (&'static str, &'static str, Option<[&'static str; 2]>);
 
-/// A scope, as the last resort for what no beginning names.
+/// A scope, offered for policies that no template covers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scope {
-    /// Its name.
     pub(crate) name: &'static str,
-    /// How many actions it has.
     pub(crate) actions: usize,
 }
 
 const TOPICS: [([&str; 2], &[Template]); 4] = [
     (
-        ["What people type when they log in", "Was man beim Anmelden eingibt"],
+        ["Login credentials", "Anmeldedaten"],
         &[
             ("authentication", "otppin=1", None),
             ("authentication", "otppin=0", None),
@@ -38,20 +36,20 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
         ],
     ),
     (
-        ["Who is let in", "Wer hineinkommt"],
+        ["Access control", "Zugriff"],
         &[
             (
                 "authorization",
                 "authorize",
-                Some(["Only certain people may log in", "Nur bestimmte Personen dürfen sich anmelden"]),
+                Some(["Only certain users may log in", "Nur bestimmte Benutzer dürfen sich anmelden"]),
             ),
             ("authentication", "passthru", None),
             (
                 "authentication",
                 "lock_ends=15m",
                 Some([
-                    "A locked token unlocks itself after a while",
-                    "Ein gesperrtes Token entsperrt sich nach einer Weile",
+                    "Unlock tokens automatically after a delay",
+                    "Token nach einer Wartezeit automatisch entsperren",
                 ]),
             ),
         ],
@@ -62,30 +60,30 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
             (
                 "enrollment",
                 "maxtoken=3",
-                Some(["How many tokens somebody may have", "Wie viele Token jemand haben darf"]),
+                Some(["Limit tokens per user", "Token pro Benutzer begrenzen"]),
             ),
             (
                 "selfservice",
                 "otp_pin_minlength=6, otp_pin_contents=n",
-                Some(["How a PIN has to look", "Wie eine PIN aussehen muss"]),
+                Some(["Set PIN requirements", "PIN-Regeln festlegen"]),
             ),
             (
                 "selfservice",
                 "enrollTOTP, enrollFIDO2, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, delete, history, \
                  fresh_factor=5m",
-                Some(["People set up their own phone", "Jeder richtet das eigene Handy selbst ein"]),
+                Some(["Let users set up their own tokens", "Benutzer richten ihre Token selbst ein"]),
             ),
             (
                 "enrollment",
                 "tokenlabel=<u>@<r>, tokenissuer=Tessera",
-                Some(["How a token is called in the app", "Wie ein Token in der App heißt"]),
+                Some(["Set the token label in the app", "Token-Namen in der App festlegen"]),
             ),
             (
                 "enrollment",
                 "autoassignment",
                 Some([
-                    "People get the token whose code they send",
-                    "Jeder bekommt das Token, dessen Code er sendet",
+                    "Assign tokens automatically on first use",
+                    "Token bei der ersten Nutzung automatisch zuweisen",
                 ]),
             ),
         ],
@@ -97,31 +95,30 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
                 "admin",
                 "show, userlist, reset, losttoken, setOTPPIN, resync, enable, disable",
                 Some([
-                    "The helpdesk unlocks and replaces tokens",
+                    "Let the helpdesk unlock and replace tokens",
                     "Der Helpdesk entsperrt und ersetzt Token",
                 ]),
             ),
             (
                 "admin",
                 "*",
-                Some(["Somebody may do everything with tokens", "Jemand darf alles mit Token tun"]),
+                Some(["Grant full access to tokens", "Vollzugriff auf Token gewähren"]),
             ),
             (
                 "system",
                 "read, write",
                 Some([
-                    "Somebody may change settings and policies",
-                    "Jemand darf Einstellungen und Richtlinien ändern",
+                    "Grant write access to settings and policies",
+                    "Ändern von Einstellungen und Richtlinien erlauben",
                 ]),
             ),
-            ("audit", "view", Some(["Somebody may see the audit trail", "Jemand darf das Protokoll sehen"])),
+            ("audit", "view", Some(["Grant access to the audit log", "Zugriff auf das Audit-Log gewähren"])),
         ],
     ),
 ];
 
-/// What a new policy can begin with.
 pub(crate) fn start(language: Language, scopes: &[Scope], is_page: bool) -> Markup {
-    let title = language.say("What do you want to lay down?", "Was möchten Sie festlegen?");
+    let title = language.say("Choose a template", "Vorlage wählen");
     let say = |[english, german]: [&'static str; 2]| language.say(english, german);
     let words = |(scope, action, words): &Template| match words {
         Some(words) => say(*words).to_owned(),
@@ -147,7 +144,7 @@ pub(crate) fn start(language: Language, scopes: &[Scope], is_page: bool) -> Mark
                 }
             }
             section {
-                h3 { (language.say("Everything else, by LinOTP’s scopes", "Alles andere, nach den Bereichen von LinOTP")) }
+                h3 { (language.say("Or start from a scope", "Oder mit einem Bereich beginnen")) }
                 p.scopes {
                     @for scope in scopes { a href={ (NEW) "?scope=" (scope.name) } { span.code { (scope.name) } " " span.soft {
                         (scope.actions) } } }

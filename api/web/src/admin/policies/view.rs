@@ -1,4 +1,4 @@
-//! Policies: the list in words, and beside it one of them as sentences whose blanks can be filled in.
+//! Renders the policy list and the read-only view of a policy.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -10,39 +10,26 @@ use crate::admin::tokens::view::search;
 use crate::components::form::encoded;
 use crate::components::{Form, Icon, Note, Tone, button, hidden};
 
-/// The address of the list.
 pub(crate) const ADDRESS: &str = "/manage/policies";
-/// The address of a new one.
 pub(crate) const NEW: &str = "/manage/policies/new";
 pub(super) const IMPORT: &str = "/manage/policies/import";
-/// All policies as a file that can be imported.
 const EXPORT: &str = "/system/getPolicy/policy.cfg?export=true&display_inactive=1";
 
-/// Policies that the list shows; a search finds the others.
+/// Maximum number of policies listed. The rest can be found by searching.
 const SHOWN_MAX: usize = 250;
 
-/// A policy, as far as it can be told in words.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Policy {
-    /// Its name.
     pub(crate) name: String,
-    /// Whether it is in force.
     pub(crate) active: bool,
-    /// The part of the system it is about.
     pub(crate) scope: String,
-    /// What it lays down: actions with their values.
     pub(crate) actions: Vec<(String, String)>,
-    /// Users, as they are stored.
     pub(crate) user: String,
-    /// Realms, as they are stored.
     pub(crate) realm: String,
-    /// Addresses, as they are stored.
     pub(crate) client: String,
-    /// Times, as they are stored.
     pub(crate) time: String,
 }
 
-/// What policies are about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Topic {
     Login,
@@ -70,20 +57,19 @@ impl Topic {
 
     const fn name(self, language: Language) -> &'static str {
         match self {
-            Self::Login => language.say("Logging in", "Anmelden"),
+            Self::Login => language.say("Authentication", "Anmeldung"),
             Self::Tokens => language.say("Tokens", "Token"),
             Self::Administrators => language.say("Administrators", "Administratoren"),
             Self::Selfservice => language.say("Self-service", "Self-Service"),
-            Self::Others => language.say("Others", "Andere"),
-            Self::Off => language.say("Switched off", "Ausgeschaltet"),
+            Self::Others => language.say("Other", "Andere"),
+            Self::Off => language.say("Disabled", "Deaktiviert"),
         }
     }
 }
 
-/// The address of a policy.
 pub(crate) fn address(name: &str) -> String {
     match name {
-        // Two policies may have the names of other pages, which are never written like this.
+        // These names collide with other routes, so percent-encode their first letter.
         "new" => format!("{ADDRESS}/%6Eew"),
         "import" => format!("{ADDRESS}/%69mport"),
         _ => format!("{ADDRESS}/{}", encoded(name)),
@@ -91,7 +77,6 @@ pub(crate) fn address(name: &str) -> String {
 }
 
 impl Policy {
-    /// What it lays down, in a few words.
     pub(crate) fn title(&self, language: Language) -> String {
         let Some(((action, value), others)) = self.actions.split_first() else { return self.name.clone() };
         let rights: Vec<String> = self
@@ -120,12 +105,11 @@ impl Policy {
         }
     }
 
-    /// Whom it is for, from where and when, in a few words.
     pub(crate) fn whom(&self, language: Language) -> String {
         conditions::whom(language, self)
     }
 
-    /// Whether all words of a search are in what is shown or stored.
+    /// Returns true if every word of `query` occurs in the displayed or stored text.
     pub(crate) fn has(&self, language: Language, query: &str) -> bool {
         let actions = self.actions.iter().flat_map(|(name, value)| {
             [name.clone(), value.clone(), action_sentence(language, &self.scope, name, value)]
@@ -137,30 +121,25 @@ impl Policy {
     }
 }
 
-/// The list beside every page about policies.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Policies<'a> {
-    /// The policies that fit the search.
     pub(crate) list: &'a [Policy],
-    /// What is looked for.
     pub(crate) query: &'a str,
-    /// Where the search leads: the page that is open.
+    /// URL of the current page, used as the target of the search form.
     pub(crate) here: &'a str,
-    /// The name of the policy that is open.
     pub(crate) open: &'a str,
-    /// Whether the administrator may change policies.
     pub(crate) may_write: bool,
 }
 
 impl Policies<'_> {
-    /// The list with what is open beside it; without anything it comes first.
+    /// Renders the list as a sidebar next to `content`.
     pub(crate) fn around(&self, language: Language, content: &Markup) -> Markup {
         html! {
             div.rules { (self.index(language, true)) div.rule-page { (content) } }
         }
     }
 
-    /// The list, with what can be begun beside it on wide screens.
+    /// Renders the list as the main content. `content` appears next to it on wide screens.
     pub(crate) fn alone(&self, language: Language, content: &Markup) -> Markup {
         html! {
             div.rules.alone { (self.index(language, false)) div.rule-page { (content) } }
@@ -177,7 +156,7 @@ impl Policies<'_> {
                         a.button.round href=(NEW) aria-label=(language.say("New policy", "Neue Richtlinie")) { (Icon::Plus) }
                     }
                 }
-                (search(language, self.here, (self.query, !has_title), language.say("What, who or where", "Was, wer oder wo")))
+                (search(language, self.here, (self.query, !has_title), language.say("Name, action, user or realm", "Name, Aktion, Benutzer oder Realm")))
                 div.groups #found { (self.groups(language)) }
                 footer.soft.small {
                     @if self.may_write { a href=(IMPORT) { (language.say("Import…", "Importieren…")) } }
@@ -197,12 +176,12 @@ impl Policies<'_> {
                 h3 { (topic.name(language)) }
                 ul { @for policy in group { li { (self.row(language, policy)) } } }
             }
-            @if hidden > 0 { p.soft { (say!(language, "{hidden} more: look for them above.",
+            @if hidden > 0 { p.soft { (say!(language, "{hidden} more. Use the search to find them.",
                 "{hidden} weitere: Suchen Sie oben danach.")) } }
             @if shown.is_empty() {
                 p.soft {
-                    @if self.query.is_empty() { (language.say("Nothing is laid down yet.", "Noch ist nichts festgelegt.")) }
-                    @else { (language.say("No policy fits.", "Keine Richtlinie passt.")) }
+                    @if self.query.is_empty() { (language.say("No policies yet.", "Noch keine Richtlinien.")) }
+                    @else { (language.say("No matching policies.", "Keine Treffer.")) }
                 }
             }
         }
@@ -218,7 +197,6 @@ impl Policies<'_> {
     }
 }
 
-/// A policy for those who may not change it.
 pub(crate) fn shown(language: Language, policy: &Policy) -> Markup {
     let fact = |name: &str, value: &str| html! { dt { (name) } dd.code { (value) } };
     html! {
@@ -240,7 +218,7 @@ pub(crate) fn shown(language: Language, policy: &Policy) -> Markup {
     }
 }
 
-/// Asks whether to delete a policy. `seen` is the policy as it is shown here.
+/// Renders the delete confirmation. `seen` is the displayed version, used to detect concurrent edits.
 pub(crate) fn ask_remove(language: Language, policy: &Policy, seen: &str, csrf: &str) -> Markup {
     let address = address(&policy.name);
     let whom = policy.whom(language);
@@ -256,8 +234,9 @@ pub(crate) fn ask_remove(language: Language, policy: &Policy, seen: &str, csrf: 
         title: &say!(language, "Delete {0}?", "{0} löschen?", policy.name),
         text: &say!(
             language,
-            "“{0}” no longer holds then ({whom}). This cannot be undone; switching it off can.",
-            "„{0}“ gilt dann nicht mehr ({whom}). Das lässt sich nicht rückgängig machen; Ausschalten schon.",
+            "“{0}” will no longer apply ({whom}). This cannot be undone. To keep the policy, disable it instead.",
+            "„{0}“ gilt dann nicht mehr ({whom}). Das lässt sich nicht rückgängig machen. Sie können die Richtlinie \
+             stattdessen deaktivieren.",
             policy.title(language)
         ),
         buttons: Some(buttons),
@@ -265,8 +244,7 @@ pub(crate) fn ask_remove(language: Language, policy: &Policy, seen: &str, csrf: 
     html! { div.rule { (note.answer()) } }
 }
 
-/// The button that switches a policy on or off again. `seen` is the policy as it is now: if somebody else changes it before the
-/// button is pressed, nothing is done.
+/// Renders the button that undoes enabling or disabling. It has no effect if the policy no longer matches `seen`.
 pub(crate) fn undo(language: Language, name: &str, seen: &str, action: &str, csrf: &str) -> Markup {
     let address = address(name);
     let button = html! {

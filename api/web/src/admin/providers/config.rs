@@ -1,4 +1,4 @@
-//! The settings of a provider, between JSON and the fields of a form.
+//! Converts provider settings between JSON and form fields.
 
 use serde_json::{Map, Value, json};
 use tessera_api_http::params::{Params, invalid};
@@ -11,7 +11,6 @@ use super::fields::fields_of;
 use super::fields::{Field, Input};
 use super::form::{self, Filled};
 
-/// What a new provider begins with.
 pub(crate) fn initial(kind: ProviderClass) -> Value {
     match kind {
         ProviderClass::HttpSms => json!({ "SMS_PHONENUMBER_KEY": "phone", "SMS_TEXT_KEY": "sms" }),
@@ -28,20 +27,17 @@ pub(crate) fn initial(kind: ProviderClass) -> Value {
     }
 }
 
-/// What a form says about the settings.
 pub(crate) struct Draft {
-    /// All of them as JSON, with the passwords that were typed. Stars stand for those that are stored.
+    /// The settings as JSON, including newly entered passwords. Stored passwords are masked with asterisks.
     pub(crate) config: String,
-    /// Why they cannot be used.
     pub(crate) problem: Option<Refusal>,
-    /// What the form shows when it comes back.
     filled: Filled,
-    /// Whether the text was changed.
+    /// Whether the raw JSON was edited.
     is_text: bool,
 }
 
 impl Draft {
-    /// Reads a form. The text counts if it differs from the one that the form began with, else the fields do.
+    /// Reads a submitted form. The raw JSON takes precedence over the fields if it was edited.
     pub(crate) fn read(kind: ProviderClass, params: &Params) -> Self {
         let sent = params.text("config").unwrap_or_default();
         let seen = params.text("seen").and_then(|seen| serde_json::from_str(seen).ok());
@@ -50,7 +46,7 @@ impl Draft {
         let is_text = text.as_ref() != Some(&seen) && !sent.trim().is_empty();
         let (config, shown, problem) = match text {
             Some(text) if is_text => (text.to_string(), text, None),
-            // The request says what is wrong with it, and where.
+            // Pass invalid JSON on, so that the request reports the error and its position.
             None if is_text => (sent.to_owned(), seen, None),
             Some(_) | None => {
                 let (filled, problem) = fill(kind, seen, params);
@@ -65,14 +61,13 @@ impl Draft {
         Self { config, problem, filled, is_text }
     }
 
-    /// The form with what was typed, except passwords, over the settings that are stored now.
+    /// Returns the submitted values, minus passwords, with `stored` as the new baseline.
     pub(crate) fn again(self, stored: &Value) -> Filled {
         let json = if self.is_text { self.filled.json } else { pretty(stored) };
         Filled { json, seen: stored.to_string(), ..self.filled }
     }
 }
 
-/// The form for settings as administrators see them.
 pub(crate) fn form(kind: ProviderClass, config: &Value) -> Filled {
     let value = |field: &Field| {
         let text = text(config, field);
@@ -95,7 +90,7 @@ fn pretty(config: &Value) -> String {
     serde_json::to_string_pretty(config).unwrap_or_default()
 }
 
-/// The value at a name; behind a dot stands a member.
+/// Looks up a value by its dot-separated path.
 fn find<'c>(config: &'c Value, name: &str) -> Option<&'c Value> {
     name.split('.').try_fold(config, |place, part| place.get(part)).filter(|value| !value.is_null())
 }
@@ -112,7 +107,6 @@ fn plain(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// A setting as its field shows it.
 fn text(config: &Value, field: &Field) -> String {
     let found = find(config, field.name);
     match (field.input, found) {
@@ -122,7 +116,7 @@ fn text(config: &Value, field: &Field) -> String {
             (false, false) => "none".to_owned(),
         },
         (Input::Tick, _) => is_on(config, field.name).to_string(),
-        // Names of methods and logins are known in any case of letters.
+        // HTTP methods and authentication schemes are case-insensitive.
         (Input::Choice(all), Some(value)) => {
             let value = plain(value);
             let known = all.iter().find(|(known, _)| known.eq_ignore_ascii_case(&value));
@@ -140,7 +134,7 @@ fn text(config: &Value, field: &Field) -> String {
     }
 }
 
-/// Puts what the fields say into the settings. What was not changed keeps its form, whatever it is.
+/// Applies the form fields to the settings. Unchanged values keep their original JSON representation.
 fn fill(kind: ProviderClass, mut config: Value, params: &Params) -> (Value, Option<Refusal>) {
     let mut problem = None;
     for field in fields_of(kind) {
@@ -174,7 +168,7 @@ fn fill(kind: ProviderClass, mut config: Value, params: &Params) -> (Value, Opti
     (config, problem)
 }
 
-/// A setting as it was typed; `None` if it was emptied.
+/// Parses a submitted value. Returns `None` if the field was cleared.
 fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Value>, Refusal> {
     if sent.is_empty() {
         return Ok(None);
@@ -182,7 +176,7 @@ fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Valu
     Ok(Some(match field.input {
         Input::Tick => Value::Bool(sent == "true"),
         Input::Number => {
-            Value::from(sent.parse::<u16>().map_err(|_| invalid(field.name, "a whole number is needed"))?)
+            Value::from(sent.parse::<u16>().map_err(|_| invalid(field.name, "expected a whole number"))?)
         }
         Input::Pairs => {
             let mut members = Map::new();
@@ -198,7 +192,7 @@ fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Valu
         }
         Input::Json => serde_json::from_str(sent).map_err(|error| {
             let (line, column) = (error.line(), error.column());
-            invalid(field.name, &format!("it is no JSON (line {line}, column {column})"))
+            invalid(field.name, &format!("invalid JSON (line {line}, column {column})"))
         })?,
         Input::Line | Input::Lines | Input::Choice(_) | Input::Secret(_) | Input::Encryption(_) => {
             Value::from(sent)
@@ -206,7 +200,7 @@ fn read(field: &Field, sent: &str, before: Option<&Value>) -> Result<Option<Valu
     }))
 }
 
-/// Sets or removes the value at a name.
+/// Sets or removes the value at a dot-separated path.
 fn put(config: &mut Value, name: &str, value: Option<Value>) {
     let (place, name) = match name.split_once('.') {
         Some((object, member)) => {
@@ -222,7 +216,7 @@ fn put(config: &mut Value, name: &str, value: Option<Value>) {
     }
 }
 
-/// The settings without the passwords that were typed, which do not go back to the browser. Stars stay: they are none.
+/// Clears newly entered passwords, which must not be sent back to the browser. Masked values are kept.
 fn without_passwords(config: &Value) -> Value {
     let mut shown = config.clone();
     mask(&mut shown);
@@ -246,7 +240,7 @@ fn emptied(sent: &Value, shown: Value) -> Value {
     }
 }
 
-/// The same for a text that cannot be read: of lines that name a password, only the name stays.
+/// Redacts text that cannot be parsed, by dropping the value from each line that names a secret.
 fn without_secret_lines(text: &str) -> String {
     let line = |line: &str| match line.split_once(':') {
         Some((name, value)) if is_secret(line) && !value.contains(STARS) => format!("{name}: "),

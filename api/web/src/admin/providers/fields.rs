@@ -1,6 +1,6 @@
-//! What providers there are, and what each of them has to be told, in words.
+//! The provider classes and their form fields.
 //!
-//! Settings keep LinOTP's names, under which scripts and manuals know them.
+//! Settings keep their LinOTP names, which scripts and manuals rely on.
 
 use tessera_api_http::language::Language;
 use tessera_core::message::class::ProviderClass;
@@ -8,12 +8,11 @@ use tessera_core::record::Channel;
 
 use crate::components::Icon;
 
-/// Its name.
 pub(crate) const fn channel_label(channel: Channel, language: Language) -> &'static str {
     match channel {
         Channel::Sms => "SMS",
-        Channel::Email => language.say("E-mails", "E-Mails"),
-        Channel::Voice => language.say("Calls", "Anrufe"),
+        Channel::Email => language.say("Email", "E-Mail"),
+        Channel::Voice => language.say("Voice calls", "Anrufe"),
         Channel::Push => language.say("Push", "Push"),
     }
 }
@@ -26,29 +25,29 @@ pub(crate) const fn icon(channel: Channel) -> Icon {
     }
 }
 
-/// What a provider would be good for.
 pub(crate) const fn purpose(channel: Channel, language: Language) -> &'static str {
     match channel {
             Channel::Sms => language.say(
-                "With an SMS gateway, people without an app get their codes on any mobile phone.",
-                "Mit einem SMS-Gateway bekommen Menschen ohne App ihre Codes auf jedes Handy.",
+                "Add an SMS gateway to send codes to any mobile phone, with no app required.",
+                "Mit einem SMS-Gateway erhalten Benutzer ihre Codes ohne App auf jedes Handy.",
             ),
             Channel::Email => language.say(
-                "With a mail server, codes can be sent by e-mail, for example until a lost phone is replaced.",
+                "Add a mail server to send codes by email, for example until a lost phone is replaced.",
                 "Mit einem Mailserver können Codes per E-Mail kommen, etwa bis ein verlorenes Handy ersetzt ist.",
             ),
             Channel::Voice => language.say(
-                "With a voice service, a call reads the code aloud, on a landline as well.",
+                "Add a voice service to deliver codes by phone call, including to landlines.",
                 "Mit einem Sprachdienst sagt ein Anruf den Code an, auch im Festnetz.",
             ),
             Channel::Push => language.say(
-                "LinOTP’s app is reached by the service of its maker. The privacyIDEA Authenticator needs none.",
-                "Die App von LinOTP erreicht man über den Dienst ihres Herstellers. Der privacyIDEA Authenticator braucht keinen.",
+                "The LinOTP app requires its vendor’s push service. privacyIDEA Authenticator does not need one.",
+                "Die LinOTP-App benötigt den Push-Dienst ihres Herstellers. Der privacyIDEA Authenticator braucht \
+                 keinen.",
             ),
         }
 }
 
-/// How the recipient of a test is asked for.
+/// Returns the label and placeholder of the test recipient field.
 pub(crate) const fn recipient(channel: Channel, language: Language) -> (&'static str, &'static str) {
     match channel {
         Channel::Sms => (language.say("Send a test message to", "Testnachricht senden an"), "+49 170 111"),
@@ -60,7 +59,7 @@ pub(crate) const fn recipient(channel: Channel, language: Language) -> (&'static
     }
 }
 
-/// The kinds of a type, the usual one first.
+/// Returns a channel's provider classes, most common first.
 pub(crate) const fn classes(channel: Channel) -> &'static [ProviderClass] {
     match channel {
         Channel::Sms => &[
@@ -77,7 +76,7 @@ pub(crate) const fn classes(channel: Channel) -> &'static [ProviderClass] {
     }
 }
 
-/// LinOTP's name.
+/// Returns the LinOTP class name.
 pub(crate) const fn class_name(kind: ProviderClass) -> &'static str {
     match kind {
         ProviderClass::HttpSms => "HttpSMSProvider",
@@ -92,24 +91,22 @@ pub(crate) const fn class_name(kind: ProviderClass) -> &'static str {
     }
 }
 
-/// Its name.
 pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'static str {
     match kind {
-        ProviderClass::HttpSms => language.say("Web gateway", "Web-Gateway"),
-        ProviderClass::RestSms => language.say("Web gateway with JSON", "Web-Gateway mit JSON"),
-        ProviderClass::SmtpSms => language.say("E-mail to a gateway", "E-Mail an ein Gateway"),
+        ProviderClass::HttpSms => language.say("HTTP gateway", "HTTP-Gateway"),
+        ProviderClass::RestSms => language.say("REST gateway (JSON)", "REST-Gateway (JSON)"),
+        ProviderClass::SmtpSms => language.say("Email-to-SMS gateway", "E-Mail an ein Gateway"),
         ProviderClass::SmppSms => language.say("Mobile operator (SMPP)", "Mobilfunkbetreiber (SMPP)"),
-        ProviderClass::DeviceSms => language.say("Device at the node", "Gerät am Knoten"),
-        ProviderClass::FileSms => language.say("File, for tests", "Datei, für Tests"),
+        ProviderClass::DeviceSms => language.say("GSM modem", "GSM-Modem"),
+        ProviderClass::FileSms => language.say("File (for testing)", "Datei (für Tests)"),
         ProviderClass::SmtpEmail => language.say("Mail server", "Mailserver"),
-        ProviderClass::CustomVoice => language.say("Voice service with Twilio", "Sprachdienst mit Twilio"),
+        ProviderClass::CustomVoice => language.say("Twilio voice service", "Sprachdienst mit Twilio"),
         ProviderClass::DefaultPush => {
-            language.say("Push service for LinOTP’s app", "Push-Dienst für die App von LinOTP")
+            language.say("Push service for the LinOTP app", "Push-Dienst für die App von LinOTP")
         }
     }
 }
 
-/// What it has to be told, in the order of thinking.
 pub(crate) const fn fields_of(kind: ProviderClass) -> &'static [Field] {
     match kind {
         ProviderClass::HttpSms => WEB,
@@ -124,52 +121,41 @@ pub(crate) const fn fields_of(kind: ProviderClass) -> &'static [Field] {
     }
 }
 
-/// Whether its times stand among its settings instead of beside them.
+/// Returns true if the timeout is part of the JSON settings rather than a separate field.
 pub(crate) const fn has_own_times(kind: ProviderClass) -> bool {
     matches!(kind, ProviderClass::RestSms)
 }
 
-/// The same text in English and German.
+/// An English and a German string.
 type Text = [&'static str; 2];
 
-/// How a setting is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Input {
-    /// A line.
     Line,
-    /// A whole number.
     Number,
-    /// A password of the account in the named setting.
+    /// A password. Holds the name of the matching username setting.
     Secret(&'static str),
-    /// Something to tick.
     Tick,
-    /// Names and values, each pair in a line of its own with a colon between them.
+    /// One `name: value` pair per line.
     Pairs,
-    /// Any JSON.
     Json,
-    /// Several lines.
     Lines,
-    /// One of several values.
     Choice(&'static [(&'static str, Text)]),
-    /// How a mail server is reached. Two settings say it: by STARTTLS, and with TLS from the beginning.
+    /// SMTP encryption, stored as two flags: STARTTLS and implicit TLS.
     Encryption([&'static str; 2]),
 }
 
-/// What [`Input::Encryption`] can be.
 pub(crate) const ENCRYPTION: &[(&str, Text)] = &[
     ("starttls", ["STARTTLS", "STARTTLS"]),
-    ("tls", ["TLS from the beginning", "TLS von Anfang an"]),
+    ("tls", ["Implicit TLS", "Implizites TLS"]),
     ("none", ["None", "Keine"]),
 ];
 
-/// A setting.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Field {
-    /// LinOTP's name; behind a dot, that of a member.
+    /// The LinOTP setting name, with a dot for nested settings.
     pub(crate) name: &'static str,
-    /// How it is given.
     pub(crate) input: Input,
-    /// Whether most providers do without it.
     pub(crate) is_rare: bool,
     label: Text,
     help: Text,
@@ -188,7 +174,6 @@ impl Field {
         Self { help, ..self }
     }
 
-    /// What stands above it, and what explains it.
     pub(crate) const fn words(&self, language: Language) -> (&'static str, &'static str) {
         let ([label, label_german], [help, help_german]) = (self.label, self.help);
         (language.say(label, label_german), language.say(help, help_german))
@@ -196,32 +181,32 @@ impl Field {
 }
 
 const HEADERS: Field = rare("HEADERS", Input::Pairs, ["Headers", "Header"])
-    .help(["One a line: X-Customer: 17", "Je Zeile einer: X-Kunde: 17"]);
+    .help(["One per line, such as X-Customer: 17", "Einer pro Zeile, etwa X-Kunde: 17"]);
 const PROXY: Field = rare("PROXY", Input::Line, ["Proxy", "Proxy"]);
 const AUTHORITY: Field = rare(
     "SERVER_CERTIFICATE",
     Input::Lines,
-    ["Certificate authority", "Zertifizierungsstelle"],
+    ["CA certificate", "CA-Zertifikat"],
 )
 .help([
-    "PEM. Only servers with a certificate from it are trusted. Empty: those that the nodes trust.",
-    "PEM. Nur Servern mit einem Zertifikat von ihr wird vertraut. Leer: denen, welchen die Knoten vertrauen.",
+    "PEM format. Only this CA is trusted. Leave empty to use the nodes’ trust store.",
+    "PEM-Format. Nur dieser CA wird vertraut. Leer lassen, um die CAs der Knoten zu verwenden.",
 ]);
 const DIGITS_ONLY: Field = rare(
     "MSISDN",
     Input::Tick,
-    ["Send numbers without blanks and signs", "Nummern ohne Leer- und Sonderzeichen senden"],
+    ["Strip spaces and symbols from phone numbers", "Nummern ohne Leer- und Sonderzeichen senden"],
 );
 const PREFIX: Field = rare(
     "SUPPRESS_PREFIX",
     Input::Line,
-    ["Leave out this beginning of numbers", "Diesen Anfang der Nummern weglassen"],
+    ["Prefix to remove", "Zu entfernende Vorwahl"],
 )
 .help(["+49, for example", "Zum Beispiel +49"]);
 
-const PHONE: Text = ["Its name for the number", "Sein Name für die Nummer"];
-const TEXT: Text = ["Its name for the text", "Sein Name für den Text"];
-const ACCOUNT: Text = ["Account", "Konto"];
+const PHONE: Text = ["Phone number parameter", "Parameter für die Nummer"];
+const TEXT: Text = ["Message parameter", "Parameter für den Text"];
+const ACCOUNT: Text = ["Username", "Benutzername"];
 const PASSWORD: Text = ["Password", "Passwort"];
 const SERVER: Text = ["Server", "Server"];
 const PORT: Text = ["Port", "Port"];
@@ -229,38 +214,38 @@ const SECURITY: Text = ["Encryption", "Verschlüsselung"];
 const SENDER: Text = ["Sender", "Absender"];
 
 const WEB: &[Field] = &[
-    field("URL", Input::Line, ["Address of the gateway", "Adresse des Gateways"])
+    field("URL", Input::Line, ["Gateway URL", "Gateway-URL"])
         .help(["https://sms.example.com/send", "https://sms.example.com/send"]),
     field("USERNAME", Input::Line, ACCOUNT),
     field("PASSWORD", Input::Secret("USERNAME"), PASSWORD),
     field("SMS_PHONENUMBER_KEY", Input::Line, PHONE)
-        .help(["The parameter, often “to”", "Der Parameter, oft „to“"]),
+        .help(["Often “to”", "Oft „to“"]),
     field("SMS_TEXT_KEY", Input::Line, TEXT)
-        .help(["The parameter, often “text”", "Der Parameter, oft „text“"]),
+        .help(["Often “text”", "Oft „text“"]),
     field(
         "RETURN_SUCCESS",
         Input::Line,
-        ["How its answer begins when all went well", "So beginnt seine Antwort, wenn alles gut ging"],
+        ["Success response prefix", "Antwort-Präfix bei Erfolg"],
     )
     .help([
-        "Empty: every answer counts as well, an error page too.",
-        "Leer: Jede Antwort gilt als gut, auch eine Fehlerseite.",
+        "If empty, any response counts as success, even an error page.",
+        "Ohne Angabe gilt jede Antwort als Erfolg, auch eine Fehlerseite.",
     ]),
-    rare("RETURN_FAIL", Input::Line, ["How it begins when it failed", "So beginnt sie, wenn es misslang"]),
-    rare("RETURN_SUCCESS_REGEX", Input::Line, ["Pattern of a good answer", "Muster einer guten Antwort"]),
-    rare("RETURN_FAIL_REGEX", Input::Line, ["Pattern of a bad answer", "Muster einer schlechten Antwort"]),
-    rare("PARAMETER", Input::Pairs, ["Further parameters", "Weitere Parameter"])
-        .help(["One a line: customer: 17", "Je Zeile einer: kunde: 17"]),
+    rare("RETURN_FAIL", Input::Line, ["Failure response prefix", "Antwort-Präfix bei Fehler"]),
+    rare("RETURN_SUCCESS_REGEX", Input::Line, ["Success response regex", "Regex für Erfolg"]),
+    rare("RETURN_FAIL_REGEX", Input::Line, ["Failure response regex", "Regex für Fehler"]),
+    rare("PARAMETER", Input::Pairs, ["Additional parameters", "Weitere Parameter"])
+        .help(["One per line, such as customer: 17", "Einer pro Zeile, etwa kunde: 17"]),
     HEADERS,
     rare(
         "HTTP_Method",
         Input::Choice(&[
-            ("POST", ["POST, in the body", "POST, im Rumpf"]),
-            ("GET", ["GET, in the address", "GET, in der Adresse"]),
+            ("POST", ["POST", "POST"]),
+            ("GET", ["GET", "GET"]),
         ]),
-        ["How parameters are sent", "So gehen die Parameter hinaus"],
+        ["HTTP method", "HTTP-Methode"],
     ),
-    rare("AUTH_TYPE", Input::Choice(LOGINS), ["How to log in there", "So meldet man sich dort an"]),
+    rare("AUTH_TYPE", Input::Choice(LOGINS), ["Authentication", "Authentifizierung"]),
     DIGITS_ONLY,
     PREFIX,
     PROXY,
@@ -270,31 +255,30 @@ const WEB: &[Field] = &[
 const LOGINS: &[(&str, Text)] = &[("basic", ["Basic", "Basic"]), ("digest", ["Digest", "Digest"])];
 
 const JSON: &[Field] = &[
-    field("URL", Input::Line, ["Address of the gateway", "Adresse des Gateways"])
+    field("URL", Input::Line, ["Gateway URL", "Gateway-URL"])
         .help(["https://sms.example.com/v1/messages", "https://sms.example.com/v1/messages"]),
     field("USERNAME", Input::Line, ACCOUNT),
     field("PASSWORD", Input::Secret("USERNAME"), PASSWORD),
-    field("PAYLOAD", Input::Json, ["What it expects", "Was es erwartet"]).help([
-        "The JSON from its manual. <phone> and <message> stand for number and text.",
-        "Das JSON aus seiner Anleitung. <phone> und <message> stehen für Nummer und Text.",
+    field("PAYLOAD", Input::Json, ["JSON payload", "JSON-Payload"]).help([
+        "See the gateway’s documentation. Use <phone> and <message> as placeholders.",
+        "Siehe Dokumentation des Gateways. <phone> und <message> sind Platzhalter.",
     ]),
-    field("SMS_PHONENUMBER_KEY", Input::Line, ["Where the number belongs", "Wohin die Nummer gehört"])
+    field("SMS_PHONENUMBER_KEY", Input::Line, ["Phone number path", "Pfad zur Nummer"])
         .help(["to, or messages[0].to", "to, oder messages[0].to"]),
-    field("SMS_TEXT_KEY", Input::Line, ["Where the text belongs", "Wohin der Text gehört"])
+    field("SMS_TEXT_KEY", Input::Line, ["Message path", "Pfad zum Text"])
         .help(["text, or messages[0].text", "text, oder messages[0].text"]),
     rare("TIMEOUT", Input::Line, TIMEOUT).help(TIMEOUT_HELP),
     HEADERS,
-    rare("AUTHENTICATION", Input::Choice(LOGINS), ["How to log in there", "So meldet man sich dort an"]),
+    rare("AUTHENTICATION", Input::Choice(LOGINS), ["Authentication", "Authentifizierung"]),
     DIGITS_ONLY,
     PREFIX,
     PROXY,
     AUTHORITY,
 ];
 
-/// Every provider has this one, most of them beside their settings.
-pub(crate) const TIMEOUT: Text = ["Seconds it may take", "So viele Sekunden darf es dauern"];
+pub(crate) const TIMEOUT: Text = ["Timeout (seconds)", "Timeout (Sekunden)"];
 pub(crate) const TIMEOUT_HELP: Text =
-    ["5, or 3,30 to connect and to answer", "5, oder 3,30 für Verbindung und Antwort"];
+    ["For example 5, or 3,30 for separate connect and read timeouts", "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt"];
 
 const MAIL_TO_SMS: &[Field] = &[
     field("mailserver", Input::Line, ["Mail server", "Mailserver"])
@@ -303,13 +287,13 @@ const MAIL_TO_SMS: &[Field] = &[
     field("mailuser", Input::Line, ACCOUNT),
     field("mailpassword", Input::Secret("mailuser"), PASSWORD),
     field("mailsender", Input::Line, SENDER).help(["otp@example.com", "otp@example.com"]),
-    field("mailto", Input::Line, ["Address of the gateway", "Adresse des Gateways"]).help([
-        "<phone> stands for the number: <phone>@sms.example.com",
+    field("mailto", Input::Line, ["Gateway email address", "E-Mail-Adresse des Gateways"]).help([
+        "Use <phone> for the number: <phone>@sms.example.com",
         "<phone> steht für die Nummer: <phone>@sms.example.com",
     ]),
     rare("subject", Input::Line, ["Subject", "Betreff"]),
     rare("body", Input::Lines, ["Text", "Text"])
-        .help(["<otp> stands for the whole message.", "<otp> steht für die ganze Nachricht."]),
+        .help(["<otp> is replaced with the whole message.", "<otp> steht für die ganze Nachricht."]),
     rare("mailserver_port", Input::Number, PORT),
     DIGITS_ONLY,
     PREFIX,
@@ -317,86 +301,86 @@ const MAIL_TO_SMS: &[Field] = &[
 ];
 
 const SMPP: &[Field] = &[
-    field("server", Input::Line, ["SMS centre", "SMS-Zentrale"])
+    field("server", Input::Line, ["SMSC host", "SMSC-Host"])
         .help(["smsc.example.com", "smsc.example.com"]),
-    field("port", Input::Number, PORT).help(["Empty: 5100", "Leer: 5100"]),
+    field("port", Input::Number, PORT).help(["Default: 5100", "Standard: 5100"]),
     field("system_id", Input::Line, ACCOUNT),
     field("password", Input::Secret("system_id"), PASSWORD),
     field("source_addr", Input::Line, SENDER).help([
         "A number or a name that the operator allows",
         "Eine Nummer oder ein Name, den der Betreiber erlaubt",
     ]),
-    rare("system_type", Input::Line, ["Type of system", "Systemtyp"]),
-    rare("source_addr_ton", Input::Number, ["Type of the sender’s number", "Typ der Absendernummer"])
-        .help(["1: international, 5: a name", "1: international, 5: ein Name"]),
-    rare("source_addr_npi", Input::Number, ["Numbering plan of the sender", "Nummernplan des Absenders"]),
-    rare("dest_addr_ton", Input::Number, ["Type of the recipient’s number", "Typ der Empfängernummer"]),
-    rare("dest_addr_npi", Input::Number, ["Numbering plan of the recipient", "Nummernplan des Empfängers"]),
+    rare("system_type", Input::Line, ["System type", "Systemtyp"]),
+    rare("source_addr_ton", Input::Number, ["Source type of number (TON)", "Typ der Absendernummer"])
+        .help(["1: international, 5: alphanumeric", "1: international, 5: alphanumerisch"]),
+    rare("source_addr_npi", Input::Number, ["Source numbering plan (NPI)", "Nummernplan des Absenders"]),
+    rare("dest_addr_ton", Input::Number, ["Destination type of number (TON)", "Typ der Empfängernummer"]),
+    rare("dest_addr_npi", Input::Number, ["Destination numbering plan (NPI)", "Nummernplan des Empfängers"]),
     DIGITS_ONLY,
     PREFIX,
 ];
 
 const DEVICE: &[Field] = &[
-    field("CONFIGFILE", Input::Line, ["Configuration of gnokii", "Konfiguration von gnokii"]).help([
-        "A file on every node that takes logins. The device hangs on that node.",
-        "Eine Datei auf jedem Knoten, der Anmeldungen annimmt. Dort hängt auch das Gerät.",
+    field("CONFIGFILE", Input::Line, ["gnokii configuration file", "Konfiguration von gnokii"]).help([
+        "Every node that handles logins needs this file and an attached modem.",
+        "Jeder Knoten, der Anmeldungen annimmt, braucht diese Datei und ein Modem.",
     ]),
-    field("SMSC", Input::Line, ["Number of the SMS centre", "Nummer der SMS-Zentrale"])
-        .help(["Empty: that of the SIM card", "Leer: die der SIM-Karte"]),
+    field("SMSC", Input::Line, ["SMSC number", "Nummer der SMS-Zentrale"])
+        .help(["Default: the number on the SIM card", "Standard: die Nummer auf der SIM-Karte"]),
     DIGITS_ONLY,
     PREFIX,
 ];
 
 const FILE: &[Field] = &[
     field("file", Input::Line, ["File", "Datei"]).help([
-        "It has the last message. Not for real codes.",
+        "Contains the most recent message. Do not use in production.",
         "Sie enthält die letzte Nachricht. Nicht für echte Codes.",
     ]),
-    field("here", Input::Line, ["Folder", "Ordner"])
-        .help(["Empty: that of the node", "Leer: der des Knotens"]),
+    field("here", Input::Line, ["Directory", "Verzeichnis"])
+        .help(["Default: the node’s directory", "Standard: das Verzeichnis des Knotens"]),
 ];
 
 const MAIL: &[Field] = &[
     field("SMTP_SERVER", Input::Line, SERVER).help(["mail.example.com", "mail.example.com"]),
     field("encryption", Input::Encryption(["START_TLS", "USE_SSL"]), SECURITY),
-    field("SMTP_USER", Input::Line, ACCOUNT).help(["Empty: without a login", "Leer: ohne Anmeldung"]),
+    field("SMTP_USER", Input::Line, ACCOUNT).help(["Leave empty for no authentication", "Leer lassen, wenn keine Anmeldung nötig ist"]),
     field("SMTP_PASSWORD", Input::Secret("SMTP_USER"), PASSWORD),
     field("EMAIL_FROM", Input::Line, SENDER).help(["otp@example.com", "otp@example.com"]),
     field("EMAIL_SUBJECT", Input::Line, ["Subject", "Betreff"])
-        .help(["Unless a policy has one", "Sofern keine Richtlinie einen hat"]),
+        .help(["Used unless a policy sets the subject", "Gilt, sofern keine Richtlinie den Betreff festlegt"]),
     rare("SMTP_PORT", Input::Number, PORT).help([
-        "Empty: 587 with STARTTLS, 465 with TLS, else 25",
-        "Leer: 587 mit STARTTLS, 465 mit TLS, sonst 25",
+        "Default: 587 with STARTTLS, 465 with TLS, otherwise 25",
+        "Standard: 587 mit STARTTLS, 465 mit TLS, sonst 25",
     ]),
     rare("TEMPLATE", Input::Lines, ["Template", "Vorlage"]).help([
-        "A whole e-mail with ${otp} in it, or file://otp.eml. Policies do not change its text.",
+        "A complete email containing ${otp}, or file://otp.eml. Policies do not change its text.",
         "Eine ganze E-Mail mit ${otp} darin, oder file://otp.eml. Richtlinien ändern ihren Text nicht.",
     ]),
-    rare("HELLO_NAME", Input::Line, ["How the node introduces itself", "So stellt sich der Knoten vor"])
-        .help(["Empty: by the name of the machine", "Leer: mit dem Namen der Maschine"]),
+    rare("HELLO_NAME", Input::Line, ["EHLO name", "EHLO-Name"])
+        .help(["Default: the hostname", "Standard: der Hostname"]),
     AUTHORITY,
 ];
 
 const VOICE: &[Field] = &[
-    field("server_url", Input::Line, ["Address of the voice service", "Adresse des Sprachdienstes"])
+    field("server_url", Input::Line, ["Voice service URL", "URL des Sprachdienstes"])
         .help(["https://voice.example.com/twilio", "https://voice.example.com/twilio"]),
-    field("twilioConfig.accountSid", Input::Line, ["Account SID at Twilio", "Account SID bei Twilio"]),
+    field("twilioConfig.accountSid", Input::Line, ["Twilio account SID", "Account SID bei Twilio"]),
     field(
         "twilioConfig.authToken",
         Input::Secret("twilioConfig.accountSid"),
-        ["Auth token at Twilio", "Auth Token bei Twilio"],
+        ["Twilio auth token", "Auth Token bei Twilio"],
     ),
-    field("twilioConfig.callerNumber", Input::Line, ["Number that calls", "Nummer, die anruft"]),
-    rare("twilioConfig.voice", Input::Line, ["Voice", "Stimme"]).help(["Empty: alice", "Leer: alice"]),
+    field("twilioConfig.callerNumber", Input::Line, ["Caller ID", "Absendernummer"]),
+    rare("twilioConfig.voice", Input::Line, ["Voice", "Stimme"]).help(["Default: alice", "Standard: alice"]),
     rare("proxy", Input::Line, ["Proxy", "Proxy"]),
     Field { name: "server_certificate", ..AUTHORITY },
 ];
 
 const PUSH: &[Field] = &[
-    field("push_url", Input::Line, ["Address of the push service", "Adresse des Push-Dienstes"])
-        .help(["From its maker, with a contract", "Vom Hersteller, mit einem Vertrag"]),
+    field("push_url", Input::Line, ["Push service URL", "URL des Push-Dienstes"])
+        .help(["Provided by the vendor under contract", "Erhalten Sie mit dem Vertrag vom Hersteller"]),
     rare("access_certificate", Input::Lines, ["Certificate and key", "Zertifikat und Schlüssel"])
-        .help(["PEM, if the service asks for them", "PEM, falls der Dienst danach fragt"]),
+        .help(["PEM format, if the service requires a client certificate", "PEM-Format, falls der Dienst ein Client-Zertifikat verlangt"]),
     rare("proxy", Input::Line, ["Proxy", "Proxy"]),
     Field { name: "server_certificate", ..AUTHORITY },
 ];

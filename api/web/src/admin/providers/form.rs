@@ -1,4 +1,4 @@
-//! One provider: a form in words, and a test of what it says.
+//! Renders the form that edits and tests a provider.
 
 use std::collections::BTreeMap;
 
@@ -24,40 +24,31 @@ use crate::components::status::StatusStyle;
 use crate::components::{Form, Note, Tone, button, field, hidden};
 use crate::layout::Section;
 
-/// What a form shows of a setting. Passwords themselves never get here.
+/// The displayed value of a setting. Never contains a password.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Value {
-    /// The setting as text.
     Text(String),
-    /// A password that is stored.
     Stored,
-    /// A password that was typed and is not sent back.
+    /// A submitted password, which is not echoed and must be re-entered.
     TypeAgain,
 }
 
-/// What a form is filled with.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Filled {
-    /// The settings by their names.
     pub(crate) values: BTreeMap<&'static str, Value>,
-    /// How long it may take.
     pub(crate) timeout: String,
-    /// All settings as JSON.
     pub(crate) json: String,
-    /// The JSON that the form began with. Whoever changes the other one means that.
+    /// The JSON when the form was opened, used to detect edits.
     pub(crate) seen: String,
-    /// Whom a test goes to.
+    /// The recipient of the test message.
     pub(crate) to: String,
 }
 
-/// Why nothing was stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Problem {
-    /// In the words of whoever refused it.
     Refused(String),
-    /// Another provider has the name.
     Taken,
-    /// Somebody else has changed the provider since the form was opened.
+    /// The provider was modified after the form was opened.
     Changed,
 }
 
@@ -65,54 +56,40 @@ impl Problem {
     fn text(&self, language: Language) -> &str {
         match self {
             Self::Refused(text) => text,
-            Self::Taken => language.say("There is a provider with this name already.", "Einen Anbieter mit diesem Namen gibt es schon."),
+            Self::Taken => language.say("A provider with this name already exists.", "Einen Anbieter mit diesem Namen gibt es schon."),
             Self::Changed => language.say(
-                "Somebody else has changed this provider meanwhile. Saving again replaces their settings by yours.",
-                "Jemand anders hat diesen Anbieter inzwischen geändert. Noch einmal Speichern ersetzt dessen Einstellungen durch Ihre.",
+                "This provider was changed while you were editing it. Save again to overwrite those changes.",
+                "Dieser Anbieter wurde inzwischen geändert. Speichern Sie erneut, um diese Änderungen zu \
+                 überschreiben.",
             ),
         }
     }
 }
 
-/// What came of a test.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tested {
-    /// Why it failed.
     pub(crate) problem: Option<String>,
-    /// What the server said, word for word.
+    /// The server's verbatim response.
     pub(crate) said: String,
-    /// Whether a message was sent.
     pub(crate) with_message: bool,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Provider<'a> {
-    /// What it sends.
     pub(crate) channel: Channel,
-    /// What it speaks.
     pub(crate) kind: ProviderClass,
-    /// Its name.
     pub(crate) name: &'a str,
-    /// Whether it is still to be stored.
     pub(crate) is_new: bool,
-    /// Whether it is used where no policy names one.
     pub(crate) is_default: bool,
-    /// Whether it is the only one of its type.
+    /// Whether this is the channel's only provider.
     pub(crate) is_only: bool,
-    /// The policies that name it.
     pub(crate) needs: &'a [Need],
-    /// The form; `None` if a password protects the definition.
+    /// `None` if the provider is password-protected.
     pub(crate) form: Option<&'a Filled>,
-    /// Why nothing was stored.
     pub(crate) problem: Option<&'a Problem>,
-    /// What came of the last test.
     pub(crate) tested: Option<&'a Tested>,
-    /// Whether it is asked if the provider is to be deleted.
     pub(crate) asks_removal: bool,
-    /// Whether the administrator may change it.
     pub(crate) may_write: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
@@ -124,7 +101,6 @@ impl Provider<'_> {
         }
     }
 
-    /// The page's title.
     pub(crate) fn title(&self, language: Language) -> &str {
         match (self.is_new, self.channel) {
             (false, _) => self.name,
@@ -135,7 +111,6 @@ impl Provider<'_> {
         }
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person.provider {
@@ -160,12 +135,11 @@ impl Provider<'_> {
         Form { action: &self.address(), csrf: self.csrf }.button("", "action", action, text)
     }
 
-    /// The kinds to choose from.
     fn kinds(&self, language: Language) -> Markup {
         let all = classes(self.channel);
         html! {
             @if all.len() > 1 {
-                nav.chips aria-label=(language.say("What it speaks", "Was er spricht")) {
+                nav.chips aria-label=(language.say("Protocol", "Protokoll")) {
                     @for kind in all {
                         a.chip href={ "/manage/messages/" (self.channel.name()) "/new?kind=" (class_name(*kind)) }
                             aria-current=[(*kind == self.kind).then_some("true")] { (class_label(*kind, language)) }
@@ -186,8 +160,9 @@ impl Provider<'_> {
                     }
                 }
             } @else {
-                p { (language.say("A password protects this definition, so its settings are not shown and can be changed only with that password, by the call system/setProvider.",
-                    "Ein Passwort schützt diese Definition. Ihre Einstellungen werden deshalb nicht gezeigt und lassen sich nur mit dem Passwort ändern, mit dem Aufruf system/setProvider.")) }
+                p { (language.say("This provider is password-protected, so its settings are hidden. To change them, call system/setProvider with the password.",
+                    "Dieser Anbieter ist mit einem Passwort geschützt, seine Einstellungen sind daher ausgeblendet. \
+                     Zum Ändern rufen Sie system/setProvider mit dem Passwort auf.")) }
             }
             (self.trial(language))
         };
@@ -205,8 +180,8 @@ impl Provider<'_> {
         html! {
             (hidden("seen", &form.seen))
             @if again {
-                p.problem { (language.say("Passwords are never sent back: type yours again before you go on.",
-                    "Passwörter werden nie zurückgeschickt: Geben Sie Ihres noch einmal ein, bevor es weitergeht.")) }
+                p.problem { (language.say("For security, enter the password again before you continue.",
+                    "Geben Sie das Passwort aus Sicherheitsgründen erneut ein.")) }
             }
             div.settings {
                 @if self.is_new {
@@ -227,16 +202,16 @@ impl Provider<'_> {
                 }
             }
             details {
-                summary { (language.say("As text", "Als Text")) }
+                summary { (language.say("Edit as text", "Als Text bearbeiten")) }
                 (field("config", language.say("All settings as JSON", "Alle Einstellungen als JSON"),
-                    language.say("If you change something here, this counts and the fields above do not. Stars stand for the passwords there are.",
-                        "Wenn Sie hier etwas ändern, gilt dies und nicht die Felder oben. Sterne stehen für die vorhandenen Passwörter."),
+                    language.say("Changes here override the fields above. Stored passwords appear as asterisks.",
+                        "Änderungen hier haben Vorrang vor den Feldern oben. Gespeicherte Passwörter erscheinen als \
+                         Sternchen."),
                     None, &area("config", &form.json, true)))
             }
         }
     }
 
-    /// The end of the form: whether it works.
     fn trial(&self, language: Language) -> Markup {
         let (label, example) = recipient(self.channel, language);
         let to = self.form.map_or("", |form| form.to.as_str());
@@ -250,16 +225,17 @@ impl Provider<'_> {
                             button.button name="action" value="test" data-part="tested" { (language.say("Test", "Testen")) }
                         }
                         span.help {
-                            (language.say("What stands above is tested, saved or not. Without a recipient nothing is sent: it only connects and logs in.",
-                                "Getestet wird, was oben steht, gespeichert oder nicht. Ohne Empfänger wird nichts gesendet, nur verbunden und angemeldet."))
+                            (language.say("Tests the settings above, including unsaved changes. Without a recipient, only the connection and credentials are tested.",
+                                "Testet die Einstellungen oben, auch ungespeicherte. Ohne Empfänger werden nur \
+                                 Verbindung und Anmeldung geprüft."))
                         }
                     }
                 } @else {
-                    button.button name="action" value="test" data-part="tested" { (language.say("Test the connection", "Verbindung testen")) }
+                    button.button name="action" value="test" data-part="tested" { (language.say("Test connection", "Verbindung testen")) }
                 }
                 div role="status" {
                     div #tested {
-                        p.wait.soft { (language.say("Waiting for the answer…", "Warte auf die Antwort …")) }
+                        p.wait.soft { (language.say("Waiting for a response…", "Warten auf Antwort…")) }
                         @if let Some(tested) = self.tested { (tested.show(language)) }
                     }
                 }
@@ -267,12 +243,12 @@ impl Provider<'_> {
         }
     }
 
-    /// Deleting it, or why that is not possible.
+    /// Renders the delete button, or the reason why the provider cannot be deleted.
     fn fate(&self, language: Language) -> Markup {
         html! {
             @if !self.needs.is_empty() {
                 p.soft {
-                    (language.say("It cannot be deleted because policies name it: ", "Er kann nicht gelöscht werden, weil Richtlinien ihn nennen: "))
+                    (language.say("This provider cannot be deleted because these policies use it: ", "Dieser Anbieter kann nicht gelöscht werden, weil diese Richtlinien ihn verwenden: "))
                     @for (place, need) in self.needs.iter().enumerate() {
                         @if place > 0 { ", " }
                         a href={ "/manage/policies/" (encoded(need.policy.as_str())) } { (need.policy) }
@@ -281,8 +257,9 @@ impl Provider<'_> {
                 }
             } @else if self.is_default && !self.is_only {
                 p.soft {
-                    (language.say("It cannot be deleted because it is the default one. Make another one the default first.",
-                        "Er kann nicht gelöscht werden, weil er der Standard ist. Machen Sie zuerst einen anderen dazu."))
+                    (language.say("The default provider cannot be deleted. Make another provider the default first.",
+                        "Der Standard-Anbieter kann nicht gelöscht werden. Machen Sie zuerst einen anderen zum \
+                         Standard."))
                 }
             } @else if self.may_write && !self.asks_removal {
                 p { (button("stop", &format!("{}?ask=remove", self.address()), None, language.say("Delete…", "Löschen…"))) }
@@ -294,7 +271,7 @@ impl Provider<'_> {
         let form = Form { action: &self.address(), csrf: self.csrf };
         let content = html! {
             @if self.form.is_none() {
-                (field("managed", language.say("Password of the definition", "Passwort der Definition"), "", None,
+                (field("managed", language.say("Protection password", "Schutz-Passwort"), "", None,
                     &html! { input.input type="password" name="managed" id="managed" autocomplete="off" required; }))
             }
             div.buttons {
@@ -304,19 +281,19 @@ impl Provider<'_> {
         };
         let what_is_lost = match (self.is_only, self.channel) {
             (false, _) => language.say(
-                "Its settings are lost, its password too.",
-                "Seine Einstellungen sind dann verloren, auch das Passwort.",
+                "Its settings and password will be deleted.",
+                "Seine Einstellungen und das Passwort werden gelöscht.",
             ),
             (true, Channel::Sms) => {
-                language.say("Nobody gets codes by SMS then.", "Dann bekommt niemand mehr Codes per SMS.")
+                language.say("Users will no longer receive codes by SMS.", "Dann bekommt niemand mehr Codes per SMS.")
             }
             (true, Channel::Email) => language
-                .say("Nobody gets codes by e-mail then.", "Dann bekommt niemand mehr Codes per E-Mail."),
+                .say("Users will no longer receive codes by email.", "Dann bekommt niemand mehr Codes per E-Mail."),
             (true, Channel::Voice) => language
-                .say("Nobody is called with codes then.", "Dann wird niemand mehr mit Codes angerufen."),
+                .say("Users will no longer receive codes by phone call.", "Dann bekommt niemand mehr Codes per Anruf."),
             (true, Channel::Push) => language.say(
-                "Nobody is asked by LinOTP’s app then.",
-                "Dann fragt die App von LinOTP niemanden mehr.",
+                "The LinOTP app will no longer receive push notifications.",
+                "Die LinOTP-App erhält dann keine Push-Nachrichten mehr.",
             ),
         };
         Note {
@@ -332,17 +309,17 @@ impl Provider<'_> {
 impl Tested {
     fn show(&self, language: Language) -> Markup {
         let title = match (&self.problem, self.with_message) {
-            (None, true) => language.say("It took the message", "Er hat die Nachricht angenommen"),
-            (None, false) => language.say("It can be reached", "Er ist erreichbar"),
+            (None, true) => language.say("Test message sent", "Testnachricht gesendet"),
+            (None, false) => language.say("Connection successful", "Verbindung erfolgreich"),
             (Some(_), true) => {
-                language.say("It did not take the message", "Er hat die Nachricht nicht angenommen")
+                language.say("Failed to send the test message", "Testnachricht nicht gesendet")
             }
-            (Some(_), false) => language.say("It does not work like this", "So geht es nicht"),
+            (Some(_), false) => language.say("Connection test failed", "Test fehlgeschlagen"),
         };
         let tone = if self.problem.is_some() { Tone::Stop } else { Tone::Good };
         let said = html! {
             details {
-                summary { (language.say("What the server said", "Was der Server sagte")) }
+                summary { (language.say("Server response", "Antwort des Servers")) }
                 pre.said { (self.said) }
             }
         };
@@ -356,16 +333,14 @@ impl Tested {
     }
 }
 
-/// A field of several lines; `is_code` for what programs read.
 fn area(name: &str, value: &str, is_code: bool) -> Markup {
     let rows = value.lines().count().clamp(2, 16);
     html! {
-        // A line break at the beginning is not part of the text.
+        // Browsers strip a leading newline from a textarea.
         textarea.input.code[is_code] name=(name) id=(name) rows=(rows) spellcheck="false" { "\n" (value) }
     }
 }
 
-/// A setting with its label.
 fn entry(language: Language, setting: &Field, value: Option<&Value>) -> Markup {
     let (label, help) = setting.words(language);
     let name = setting.name;
@@ -393,7 +368,7 @@ fn entry(language: Language, setting: &Field, value: Option<&Value>) -> Markup {
         Input::Encryption(_) => options(ENCRYPTION),
     };
     let help = match value {
-        Some(Value::Stored) => language.say("Empty: the stored one stays", "Leer: Das gespeicherte bleibt"),
+        Some(Value::Stored) => language.say("Leave empty to keep the stored password", "Leer lassen, um das gespeicherte Passwort zu behalten"),
         _ => help,
     };
     field(name, label, help, None, &input)
@@ -437,7 +412,7 @@ mod tests {
     fn what_cannot_be_deleted_says_why() {
         let needs = [Need { policy: "texts".into(), after: None }];
         let provider = provider(None);
-        assert!(page(&provider).contains("because it is the default one"));
+        assert!(page(&provider).contains("The default provider cannot be deleted"));
         let named = Provider { needs: &needs, ..provider.clone() };
         assert!(page(&named).contains("/manage/policies/texts") && !page(&named).contains("ask=remove"));
         let only = Provider { is_only: true, ..provider.clone() };
@@ -451,8 +426,8 @@ mod tests {
         let (stored, typed) = (of(Value::Stored), of(Value::TypeAgain));
         let page = |form: &Filled| page(&provider(Some(form)));
         let mark = r#"autocomplete="new-password" required"#;
-        assert!(page(&stored).contains("the stored one stays") && !page(&stored).contains(mark));
-        assert!(page(&typed).contains("type yours again") && page(&typed).contains(mark));
+        assert!(page(&stored).contains("keep the stored password") && !page(&stored).contains(mark));
+        assert!(page(&typed).contains("enter the password again") && page(&typed).contains(mark));
     }
 
     #[test]

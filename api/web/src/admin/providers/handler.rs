@@ -25,7 +25,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::layout::Section;
 
-/// What a provider may take if nobody says otherwise, in seconds.
+/// Default provider timeout in seconds.
 const TIMEOUT: &str = "5";
 
 /// `GET /manage/messages`.
@@ -48,7 +48,7 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
     let missing = || Refusal::Other(format!("there is no {} provider {name}", channel.name()));
     let stored = found.ok_or_else(missing)?;
-    let kind = kind(&stored).ok_or_else(|| invalid("class", "this version does not know it"))?;
+    let kind = kind(&stored).ok_or_else(|| invalid("class", "not supported by this version"))?;
     Subject { channel, kind, name, is_only, stored: Some(stored) }.answer(call).await
 }
 
@@ -59,7 +59,7 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     let all = classes(channel);
     let wanted = call.params.text("kind").unwrap_or_default();
     let kind = all.iter().find(|kind| class_name(**kind) == wanted).or(all.first());
-    let kind = *kind.ok_or_else(|| invalid("type", "nothing can send it"))?;
+    let kind = *kind.ok_or_else(|| invalid("type", "no provider class supports this type"))?;
     let name = call.params.text("name").unwrap_or_default().trim().to_owned();
     Subject { channel, kind, name, is_only: false, stored: None }.answer(call).await
 }
@@ -69,7 +69,7 @@ fn channel(call: &Call) -> Result<Channel, Refusal> {
     Channel::ALL
         .into_iter()
         .find(|channel| channel.name() == code)
-        .ok_or_else(|| invalid("type", &format!("'{code}' is none of sms, email, voice, push")))
+        .ok_or_else(|| invalid("type", &format!("'{code}' is not one of sms, email, voice, push")))
 }
 
 async fn all(call: &Call, channel: Channel) -> Result<Vec<ListedProvider>, Failure> {
@@ -94,7 +94,7 @@ fn row(provider: &ListedProvider) -> Row {
     }
 }
 
-/// Where it is, without what only programs care for. The first setting of every kind says it.
+/// Returns the provider's host or path, taken from its first setting. URLs are reduced to host and port.
 fn place(kind: ProviderClass, config: &Value) -> String {
     let first = fields_of(kind).first().and_then(|field| config.get(field.name)?.as_str());
     let first = first.unwrap_or_default();
@@ -103,21 +103,18 @@ fn place(kind: ProviderClass, config: &Value) -> String {
     host.rsplit('@').next().unwrap_or_default().to_owned()
 }
 
-/// The provider that a page is about.
 struct Subject {
     channel: Channel,
     kind: ProviderClass,
     name: String,
     is_only: bool,
-    /// `None` for a new one.
+    /// `None` for a new provider.
     stored: Option<ListedProvider>,
 }
 
-/// What a button has led to.
 enum Done {
     Reply(Reply),
     Tested(Tested),
-    /// Nothing, for this reason.
     Not(Problem),
 }
 
@@ -126,7 +123,7 @@ impl Subject {
         let Some(action) = call.params.owned("action") else {
             return self.page(&call, self.form().as_ref(), None, None).await;
         };
-        // Without the settings in the form, it is about what is stored.
+        // If the form has no settings, the action applies to the stored provider.
         let draft = call.params.has("config").then(|| Draft::read(self.kind, &call.params));
         let (problem, tested) = match self.act(&mut call, &action, draft.as_ref()).await {
             Ok(Done::Reply(reply)) => return Ok(reply),
@@ -141,7 +138,6 @@ impl Subject {
         self.page(&call, form.as_ref(), problem.as_ref(), tested.as_ref()).await
     }
 
-    /// The settings that a form begins with.
     fn before(&self) -> Value {
         match &self.stored {
             Some(stored) => config(stored).unwrap_or_default(),
@@ -149,7 +145,7 @@ impl Subject {
         }
     }
 
-    /// The form as it begins; `None` if a password protects the definition.
+    /// Returns the initial form values, or `None` if the provider is password-protected.
     fn form(&self) -> Option<Filled> {
         let timeout = match &self.stored {
             Some(stored) => {
@@ -204,11 +200,10 @@ impl Subject {
                 )?;
                 Ok(done("remove", "/manage/messages"))
             }
-            _ => Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+            _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
         }
     }
 
-    /// What the form defines.
     fn definition(&self, call: &Call, draft: &Draft) -> Result<SetProvider, Refusal> {
         if let Some(problem) = &draft.problem {
             return Err(problem.clone());
@@ -223,7 +218,7 @@ impl Subject {
         })
     }
 
-    /// What somebody else has done since the form was opened, and would be overwritten.
+    /// Checks whether saving would overwrite another provider or a concurrent change.
     async fn is_in_the_way(&self, call: &Call) -> Result<Option<Problem>, Failure> {
         if self.stored.is_none() {
             let known = all(call, self.channel).await?;
@@ -261,7 +256,6 @@ impl Subject {
     }
 }
 
-/// Turns a change that was not possible into a refusal, which the page shows.
 fn changed(outcome: Changed) -> Result<(), Refusal> {
     match outcome {
         Changed::Yes => Ok(()),

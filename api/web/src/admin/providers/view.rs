@@ -1,4 +1,4 @@
-//! Message providers: who sends the codes, and in which order they are tried.
+//! Renders the message providers in failover order.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -15,56 +15,44 @@ use crate::components::form::encoded;
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, button};
 
-/// A provider in the list.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
-    /// What it sends.
     pub(crate) channel: Channel,
-    /// Its name.
     pub(crate) name: String,
-    /// What it speaks; `None` if this version does not know it.
+    /// `None` if this version does not support the class.
     pub(crate) kind: Option<ProviderClass>,
-    /// Where it is.
     pub(crate) place: String,
-    /// Whether it is used where no policy names one.
     pub(crate) is_default: bool,
-    /// The policies that name it.
     pub(crate) needs: Vec<Need>,
 }
 
 impl Row {
-    /// How the provider is used.
     fn use_of(&self, language: Language) -> Markup {
         match (self.is_default, self.needs.is_empty()) {
             (true, _) => StatusStyle::Well.state(&language.say("Default", "Standard")),
-            (false, false) => StatusStyle::Well.state(&language.say("For some", "Für manche")),
+            (false, false) => StatusStyle::Well.state(&language.say("Used by policy", "Per Richtlinie")),
             (false, true) => StatusStyle::Off.state(&language.say("Not used", "Unbenutzt")),
         }
     }
 }
 
-/// The address of a provider's page.
 pub(crate) fn address(channel: Channel, name: &str) -> String {
     format!("/manage/messages/{}/{}", channel.name(), encoded(name))
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct ProvidersPage<'a> {
-    /// The providers; those of a type in the order in which they are tried.
     pub(crate) rows: &'a [Row],
-    /// Whether the administrator may change them.
     pub(crate) may_write: bool,
 }
 
 impl ProvidersPage<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 div.head { h1 { (language.say("Messages", "Nachrichten")) } }
-                p.soft { (language.say("Who carries codes to people. The first one of a type is tried first.",
-                    "Wer Codes zu den Menschen bringt. Der erste einer Art wird zuerst versucht.")) }
+                p.soft { (language.say("Providers that deliver codes. For each channel, the first provider is tried first.",
+                    "Anbieter für den Versand von Codes. Je Kanal wird der oberste zuerst verwendet.")) }
                 @for channel in Channel::ALL { (self.section(language, channel)) }
             }
         }
@@ -109,7 +97,7 @@ fn item(language: Language, row: &Row) -> Markup {
     }
 }
 
-/// Says when a policy falls back to a provider.
+/// Describes when a policy falls back to this provider.
 fn condition(language: Language, need: &Need) -> String {
     let text =
         |after| say!(language, ", if {after} cannot be reached", ", falls {after} nicht erreichbar ist");

@@ -50,7 +50,7 @@ async fn act(call: &mut Call, action: &str) -> Result<Reply, Failure> {
             let user = call.params.owned("user").unwrap_or_default();
             return shown(call, TestResult { user, reply, attributes, reason }, None).await;
         }
-        _ => return Err(Refusal::Other("the page has no such action".to_owned()).into()),
+        _ => return Err(Refusal::Other("unknown action".to_owned()).into()),
     }
     Ok(Flash { what: action, about: &name, count: 1 }.back_to(PAGE))
 }

@@ -1,4 +1,4 @@
-//! RADIUS clients: VPN gateways, firewalls and switches that ask the cluster.
+//! Renders RADIUS clients, such as VPN gateways, firewalls and switches.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -12,74 +12,51 @@ use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden
 
 const PAGE: &str = Tab::Radius.address();
 
-/// A gateway as it is stored or typed; what it does not have is empty.
+/// A stored or submitted RADIUS client. Unset fields are empty.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RadiusClientRow {
-    /// Its name.
     pub(crate) name: String,
-    /// Its addresses and networks.
     pub(crate) addresses: String,
-    /// The realm of its users.
     pub(crate) realm: String,
-    /// The host name in its certificate.
+    /// The hostname in the client's certificate.
     pub(crate) certificate: String,
-    /// Whether it may leave out the Message-Authenticator.
+    /// Whether the client may omit the Message-Authenticator.
     pub(crate) allows_unsigned: bool,
 }
 
-/// A login that was tried; empty before the first one.
+/// The result of a test login; empty before the first test.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TestResult {
-    /// Whose.
     pub(crate) user: String,
-    /// The type of the reply.
     pub(crate) reply: &'static str,
-    /// Its attributes: name and value.
     pub(crate) attributes: Vec<[String; 2]>,
-    /// In the words of the audit trail.
     pub(crate) reason: String,
 }
 
-/// What the page asks.
 #[derive(Clone, Debug)]
 pub(crate) enum Dialog {
-    /// Nothing.
     Nothing,
-    /// About a new gateway.
     Create(RadiusClientRow),
-    /// What to change.
     Edit(RadiusClientRow),
-    /// Whether to remove the one with this name.
     Remove(String),
-    /// Who logs in at the one with this name.
     Try(String, TestResult),
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct RadiusClientsPage<'a> {
-    /// The gateways.
     pub(crate) gateways: Vec<RadiusClientRow>,
-    /// The realms to choose from.
     pub(crate) realms: Vec<String>,
-    /// The node that shows the page.
     pub(crate) node: &'a str,
-    /// Where it takes RADIUS.
     pub(crate) listening: Vec<String>,
-    /// What it has dropped lately, and from which address.
+    /// Recently dropped packets, with their source addresses.
     pub(crate) dropped: Vec<(DropReason, String, Timestamp)>,
-    /// What is asked.
     pub(crate) ask: Dialog,
-    /// Why the answer was refused.
     pub(crate) problem: Option<&'a str>,
-    /// Whether the administrator may change anything.
     pub(crate) may_write: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl RadiusClientsPage<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let (asks, node) = (!matches!(self.ask, Dialog::Nothing), self.node);
         html! {
@@ -87,7 +64,7 @@ impl RadiusClientsPage<'_> {
                 div.head {
                     h1 { (Tab::Radius.name(language)) }
                     @if self.may_write && !asks {
-                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New gateway", "Neues Gateway")))
+                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New RADIUS client", "Neuer RADIUS-Client")))
                     }
                 }
                 (Tab::Radius.links(language))
@@ -102,14 +79,16 @@ impl RadiusClientsPage<'_> {
                     ul.card.items.lines { @for gateway in &self.gateways { (self.line(language, gateway)) } }
                 } @else if !asks {
                     div.empty {
-                        h2 { (language.say("No gateways yet", "Noch keine Gateways")) }
-                        p.soft { (language.say("VPN gateways, firewalls and switches ask by RADIUS. Only those named here get an answer.",
-                            "VPN-Gateways, Firewalls und Switches fragen per RADIUS. Nur wer hier steht, bekommt eine Antwort.")) }
+                        h2 { (language.say("No RADIUS clients yet", "Noch keine RADIUS-Clients")) }
+                        p.soft { (language.say("Add the VPN gateways, firewalls and switches that use RADIUS. Requests from other devices are ignored.",
+                            "Fügen Sie VPN-Gateways, Firewalls und Switches hinzu, die RADIUS nutzen. Anfragen \
+                             anderer Geräte werden ignoriert.")) }
                     }
                 }
                 @if self.listening.is_empty() {
-                    p { (say!(language, "{node} does not take RADIUS yet: set radius.listen in the configuration of each node.",
-                        "{node} nimmt noch kein RADIUS an: Setzen Sie radius.listen in der Konfiguration jedes Knotens.")) }
+                    p { (say!(language, "RADIUS is not enabled on {node}. Set radius.listen in each node’s configuration.",
+                        "RADIUS ist auf {node} nicht aktiviert. Setzen Sie radius.listen in der Konfiguration jedes \
+                         Knotens.")) }
                 } @else {
                     p.soft.small { (say!(language, "{node} listens on {0}.", "{node} lauscht auf {0}.", self.listening.join(", "))) }
                 }
@@ -133,8 +112,8 @@ impl RadiusClientsPage<'_> {
                 @if gateway.allows_unsigned { (StatusStyle::Warn.state(&html! { (language.say("Unsigned", "Unsigniert")) })) }
                 @if self.may_write {
                     div.buttons {
-                        (button("", &asking("try"), None, language.say("Try…", "Testen…")))
-                        (button("", &asking("edit"), None, language.say("Change…", "Ändern…")))
+                        (button("", &asking("try"), None, language.say("Test…", "Testen…")))
+                        (button("", &asking("edit"), None, language.say("Edit…", "Bearbeiten…")))
                         (button("stop", &asking("remove"), None, language.say("Remove…", "Entfernen…")))
                     }
                 }
@@ -148,20 +127,20 @@ impl RadiusClientsPage<'_> {
         let (title, fields, action, verb) = match &self.ask {
             Dialog::Nothing => return problem,
             Dialog::Create(new) => (
-                language.say("New gateway", "Neues Gateway").to_owned(),
+                language.say("New RADIUS client", "Neuer RADIUS-Client").to_owned(),
                 self.fields(language, new, true),
                 "create",
                 save,
             ),
             Dialog::Edit(known) => (known.name.clone(), self.fields(language, known, false), "edit", save),
             Dialog::Try(name, trial) => {
-                let title = say!(language, "Log in as at {name}", "Anmelden wie bei {name}");
+                let title = say!(language, "Test a login via {name}", "Anmeldung über {name} testen");
                 (title, trial.fields(language, name), "try", language.say("Log in", "Anmelden"))
             }
             Dialog::Remove(name) => {
                 let warning = language.say(
-                    "It gets no answer from then on, so nobody can log in there.",
-                    "Es bekommt dann keine Antwort mehr; niemand kann sich dort anmelden.",
+                    "Requests from this client will be ignored, so users can no longer log in through it.",
+                    "Anfragen dieses Clients werden dann ignoriert. Anmeldungen sind dort nicht mehr möglich.",
                 );
                 let fields = html! { p.soft { (warning) } (hidden("name", name)) };
                 (
@@ -185,31 +164,31 @@ impl RadiusClientsPage<'_> {
     fn fields(&self, language: Language, gateway: &RadiusClientRow, is_new: bool) -> Markup {
         let mut realms = vec![(
             "",
-            language.say("The one in the login, or the default", "Der im Login, sonst der Standard"),
+            language.say("From the username, or the default realm", "Aus dem Benutzernamen, sonst Standard"),
         )];
         realms.extend(self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())));
-        // A realm that was deleted must not turn into "any" by saving.
+        // Keep a deleted realm selected, so that saving does not silently change it to "any".
         if realms.iter().all(|(realm, _)| *realm != gateway.realm) {
             realms.push((&gateway.realm, &gateway.realm));
         }
         let without_secret = match is_new {
-            true => language.say("Leave it empty, and one is made.", "Leer lassen, dann wird eines erzeugt."),
-            false => language.say("Leave it empty, and it stays.", "Leer lassen, dann bleibt es."),
+            true => language.say("Leave empty to generate one.", "Leer lassen, um eines zu erzeugen."),
+            false => language.say("Leave empty to keep the current secret.", "Leer lassen, um das bisherige zu behalten."),
         };
         html! {
             @if is_new {
-                (line("name", &gateway.name, "Name", language.say("It stands in the audit trail.", "Er steht im Protokoll.")))
+                (line("name", &gateway.name, "Name", language.say("Shown in the audit log.", "Erscheint im Audit-Log.")))
             } @else {
                 (hidden("name", &gateway.name))
             }
             (line("address", &gateway.addresses, language.say("Addresses", "Adressen"),
-                language.say("Where it asks from: 192.0.2.10, 10.1.0.0/16", "Von wo es fragt: 192.0.2.10, 10.1.0.0/16")))
+                language.say("Source IP addresses or networks: 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients: 192.0.2.10, 10.1.0.0/16")))
             (field("realm", "Realm", "", None, &choice("realm", &realms, &gateway.realm)))
-            (field("secret", language.say("Shared secret", "Gemeinsames Geheimnis"), without_secret, None, &password("secret")))
-            (line("certificate", &gateway.certificate, language.say("Host name in its certificate", "Hostname in seinem Zertifikat"),
-                language.say("Only for RADIUS over TLS, instead of a secret.", "Nur für RADIUS über TLS, statt eines Geheimnisses.")))
-            (tick("allow_unsigned", "1", gateway.allows_unsigned, language.say("It is too old to send a Message-Authenticator",
-                "Es ist zu alt, um einen Message-Authenticator zu senden")))
+            (field("secret", language.say("Shared secret", "Shared Secret"), without_secret, None, &password("secret")))
+            (line("certificate", &gateway.certificate, language.say("Certificate hostname", "Hostname im Zertifikat"),
+                language.say("Only for RADIUS over TLS, instead of a secret.", "Nur für RADIUS über TLS, statt eines Shared Secrets.")))
+            (tick("allow_unsigned", "1", gateway.allows_unsigned, language.say("Allow requests without a Message-Authenticator (legacy devices)",
+                "Anfragen ohne Message-Authenticator erlauben (ältere Geräte)")))
         }
     }
 }
@@ -218,7 +197,7 @@ impl TestResult {
     fn fields(&self, language: Language, name: &str) -> Markup {
         let state = self.attributes.iter().find(|[name, _]| name == "State");
         let label = match state {
-            Some(_) => language.say("Answer", "Antwort"),
+            Some(_) => language.say("Response", "Antwort"),
             None => language.say("PIN and code", "PIN und Code"),
         };
         html! {
@@ -230,9 +209,9 @@ impl TestResult {
             }
             (hidden("name", name))
             @if let Some([_, state]) = state { (hidden("state", state)) }
-            (line("user", &self.user, "Login", ""))
-            (field("pass", label, language.say("The code is used up, and a wrong one counts.",
-                "Der Code wird verbraucht, ein falscher zählt."), None, &password("pass")))
+            (line("user", &self.user, "User-Name", ""))
+            (field("pass", label, language.say("This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
+                "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch."), None, &password("pass")))
         }
     }
 }
@@ -242,24 +221,24 @@ fn line(name: &str, value: &str, label: &str, help: &str) -> Markup {
     field(name, label, help, None, &input)
 }
 
-/// Browsers must not fill in the administrator's own.
+/// Renders a password input that browsers will not autofill with the administrator's password.
 fn password(name: &str) -> Markup {
     html! { input.input type="password" name=(name) id=(name) autocomplete="new-password"; }
 }
 
-/// The new secret, in the only reply that has it.
+/// Renders a new shared secret. No other response contains it.
 pub(crate) fn created(language: Language, name: &str, secret: &str) -> Markup {
-    let title = &say!(language, "The secret of {name}", "Das Geheimnis von {name}");
+    let title = &say!(language, "Shared secret for {name}", "Shared Secret für {name}");
     let text = language.say(
-        "Copy it now. It is shown only this once.",
+        "Copy it now. It will not be shown again.",
         "Kopieren Sie es jetzt. Es wird nur dieses eine Mal gezeigt.",
     );
     html! {
         div.work.person.settings {
             (Note { tone: Tone::Good, title, text, buttons: None }.answer())
             p.secret.code { (secret) }
-            p.soft { (language.say("At the gateway, enter every node as a RADIUS server with this secret, and choose PAP.",
-                "Tragen Sie am Gateway jeden Knoten als RADIUS-Server mit diesem Geheimnis ein und wählen Sie PAP.")) }
+            p.soft { (language.say("On the client device, add every node as a RADIUS server with this secret, and select PAP.",
+                "Tragen Sie auf dem Gerät jeden Knoten als RADIUS-Server mit diesem Secret ein und wählen Sie PAP.")) }
             p { (button("main", PAGE, None, language.say("Done", "Fertig"))) }
         }
     }

@@ -1,4 +1,4 @@
-//! `/manage/realms/{name}`: the stores of a realm in their order.
+//! `/manage/realms/{name}`: edits a realm and the order of its resolvers.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -62,7 +62,7 @@ fn member(spec: &ResolverSpec, all: &Everything) -> Member {
     }
 }
 
-/// The number of tokens in the realm, for those who may see them.
+/// Counts the realm's tokens, if the administrator may view them.
 async fn tokens(call: &Call, ctx: &AdminContext, realm: &RealmName) -> Result<Option<u64>, Failure> {
     if !ctx.rights.has_in("admin/show", std::slice::from_ref(realm)) {
         return Ok(None);
@@ -103,7 +103,7 @@ async fn act(call: &Call, action: &str, realm: &RealmView, all: &Everything) -> 
     Ok(Flash { what, about: name.as_str(), count: 1 }.back_to(&own))
 }
 
-/// The stores of the realm after one is moved up, taken out or added.
+/// Returns the realm's resolvers after moving one up, removing one or adding one.
 fn rearranged<'a>(
     action: &str,
     store: &str,

@@ -1,4 +1,4 @@
-//! The page about one realm.
+//! Renders the realm page.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -8,39 +8,27 @@ use crate::admin::resolvers::view::{ResolverType, answers, crumbs, realm_address
 use crate::components::form::{choice, encoded, hidden};
 use crate::components::{Form, Icon, Note, Tone, button};
 
-/// A user store of the realm.
 #[derive(Clone, Debug)]
 pub(crate) struct Member {
-    /// Its name.
     pub(crate) name: String,
-    /// What it is.
     pub(crate) kind: ResolverType,
-    /// Whether it answers.
     pub(crate) answers: bool,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct RealmPage<'a> {
-    /// Its name.
     pub(crate) name: &'a str,
-    /// Its user stores in the order of search.
+    /// The realm's resolvers, in lookup order.
     pub(crate) members: &'a [Member],
-    /// The stores that are not in it.
+    /// Resolvers that are not in the realm.
     pub(crate) others: &'a [String],
-    /// Whether people without a realm are looked for here.
     pub(crate) is_default: bool,
-    /// Whether its people are administrators.
     pub(crate) is_admin: bool,
-    /// Whether to ask if it shall go; with the number of its tokens, if the administrator may know.
+    /// Set to show the delete confirmation. Holds the token count if the administrator may view it.
     pub(crate) removal: Option<Option<u64>>,
-    /// Why a change was refused.
     pub(crate) problem: Option<&'a str>,
-    /// Whether the administrator may change it.
     pub(crate) may_change: bool,
-    /// Whether the administrator may see its people.
     pub(crate) may_see_people: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
@@ -53,7 +41,6 @@ impl RealmPage<'_> {
         self.form("", &html! { button.button.(class) name="action" value=(action) { (text) } })
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person {
@@ -63,7 +50,7 @@ impl RealmPage<'_> {
                 }
                 p.soft { (self.meaning(language)) }
                 @if let Some(problem) = self.problem {
-                    (Note { tone: Tone::Stop, title: language.say("That did not work", "Das ging nicht"), text: problem, buttons: None }.small())
+                    (Note { tone: Tone::Stop, title: language.say("The action failed", "Aktion fehlgeschlagen"), text: problem, buttons: None }.small())
                 }
                 @if let Some(tokens) = self.removal { (self.question(language, tokens)) } @else { (self.stores(language)) }
             }
@@ -73,18 +60,18 @@ impl RealmPage<'_> {
     const fn meaning(&self, language: Language) -> &'static str {
         if self.is_admin {
             language.say(
-                "Everybody in these stores is an administrator. Policies say what they may do.",
-                "Alle in diesen Quellen sind Administratoren. Richtlinien sagen, was sie dürfen.",
+                "All users in these resolvers are administrators. Policies define their permissions.",
+                "Alle Benutzer dieser Resolver sind Administratoren. Richtlinien regeln ihre Berechtigungen.",
             )
         } else if self.is_default {
             language.say(
-                "The default: whoever logs in without naming a realm is looked for here.",
-                "Der Standard: Wer sich ohne Realm anmeldet, wird hier gesucht.",
+                "This is the default realm, used for logins that do not specify one.",
+                "Dies ist der Standard-Realm. Er gilt für Anmeldungen ohne Angabe eines Realms.",
             )
         } else {
             language.say(
-                "Whoever logs in names this realm, or the service does it for them.",
-                "Wer sich anmeldet, nennt diesen Realm, oder der Dienst tut es.",
+                "To log in to this realm, the user or the application must specify it.",
+                "Dieser Realm muss bei der Anmeldung vom Benutzer oder von der Anwendung angegeben werden.",
             )
         }
     }
@@ -93,9 +80,9 @@ impl RealmPage<'_> {
         let own = realm_address(self.name);
         let users = format!("/manage/users?realm={}", encoded(self.name));
         html! {
-            @if self.may_see_people { (button("", &users, Some(Icon::People), language.say("People", "Personen"))) }
+            @if self.may_see_people { (button("", &users, Some(Icon::People), language.say("Users", "Benutzer"))) }
             @if self.may_change && !self.is_admin {
-                @if self.is_default { (self.act("", "no-default", language.say("No default any more", "Nicht mehr Standard"))) }
+                @if self.is_default { (self.act("", "no-default", language.say("Unset as default", "Standard aufheben"))) }
                 @else { (self.act("", "default", language.say("Make default", "Zum Standard machen"))) }
                 (button("stop", &format!("{own}?ask=remove"), None, language.say("Delete…", "Löschen…")))
             }
@@ -105,7 +92,7 @@ impl RealmPage<'_> {
     fn stores(&self, language: Language) -> Markup {
         html! {
             section {
-                div.head { h2 { (language.say("People are looked for in", "Personen werden gesucht in")) } }
+                div.head { h2 { (language.say("Resolvers, in lookup order", "Reihenfolge der Resolver")) } }
                 ol.card.items.stores.members {
                     @for (place, member) in self.members.iter().enumerate() { (self.member(language, place, member)) }
                 }
@@ -129,7 +116,7 @@ impl RealmPage<'_> {
                     (self.form("buttons", &html! {
                         (hidden("store", name))
                         @if place > 0 { button.button.round name="action" value="up" aria-label=(up) title=(up) { (Icon::Up) } }
-                        button.button name="action" value="out" { (language.say("Take out", "Herausnehmen")) }
+                        button.button name="action" value="out" { (language.say("Remove", "Entfernen")) }
                     }))
                 } @else { span {} }
             }
@@ -142,7 +129,7 @@ impl RealmPage<'_> {
         self.form(
             "addition",
             &html! {
-                label.soft for="store" { (language.say("Also in", "Auch in")) }
+                label.soft for="store" { (language.say("Add resolver", "Weiterer Resolver")) }
                 (choice("store", &options, ""))
                 button.button name="action" value="add" { (language.say("Add", "Hinzufügen")) }
             },
@@ -152,26 +139,26 @@ impl RealmPage<'_> {
     fn question(&self, language: Language, tokens: Option<u64>) -> Markup {
         let name = self.name;
         let leaving = match tokens {
-            None => language.say("Its tokens leave it.", "Seine Token verlassen ihn.").to_owned(),
-            Some(0) => language.say("No token is in it.", "Kein Token ist darin.").to_owned(),
+            None => language.say("Its tokens will be removed from the realm.", "Die Token werden aus dem Realm entfernt.").to_owned(),
+            Some(0) => language.say("The realm has no tokens.", "Der Realm enthält keine Token.").to_owned(),
             Some(1) => language
                 .say(
-                    "One token leaves it and lets nobody in here.",
-                    "Ein Token verlässt ihn und lässt hier niemanden mehr hinein.",
+                    "1 token will be removed from the realm and will no longer work in it.",
+                    "1 Token wird aus dem Realm entfernt und gilt dort nicht mehr.",
                 )
                 .to_owned(),
             Some(count) => {
                 let count = language.number(count);
                 say!(
                     language,
-                    "{count} tokens leave it and let nobody in here.",
-                    "{count} Token verlassen ihn und lassen hier niemanden mehr hinein."
+                    "{count} tokens will be removed from the realm and will no longer work in it.",
+                    "{count} Token werden aus dem Realm entfernt und gelten dort nicht mehr."
                 )
             }
         };
         let stays = language.say(
-            " Policies that name it stay, and so do its user stores.",
-            " Richtlinien, die ihn nennen, bleiben, ebenso seine Benutzerquellen.",
+            " Its resolvers and the policies that refer to it are kept.",
+            " Seine Resolver und Richtlinien bleiben erhalten.",
         );
         self.form(
             "card question boxed",

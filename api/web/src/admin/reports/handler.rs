@@ -1,4 +1,4 @@
-//! `/manage/reports`: how many tokens and users there are, and how that has gone.
+//! `/manage/reports`: current and historical token and user counts.
 
 use std::collections::BTreeMap;
 
@@ -24,9 +24,9 @@ use crate::layout::Section;
 
 const ADDRESS: &str = "/manage/reports";
 const DAY_MS: u64 = 86_400_000;
-/// How old the numbers are that one is asked to delete, in days.
+/// Default age in days beyond which report data is deleted.
 const OLD_DAYS: u64 = 365;
-/// All realms, and what is in none.
+/// Matches all realms, and tokens without a realm.
 const EVERYWHERE: &str = "*";
 
 /// `ANY /manage/reports`.
@@ -39,7 +39,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             Err(Failure::Refused { refusal, .. } | Failure::Unread(refusal)) => Some(message(&refusal)),
             Err(other) => return Err(other),
         },
-        Some(other) => return Err(invalid("action", &format!("the page has no '{other}'")).into()),
+        Some(other) => return Err(invalid("action", &format!("unknown action '{other}'")).into()),
     };
     let ctx = AdminContext::open(&call, Section::Settings).await?;
     let (rows, all) = today(&call, &ctx).await?.unzip();
@@ -70,12 +70,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     Ok(ctx.answer(&call, ctx.language.say("Reports", "Berichte"), &page.show(ctx.language)))
 }
 
-/// The name of a realm as the page takes it.
 fn name(realm: &RealmName) -> String {
     if realm.as_str() == NO_REALM { String::new() } else { realm.to_string() }
 }
 
-/// The numbers by realm and all together; nothing without the right to see them.
+/// Returns the counts per realm and in total, or `None` without permission to view them.
 async fn today(
     call: &Call,
     ctx: &AdminContext,
@@ -89,7 +88,7 @@ async fn today(
     let mut rows: Vec<(String, Numbers)> =
         found.realms.iter().map(|(realm, counts)| (name(realm), numbers(counts))).collect();
     if call.params.text("people") == Some("yes") && ctx.may("monitoring/userinfo") {
-        // People in two realms are in one store and count once.
+        // A resolver can be in several realms. Count its users only once.
         let mut different = BTreeMap::new();
         for (realm, stores) in
             call.run_as("monitoring/userinfo", CountUsers { realms: EVERYWHERE.to_owned() }).await?
@@ -116,7 +115,6 @@ fn numbers(counts: &Counts) -> Numbers {
     }
 }
 
-/// What the reports say about the period in the address.
 struct Gathered {
     from: String,
     to: String,
@@ -173,13 +171,13 @@ impl Gathered {
     }
 }
 
-/// A day as fields and calls have it.
+/// Formats a date as `YYYY-MM-DD`.
 fn iso(at: UnixMillis) -> String {
     let DateTime { year, month, day, .. } = DateTime::of(at);
     format!("{year:04}-{month:02}-{day:02}")
 }
 
-/// The day of a report. Reports are counted by days in UTC, so today is a day like any other.
+/// Returns a report date. Reports use UTC days, so they never say "today" or "yesterday".
 fn date(now: UnixMillis, at: UnixMillis) -> Timestamp {
     let (of, today) = (DateTime::of(at), DateTime::of(now));
     let small = |number: u64| u8::try_from(number).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Reports: how many tokens and users there are, and how that has gone.
+//! Renders current and historical token and user counts.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -8,99 +8,78 @@ use crate::admin::settings::view::Tab;
 use crate::components::form::{choice, encoded, text};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field};
 
-/// Numbers of today.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Numbers {
-    /// Tokens.
     pub(crate) tokens: u64,
-    /// Those that are enabled.
     pub(crate) enabled: u64,
-    /// Those that somebody has.
     pub(crate) assigned: u64,
-    /// People with tokens.
     pub(crate) owners: u64,
-    /// People in the user stores, if they were counted.
+    /// Users in the resolvers, if they were counted.
     pub(crate) people: Option<u64>,
 }
 
-/// The numbers of a realm over the period.
 #[derive(Clone, Debug)]
 pub(crate) struct TrendChart {
-    /// The realm; empty for tokens in none.
+    /// Empty for tokens without a realm.
     pub(crate) realm: String,
-    /// The highest number in each step; `None` where nothing is known.
+    /// The peak count in each step; `None` where there is no data.
     pub(crate) steps: Vec<Option<u64>>,
-    /// The highest number of the period, and when it was reached unless that was before.
+    /// The period's peak and when it was reached (`None` if before the period).
     pub(crate) highest: Option<(u64, Option<Timestamp>)>,
-    /// The highest number of all times.
     pub(crate) ever: Option<u64>,
 }
 
-/// What is shown over time.
 #[derive(Clone, Debug)]
 pub(crate) struct Past<'a> {
     /// The first day, `YYYY-MM-DD`.
     pub(crate) from: &'a str,
-    /// The last day.
     pub(crate) to: &'a str,
-    /// Which tokens are counted, by LinOTP's name.
     pub(crate) status: &'a str,
-    /// Days of a step.
+    /// Length of a step in days.
     pub(crate) days: u64,
-    /// When each step begins.
     pub(crate) begins: &'a [Timestamp],
-    /// By realm.
     pub(crate) courses: &'a [TrendChart],
-    /// Whether a policy has numbers recorded.
+    /// Whether a policy enables reporting.
     pub(crate) is_recorded: bool,
-    /// Whether the administrator may download the reports.
     pub(crate) may_export: bool,
-    /// Whether the administrator may delete old ones.
     pub(crate) may_forget: bool,
-    /// The day that is proposed where it is asked what to delete.
+    /// The suggested cutoff date, if the delete dialog is open.
     pub(crate) forget: Option<&'a str>,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Reports<'a> {
-    /// By realm, those in none under an empty name; `None` without the right to see them.
+    /// Counts per realm, with an empty name for no realm. `None` without permission to view them.
     pub(crate) today: Option<&'a [(String, Numbers)]>,
-    /// All together: a token in two realms counts once.
+    /// Totals. A token in several realms counts once.
     pub(crate) all: Numbers,
-    /// Whether the people in the user stores can be counted, which may take a while.
     pub(crate) may_count_people: bool,
-    /// The numbers over time; `None` without the right to see them.
     pub(crate) past: Option<&'a Past<'a>>,
-    /// Why what was sent was refused.
     pub(crate) problem: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 const ADDRESS: &str = "/manage/reports";
 
-/// The states that can be asked for, by LinOTP's names.
+/// The selectable token statuses, by their LinOTP names.
 const STATES: [(&str, [&str; 2]); 6] = [
     ("total", ["All tokens", "Alle Token"]),
     ("active", ["Enabled tokens", "Aktivierte Token"]),
     ("inactive", ["Disabled tokens", "Deaktivierte Token"]),
-    ("assigned", ["Tokens with an owner", "Token mit Besitzer"]),
-    ("unassigned", ["Tokens in stock", "Token im Lager"]),
-    ("total users", ["People with tokens", "Personen mit Token"]),
+    ("assigned", ["Assigned tokens", "Zugewiesene Token"]),
+    ("unassigned", ["Unassigned tokens", "Nicht zugewiesene Token"]),
+    ("total users", ["Users with tokens", "Benutzer mit Token"]),
 ];
 
 fn realm(language: Language, name: &str) -> &str {
-    if name.is_empty() { language.say("In no realm", "In keinem Realm") } else { name }
+    if name.is_empty() { language.say("No realm", "Kein Realm") } else { name }
 }
 
-/// A number, or a dash.
 fn number(language: Language, number: Option<u64>) -> String {
     number.map_or_else(|| "–".to_owned(), |number| language.number(number))
 }
 
 impl Reports<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person.settings.reports {
@@ -137,11 +116,11 @@ impl Reports<'_> {
                     h2 { (language.say("Today", "Heute")) }
                     @if self.may_count_people && !counted {
                         a.small href={ (ADDRESS) "?people=yes" } data-part="today" {
-                            (language.say("Count the people in the user stores too", "Auch die Personen in den Benutzerquellen zählen"))
+                            (language.say("Count all users", "Alle Benutzer zählen"))
                         }
                     }
                 }
-                div.scroll tabindex="0" role="region" aria-label=(language.say("Numbers of today", "Zahlen von heute")) {
+                div.scroll tabindex="0" role="region" aria-label=(language.say("Current counts", "Aktuelle Zahlen")) {
                     table.table.numbers {
                         thead {
                             tr {
@@ -149,14 +128,14 @@ impl Reports<'_> {
                                 th.end { (language.say("Tokens", "Token")) }
                                 th.end { (language.say("Enabled", "Aktiviert")) }
                                 th.end { (language.say("Disabled", "Deaktiviert")) }
-                                th.end { (language.say("With owner", "Mit Besitzer")) }
-                                th.end { (language.say("In stock", "Im Lager")) }
-                                th.end { (language.say("People with tokens", "Personen mit Token")) }
-                                @if counted { th.end { (language.say("People", "Personen")) } }
+                                th.end { (language.say("Assigned", "Zugewiesen")) }
+                                th.end { (language.say("Unassigned", "Nicht zugewiesen")) }
+                                th.end { (language.say("Users with tokens", "Benutzer mit Token")) }
+                                @if counted { th.end { (language.say("Users", "Benutzer")) } }
                             }
                         }
                         tbody { @for (name, numbers) in rows { (line(realm(language, name), numbers)) } }
-                        @if rows.len() > 1 { tfoot { (line(language.say("Together", "Zusammen"), &self.all)) } }
+                        @if rows.len() > 1 { tfoot { (line(language.say("Total", "Gesamt"), &self.all)) } }
                     }
                 }
             }
@@ -169,30 +148,29 @@ impl Past<'_> {
         let known = self.courses.iter().any(|course| course.ever.is_some());
         html! {
             section #past {
-                div.head { h2 { (language.say("Over time", "Im Lauf der Zeit")) } }
+                div.head { h2 { (language.say("Over time", "Verlauf")) } }
                 @if !self.is_recorded { (unrecorded(language)) }
                 @if known {
                     (self.choice(language))
                     (self.table(language))
                     (self.steps(language))
                 } @else if self.is_recorded {
-                    p.soft { (language.say("No number has changed since recording began.", "Seit Zahlen aufgezeichnet werden, hat sich keine geändert.")) }
+                    p.soft { (language.say("No counts have changed since recording began.", "Seit Zahlen aufgezeichnet werden, hat sich keine geändert.")) }
                 }
                 @if let Some(day) = self.forget {
                     (forget(language, day, csrf))
                 } @else if self.may_forget && known {
-                    p { (button("stop", &format!("{ADDRESS}?ask=forget"), None, language.say("Delete old numbers…", "Alte Zahlen löschen…"))) }
+                    p { (button("stop", &format!("{ADDRESS}?ask=forget"), None, language.say("Delete old data…", "Alte Daten löschen…"))) }
                 }
             }
         }
     }
 
-    /// What is counted, and when.
     fn choice(&self, language: Language) -> Markup {
         let states = STATES.map(|(name, [english, german])| (name, language.say(english, german)));
         html! {
             form.period action=(ADDRESS) {
-                (field("status", language.say("Numbers of", "Zahlen für"), "", None, &choice("status", &states, self.status)))
+                (field("status", language.say("Metric", "Kennzahl"), "", None, &choice("status", &states, self.status)))
                 (field("from", language.say("From", "Von"), "", None, &text("from", "date", self.from)))
                 (field("to", language.say("To", "Bis"), "", None, &text("to", "date", self.to)))
                 button.button { (language.say("Show", "Anzeigen")) }
@@ -205,16 +183,16 @@ impl Past<'_> {
             self.courses.iter().flat_map(|course| &course.steps).flatten().max().copied().unwrap_or_default();
         let shown = self.courses.iter().filter(|course| course.ever.is_some());
         html! {
-            div.scroll tabindex="0" role="region" aria-label=(language.say("Numbers over time", "Zahlen im Lauf der Zeit")) {
+            div.scroll tabindex="0" role="region" aria-label=(language.say("Counts over time", "Zahlen im Verlauf")) {
                 table.table.numbers {
                     thead {
                         tr {
                             th { "Realm" }
-                            th.end { (language.say("At the end", "Am Ende")) }
-                            th.end { (language.say("Highest", "Höchststand")) }
+                            th.end { (language.say("End of period", "Am Ende")) }
+                            th.end { (language.say("Peak", "Höchststand")) }
                             th { (language.say("Reached", "Erreicht")) }
-                            th.end { (language.say("Highest ever", "Höchster überhaupt")) }
-                            th { (language.say("Course", "Verlauf")) }
+                            th.end { (language.say("All-time peak", "Allzeithoch")) }
+                            th { (language.say("Trend", "Verlauf")) }
                         }
                     }
                     tbody {
@@ -226,7 +204,7 @@ impl Past<'_> {
                                 td.soft {
                                     @match &course.highest {
                                         Some((_, Some(when))) => (when.short(language)),
-                                        Some((_, None)) => (language.say("before", "vorher")),
+                                        Some((_, None)) => (language.say("earlier", "vorher")),
                                         None => "–",
                                     }
                                 }
@@ -240,14 +218,13 @@ impl Past<'_> {
         }
     }
 
-    /// All numbers of the period.
     fn steps(&self, language: Language) -> Markup {
         let shown: Vec<&TrendChart> = self.courses.iter().filter(|course| course.ever.is_some()).collect();
         let title = match self.days {
-            1 => language.say("The highest number of each day", "Der höchste Stand jedes Tages"),
-            7 => language.say("The highest number of each week", "Der höchste Stand jeder Woche"),
-            30 => language.say("The highest number of every 30 days", "Der höchste Stand von je 30 Tagen"),
-            _ => language.say("The highest number of each year", "Der höchste Stand jedes Jahres"),
+            1 => language.say("Daily peaks", "Höchststand pro Tag"),
+            7 => language.say("Weekly peaks", "Höchststand pro Woche"),
+            30 => language.say("30-day peaks", "Höchststand pro 30 Tage"),
+            _ => language.say("Yearly peaks", "Höchststand pro Jahr"),
         };
         html! {
             details {
@@ -280,9 +257,10 @@ fn unrecorded(language: Language) -> Markup {
         button("", "/manage/policies/new", Some(Icon::Plus), language.say("New policy", "Neue Richtlinie"));
     Note {
         tone: Tone::Plain,
-        title: language.say("Numbers are not recorded", "Zahlen werden nicht aufgezeichnet"),
+        title: language.say("Reporting is not enabled", "Zahlen werden nicht aufgezeichnet"),
         text: language.say(
-            "A policy of scope reporting with the action token_total has the number of tokens noted whenever it changes.",
+            "To record the token count whenever it changes, add a policy with the scope reporting and the action \
+             token_total.",
             "Mit einer Richtlinie im Bereich reporting und der Aktion token_total wird die Zahl der Token notiert, sobald sie sich ändert.",
         ),
         buttons: Some(add),
@@ -292,7 +270,7 @@ fn unrecorded(language: Language) -> Markup {
 
 fn forget(language: Language, day: &str, csrf: &str) -> Markup {
     let content = html! {
-        (field("date", language.say("Keep what is from this day or later", "Behalten, was von diesem Tag oder später ist"), "", None, &text("date", "date", day)))
+        (field("date", language.say("Delete data before", "Daten löschen vor dem"), "", None, &text("date", "date", day)))
         div.buttons {
             button.button name="action" value="forget" { (language.say("Delete", "Löschen")) }
             (button("", ADDRESS, None, language.say("Cancel", "Abbrechen")))
@@ -300,9 +278,9 @@ fn forget(language: Language, day: &str, csrf: &str) -> Markup {
     };
     Note {
         tone: Tone::Warn,
-        title: language.say("Delete old numbers?", "Alte Zahlen löschen?"),
+        title: language.say("Delete old report data?", "Alte Daten löschen?"),
         text: language.say(
-            "They are gone from all reports, for all realms that you see. This cannot be undone.",
+            "The data is deleted from all reports, in every realm you can view. This cannot be undone.",
             "Sie verschwinden aus allen Berichten, für alle Realms, die Sie sehen. Das lässt sich nicht rückgängig machen.",
         ),
         buttons: Some(Form { action: ADDRESS, csrf }.around("question", &content)),
@@ -310,10 +288,10 @@ fn forget(language: Language, day: &str, csrf: &str) -> Markup {
     .small()
 }
 
-/// The height of a chart in its own units.
+/// Chart height in SVG user units.
 const HEIGHT: u64 = 100;
 
-/// A line over the steps; `top` is the highest number of all lines beside it.
+/// Renders a step chart. `top` is the maximum across all charts, so that they share one scale.
 fn chart(language: Language, steps: &[Option<u64>], top: u64) -> Markup {
     let mut path = String::new();
     let mut is_drawn = false;
@@ -357,6 +335,6 @@ mod tests {
         };
         assert!(!page(None).contains("Today") && !page(None).contains("Over time"));
         let rows = [(String::new(), Numbers { tokens: 1284, ..Numbers::default() })];
-        assert!(page(Some(&rows)).contains("1,284") && page(Some(&rows)).contains("In no realm"));
+        assert!(page(Some(&rows)).contains("1,284") && page(Some(&rows)).contains("No realm"));
     }
 }

@@ -1,4 +1,4 @@
-//! The page about one user store.
+//! Renders the resolver page.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -10,20 +10,15 @@ use crate::components::form::{self, choice};
 use crate::components::{Form, Icon, button, field};
 use crate::layout::Section;
 
-/// What the page asks before it does something.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
-    /// Nothing.
     #[default]
     Nothing,
-    /// Where tokens are moved to.
     Move,
-    /// Whether to delete it.
     Remove,
 }
 
 impl Dialog {
-    /// The question with this name in an address.
     pub(crate) fn of(name: &str) -> Self {
         match name {
             "move" => Self::Move,
@@ -33,33 +28,23 @@ impl Dialog {
     }
 }
 
-/// A user store that exists.
 #[derive(Clone, Debug)]
 pub(crate) struct ResolverPage<'a> {
-    /// Its name.
     pub(crate) name: &'a str,
-    /// What it is.
     pub(crate) kind: ResolverType,
-    /// The realms that use it.
     pub(crate) realms: &'a [String],
-    /// How many people it has, if that is known without asking it.
+    /// The number of users, if known without querying the resolver.
     pub(crate) count: Option<u64>,
-    /// What is said about it first: why it does not answer, or why something was refused.
     pub(crate) problem: Option<Markup>,
-    /// Whether it answers.
     pub(crate) answers: bool,
-    /// Whether the administrator may change it.
     pub(crate) may_change: bool,
-    /// Other stores, if the administrator may move tokens there.
+    /// Resolvers to which the administrator may move tokens.
     pub(crate) targets: &'a [String],
-    /// What is asked.
     pub(crate) ask: Dialog,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl ResolverPage<'_> {
-    /// The page around the form, if there is one.
     pub(crate) fn show(&self, language: Language, form: Option<&Markup>) -> Markup {
         html! {
             div.work.person {
@@ -70,7 +55,7 @@ impl ResolverPage<'_> {
                 p.soft {
                     (self.kind.name(language)) " · "
                     @if let Some(count) = self.count { (people(language, count)) " · " }
-                    @if self.realms.is_empty() { (language.say("in no realm", "in keinem Realm")) }
+                    @if self.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
                     @else { (language.say("in ", "in ")) (links(self.realms, realm_address)) }
                     " · " (answers(language, self.answers))
                 }
@@ -90,7 +75,7 @@ impl ResolverPage<'_> {
         html! {
             @if self.kind != ResolverType::People { (button("", &copy, None, language.say("Duplicate", "Duplizieren"))) }
             @if !self.targets.is_empty() {
-                (button("", &format!("{own}?ask=move"), Some(Icon::Swap), language.say("Move tokens…", "Token umziehen…")))
+                (button("", &format!("{own}?ask=move"), Some(Icon::Swap), language.say("Move tokens…", "Token verschieben…")))
             }
             (button("stop", &format!("{own}?ask=remove"), None, language.say("Delete…", "Löschen…")))
         }
@@ -108,17 +93,18 @@ impl ResolverPage<'_> {
     fn movement(&self, language: Language) -> Markup {
         let options: Vec<(&str, &str)> =
             self.targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
-        let label = language.say("To the same people in", "Zu denselben Personen in");
+        let label = language.say("Target resolver", "Ziel-Resolver");
         self.question(
-            language.say("Move tokens to another store", "Token in eine andere Quelle umziehen"),
+            language.say("Move tokens to another resolver", "Token zu einem anderen Resolver verschieben"),
             language.say(
-                "People are the same if their logins are. Whoever is not there keeps the tokens here.",
-                "Dieselbe Person ist, wer dasselbe Login hat. Wer dort fehlt, behält die Token hier.",
+                "Users are matched by username. Tokens of users who are not in the target resolver are not moved.",
+                "Benutzer werden über den Benutzernamen zugeordnet. Fehlt ein Benutzer im Ziel, werden seine Token \
+                 nicht verschoben.",
             ),
             &html! {
                 (field("to", label, "", None, &choice("to", &options, "")))
                 div.buttons {
-                    button.button.main name="action" value="move" { (language.say("Move tokens", "Token umziehen")) }
+                    button.button.main name="action" value="move" { (language.say("Move tokens", "Token verschieben")) }
                     (self.cancel(language))
                 }
             },
@@ -131,20 +117,20 @@ impl ResolverPage<'_> {
             return html! {
                 div.card.question.boxed {
                     h2 { (say!(language, "{name} is still in use", "{name} wird noch verwendet")) }
-                    p { (language.say("Take it out of these realms first: ", "Nehmen Sie sie zuerst aus diesen Realms: ")) (links(self.realms, realm_address)) }
+                    p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(self.realms, realm_address)) }
                     div.buttons { (self.cancel(language)) }
                 }
             };
         }
         let text = if self.kind == ResolverType::People {
             language.say(
-                "Its people are only here and go with it. This cannot be undone.",
-                "Ihre Personen sind nur hier und gehen mit. Das lässt sich nicht rückgängig machen.",
+                "Its imported users will be deleted too. This cannot be undone.",
+                "Die importierten Benutzer werden ebenfalls gelöscht. Das lässt sich nicht rückgängig machen.",
             )
         } else {
             language.say(
-                "The people stay where they are. Only the way to them is forgotten, and its password.",
-                "Die Personen bleiben, wo sie sind. Nur der Weg zu ihnen wird vergessen, und sein Passwort.",
+                "Only the connection settings and password are deleted. The users themselves are not affected.",
+                "Nur die Verbindungsdaten und das Passwort werden gelöscht. Die Benutzer selbst bleiben erhalten.",
             )
         };
         self.question(
@@ -160,12 +146,11 @@ impl ResolverPage<'_> {
     }
 }
 
-/// The page around the form of a new store.
 pub(crate) fn new(language: Language, kind: ResolverType, form: &Markup) -> Markup {
     html! {
         div.work.person {
             div {
-                (breadcrumbs(&[("/manage/stores", Section::Stores.name(language)), ("/manage/stores/new", language.say("New store", "Neue Quelle"))], ""))
+                (breadcrumbs(&[("/manage/stores", Section::Stores.name(language)), ("/manage/stores/new", language.say("New resolver", "Neuer Resolver"))], ""))
                 h1 { (kind.name(language)) }
             }
             (form)
@@ -173,13 +158,13 @@ pub(crate) fn new(language: Language, kind: ResolverType, form: &Markup) -> Mark
     }
 }
 
-/// A store that is saved, while the realm did not take it.
+/// Reports that a resolver was saved but could not be added to the realm.
 pub(crate) fn half_done(language: Language, name: &str, problem: &Markup) -> Markup {
     html! {
         div.work.person {
-            h1 { (say!(language, "{name} is saved, but in no realm", "{name} ist gespeichert, aber in keinem Realm")) }
+            h1 { (say!(language, "{name} was saved but not added to a realm", "{name} ist gespeichert, aber in keinem Realm")) }
             (problem)
-            div.buttons { (button("main", "/manage/stores", None, language.say("To the user stores", "Zu den Benutzerquellen"))) }
+            div.buttons { (button("main", "/manage/stores", None, language.say("Back to resolvers", "Zu den Resolvern"))) }
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The parameters of user stores as the fields of a form show them, and back.
+//! Converts resolver parameters to and from form fields.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +9,11 @@ use tessera_core::decision::Refusal;
 use super::edit::view::Values;
 use super::view::ResolverType;
 
-/// Parameters that are never shown. What a form does not send of them stays as it is.
+/// Parameters that are never displayed. They keep their stored value unless submitted.
 const SECRETS: [&str; 4] = ["BINDPW", "Password", "content", "Users"];
-/// Parameters with an object, which the form shows as lines such as `email = mail`.
+/// JSON object parameters, which the form shows as lines such as `email = mail`.
 const TABLES: [&str; 2] = ["USERINFO", "Map"];
 
-/// What most LDAP directories need.
 const DIRECTORY: [(&str, &str); 11] = [
     ("LOGINNAMEATTRIBUTE", "uid"),
     ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
@@ -31,7 +30,7 @@ const DIRECTORY: [(&str, &str); 11] = [
     ("PROXY", "False"),
     ("CACERTIFICATE", ""),
 ];
-/// What Active Directory needs differently.
+/// Overrides of the LDAP defaults for Active Directory.
 const ACTIVE_DIRECTORY: [(&str, &str); 5] = [
     ("LOGINNAMEATTRIBUTE", "sAMAccountName"),
     ("LDAPSEARCHFILTER", "(sAMAccountName=*)(objectClass=user)"),
@@ -42,7 +41,6 @@ const ACTIVE_DIRECTORY: [(&str, &str); 5] = [
         "username = sAMAccountName\nsurname = sn\ngivenname = givenName\nemail = mail\nphone = telephoneNumber\nmobile = mobile",
     ),
 ];
-/// A table that was made for this.
 const DATABASE: [(&str, &str); 4] = [
     ("Driver", "postgresql"),
     ("Table", "users"),
@@ -53,7 +51,7 @@ const DATABASE: [(&str, &str); 4] = [
     ("Limit", "0"),
 ];
 
-/// The `type` of a kind in `system/setResolver`.
+/// Returns the `type` parameter for `system/setResolver`.
 pub(crate) const fn type_name(kind: ResolverType) -> &'static str {
     match kind {
         ResolverType::ActiveDirectory | ResolverType::Directory => "ldapresolver",
@@ -62,7 +60,6 @@ pub(crate) const fn type_name(kind: ResolverType) -> &'static str {
     }
 }
 
-/// What a stored definition is, in the words of the pages.
 pub(crate) fn kind(view: &ResolverView) -> ResolverType {
     let has = |name: &str, value: &str| view.data.get(name).is_some_and(|text| text == value);
     match view.kind {
@@ -77,7 +74,6 @@ pub(crate) fn kind(view: &ResolverView) -> ResolverType {
     }
 }
 
-/// Where it is: servers, database or file.
 pub(crate) fn place(view: &ResolverView) -> String {
     let text = |name: &str| view.data.get(name).map_or("", String::as_str);
     let all = ["LDAPURI", "fileName", "Connect", "Server", "Database"].map(text);
@@ -85,7 +81,6 @@ pub(crate) fn place(view: &ResolverView) -> String {
     if view.admin { String::new() } else { filled.join(", ") }
 }
 
-/// What the form of a new store begins with.
 pub(crate) fn preset(kind: ResolverType) -> Values {
     let owned = |pairs: &[(&str, &str)]| -> Values {
         pairs.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect()
@@ -102,7 +97,6 @@ pub(crate) fn preset(kind: ResolverType) -> Values {
     }
 }
 
-/// What the form of a stored definition begins with.
 pub(crate) fn stored(view: &ResolverView) -> Values {
     let shown = |(name, text): (&String, &String)| {
         let text = if TABLES.contains(&name.as_str()) { lines(text) } else { text.clone() };
@@ -111,14 +105,14 @@ pub(crate) fn stored(view: &ResolverView) -> Values {
     view.data.iter().filter(|(name, _)| !SECRETS.contains(&name.as_str())).map(shown).collect()
 }
 
-/// The same with what was typed.
+/// Overlays the submitted values, except for secrets.
 pub(crate) fn typed(mut values: Values, params: &Params) -> Values {
     let sent = params.iter().filter(|(name, _)| !SECRETS.contains(name));
     values.extend(sent.map(|(name, text)| (name.to_owned(), text.to_owned())));
     values
 }
 
-/// The parameters for `system/setResolver`. What the form does not show stays as it is stored.
+/// Builds the parameters for `system/setResolver`, preserving those that the form does not show.
 pub(crate) fn sent(before: &Values, params: &Params) -> Result<BTreeMap<String, String>, Refusal> {
     let mut all = typed(before.clone(), params);
     for name in TABLES {
@@ -134,7 +128,8 @@ pub(crate) fn sent(before: &Values, params: &Params) -> Result<BTreeMap<String, 
     Ok(all)
 }
 
-/// Names of servers become addresses. A text that has only addresses stays as it is, or its password would be needed again.
+/// Turns bare hostnames into URLs. A list of URLs is left untouched, since any change requires re-entering the
+/// password.
 fn addresses(text: &str) -> String {
     let is_name = |server: &str| !server.trim().is_empty() && !server.contains("://");
     if !text.split(',').any(is_name) {
@@ -147,7 +142,7 @@ fn addresses(text: &str) -> String {
     text.split(',').map(address).collect::<Vec<_>>().join(",")
 }
 
-/// An object as lines; another text as it is.
+/// Formats a JSON object as `name = value` lines. Other text is returned unchanged.
 fn lines(text: &str) -> String {
     let object = text.trim().trim_matches('\'');
     match serde_json::from_str::<BTreeMap<String, String>>(object) {
@@ -156,7 +151,7 @@ fn lines(text: &str) -> String {
     }
 }
 
-/// Lines as an object. An object may also be typed as such.
+/// Parses `name = value` lines into a JSON object. JSON input is passed through.
 fn table(name: &str, text: &str) -> Result<String, Refusal> {
     if text.trim_start().starts_with(['{', '\'']) {
         return Ok(text.to_owned());
@@ -164,7 +159,7 @@ fn table(name: &str, text: &str) -> Result<String, Refusal> {
     let mut all = BTreeMap::new();
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
         let Some((field, value)) = line.split_once('=') else {
-            return Err(invalid(name, &format!("'{line}': a line such as email = mail is needed")));
+            return Err(invalid(name, &format!("'{line}': expected a line such as email = mail")));
         };
         all.insert(field.trim(), value.trim());
     }

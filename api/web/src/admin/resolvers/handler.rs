@@ -1,4 +1,4 @@
-//! `/manage/stores` and `/manage/realms`: where people come from.
+//! `/manage/stores`: lists resolvers and realms, and creates realms.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -55,7 +55,7 @@ async fn shown(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, Failur
     Ok(ctx.answer(call, title, &page.show(ctx.language)))
 }
 
-/// The kinds of stores that the administrator may add.
+/// Returns the resolver types that the administrator may add.
 pub(super) fn kinds(ctx: &AdminContext) -> Vec<ResolverType> {
     let may_import = ctx.may("tools/import_users");
     ResolverType::NEW.into_iter().filter(|kind| may_import || *kind != ResolverType::People).collect()
@@ -80,7 +80,6 @@ fn realm_row(view: &RealmView) -> Realm {
     }
 }
 
-/// Makes a realm of the stores that were ticked.
 async fn make_realm(call: &Call) -> Result<Reply, Failure> {
     let name = new_realm_name(call, "realm").await?;
     let chosen = call.params.list("stores");
@@ -95,24 +94,23 @@ async fn make_realm(call: &Call) -> Result<Reply, Failure> {
     Ok(Flash { what: "create", about: name.as_str(), count: 1 }.back_to("/manage/stores"))
 }
 
-/// The name of a realm that does not exist yet: `SetRealm` would replace one that does.
+/// Parses a realm name and checks that it is unused, because `SetRealm` would overwrite an existing realm.
 pub(super) async fn new_realm_name(call: &Call, parameter: &str) -> Result<RealmName, Failure> {
     let typed = call.params.text(parameter).unwrap_or_default();
     let name = RealmName::parse(typed).map_err(|problem| invalid(parameter, &problem.to_string()))?;
     let known = call.run_as("system/getRealms", GetRealms::default()).await?;
     if known.iter().any(|realm| realm.name == name) {
-        return Err(invalid(parameter, "there is a realm of this name already").into());
+        return Err(invalid(parameter, "a realm with this name already exists").into());
     }
     Ok(name)
 }
 
-/// Stores the resolvers of a realm, in this order.
 pub(crate) async fn set_realm(call: &Call, name: &RealmName, specs: &[&ResolverSpec]) -> Result<(), Failure> {
     let list = specs.iter().map(|spec| spec.as_str()).collect::<Vec<_>>().join(",");
     call.run_as("system/setRealm", SetRealm { realm: Some(name.to_string()), resolvers: Some(list) }).await
 }
 
-/// The refusal that a form can show; missing rights and failures of the cluster have pages of their own.
+/// Extracts an error that a form can display. Permission and cluster errors are passed on to the error page.
 pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
     match failure {
         Failure::Refused { refusal: Refusal::NotAllowed(_), .. }
@@ -122,7 +120,7 @@ pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
     }
 }
 
-/// The names of stores that people can be in, except these.
+/// Returns the names of all user resolvers except those in `known`.
 pub(crate) fn others(all: &Everything, known: &[&str]) -> Vec<String> {
     let views = all.resolvers.iter().map(|(view, _)| view);
     let others = views.filter(|view| {

@@ -1,4 +1,4 @@
-//! The import of users from a file.
+//! Imports users from a file.
 
 pub(crate) mod handler;
 mod view;

@@ -1,4 +1,4 @@
-//! The name of a new store, and the realm that it is put into when it is saved.
+//! Chooses the name and realm of a new resolver.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -11,10 +11,10 @@ use super::handler::{new_realm_name, set_realm};
 use super::test_result::{NEW_REALM, Placement};
 use super::view::ResolverType;
 
-/// What the first realm is called unless somebody has a better name.
+/// Suggested name for the first realm.
 const FIRST_REALM: &str = "users";
 
-/// What the form proposes, or what was typed. Stores that have a realm keep it.
+/// Returns the submitted or suggested name and realm. A resolver that is already in a realm stays there.
 pub(crate) async fn placement(
     call: &Call,
     kind: ResolverType,
@@ -49,7 +49,6 @@ pub(crate) async fn placement(
     })
 }
 
-/// A name that no store has.
 async fn free_name(call: &Call, kind: ResolverType) -> Result<String, Failure> {
     let name = match kind {
         ResolverType::ActiveDirectory => "active-directory",
@@ -64,7 +63,7 @@ async fn free_name(call: &Call, kind: ResolverType) -> Result<String, Failure> {
     Ok(std::iter::once(name.to_owned()).chain(numbered).find(is_free).unwrap_or_default())
 }
 
-/// The realm that was chosen; checked before anything is saved.
+/// Validates the selected realm before anything is saved.
 pub(crate) async fn chosen(call: &Call) -> Result<Option<RealmName>, Failure> {
     Ok(match call.params.filled("realm") {
         None => None,
@@ -73,7 +72,7 @@ pub(crate) async fn chosen(call: &Call) -> Result<Option<RealmName>, Failure> {
     })
 }
 
-/// Puts a store at the end of a realm, which is made if it does not exist.
+/// Appends a resolver to a realm, creating the realm if necessary.
 pub(crate) async fn join(call: &Call, realm: &RealmName, store: &str) -> Result<(), Failure> {
     let view = call.run_as("system/getResolver", GetResolver { resolver: Some(store.to_owned()) }).await?;
     let view = view.ok_or_else(|| Refusal::UnknownResolver(store.to_owned()))?;
@@ -84,7 +83,7 @@ pub(crate) async fn join(call: &Call, realm: &RealmName, store: &str) -> Result<
     set_realm(call, realm, &specs).await
 }
 
-/// Whether a refusal is about the name or the realm, and not about the store.
+/// Returns true if the error concerns the name or realm rather than the connection settings.
 pub(crate) fn is_about_place(refusal: &Refusal) -> bool {
     if let Refusal::InvalidParameter { name, .. } = refusal {
         return matches!(name.as_str(), "name" | "new_realm" | "resolver");

@@ -1,4 +1,4 @@
-//! User stores and realms: where people come from.
+//! Renders the lists of resolvers and realms.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -10,29 +10,25 @@ use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, button, field};
 use crate::layout::Section;
 
-/// What a user store is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResolverType {
-    /// Active Directory.
     ActiveDirectory,
-    /// Another LDAP directory.
     Directory,
-    /// A table of an SQL database.
     Database,
     /// A file in passwd format, on every node.
     File,
-    /// People who were imported and are kept in the cluster.
+    /// Imported users, stored in the cluster.
     People,
-    /// The administrators that the cluster itself has.
+    /// The cluster's local administrators.
     Administrators,
 }
 
 impl ResolverType {
-    /// The kinds that can be added, in the order of the page.
+    /// The types that can be created, in display order.
     pub(crate) const NEW: [Self; 5] =
         [Self::ActiveDirectory, Self::Directory, Self::Database, Self::File, Self::People];
 
-    /// Its value in addresses.
+    /// Returns the value used in URLs.
     pub(crate) const fn code(self) -> &'static str {
         match self {
             Self::ActiveDirectory => "ad",
@@ -44,7 +40,6 @@ impl ResolverType {
         }
     }
 
-    /// The kind with this value.
     pub(crate) fn of(code: &str) -> Option<Self> {
         Self::NEW.into_iter().find(|kind| kind.code() == code)
     }
@@ -59,21 +54,20 @@ impl ResolverType {
         }
     }
 
-    /// Its name.
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
             Self::ActiveDirectory => "Active Directory",
             Self::Directory => language.say("LDAP directory", "LDAP-Verzeichnis"),
             Self::Database => language.say("SQL database", "SQL-Datenbank"),
             Self::File => language.say("File in passwd format", "Datei im passwd-Format"),
-            Self::People => language.say("Imported people", "Importierte Personen"),
+            Self::People => language.say("Imported users", "Importierte Benutzer"),
             Self::Administrators => language.say("Administrators", "Administratoren"),
         }
     }
 
     const fn hint(self, language: Language) -> &'static str {
         match self {
-            Self::ActiveDirectory => language.say("Accounts of Windows", "Konten aus Windows"),
+            Self::ActiveDirectory => language.say("Windows domain accounts", "Konten einer Windows-Domäne"),
             Self::Directory => {
                 language.say("OpenLDAP, FreeIPA, 389 and others", "OpenLDAP, FreeIPA, 389 und andere")
             }
@@ -82,79 +76,56 @@ impl ResolverType {
             }
             Self::File => language.say("The same file on every node", "Dieselbe Datei auf jedem Knoten"),
             Self::People => language
-                .say("A list from a spreadsheet, kept here", "Eine Liste aus einer Tabelle, hier aufbewahrt"),
+                .say("Upload a CSV file to the cluster", "CSV-Datei in den Cluster hochladen"),
             Self::Administrators => "",
         }
     }
 }
 
-/// A user store in the list.
 #[derive(Clone, Debug)]
 pub(crate) struct ResolverRow {
-    /// Its name.
     pub(crate) name: String,
-    /// What it is.
     pub(crate) kind: ResolverType,
     /// The server, database or file; may be empty.
     pub(crate) place: String,
-    /// The realms that use it.
     pub(crate) realms: Vec<String>,
-    /// Whether it answers.
     pub(crate) answers: bool,
 }
 
-/// A realm in the list.
 #[derive(Clone, Debug)]
 pub(crate) struct Realm {
-    /// Its name.
     pub(crate) name: String,
-    /// The names of its user stores, in the order of search.
+    /// Resolver names, in lookup order.
     pub(crate) stores: Vec<String>,
-    /// Whether people without a realm are looked for here.
     pub(crate) is_default: bool,
-    /// Whether its people are administrators.
     pub(crate) is_admin: bool,
 }
 
-/// A realm that is about to be made.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NewRealm {
-    /// Its name as typed.
     pub(crate) name: String,
-    /// The names of the stores that were chosen.
     pub(crate) stores: Vec<String>,
-    /// Why it was refused.
     pub(crate) problem: Option<String>,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct ResolversPage<'a> {
-    /// The user stores.
     pub(crate) stores: &'a [ResolverRow],
-    /// The realms.
     pub(crate) realms: &'a [Realm],
-    /// Whether the administrator may change them.
     pub(crate) may_change: bool,
-    /// The kinds of stores that the administrator may add.
     pub(crate) kinds: &'a [ResolverType],
-    /// The realm that is being made.
     pub(crate) new_realm: Option<&'a NewRealm>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
-/// The page about a user store.
 pub(crate) fn resolver_address(name: &str) -> String {
     format!("/manage/stores/{}", encoded(name))
 }
 
-/// The page about a realm.
 pub(crate) fn realm_address(name: &str) -> String {
     format!("/manage/realms/{}", encoded(name))
 }
 
-/// Links with commas between them.
 pub(super) fn links(names: &[String], address: fn(&str) -> String) -> Markup {
     html! {
         @for (place, name) in names.iter().enumerate() {
@@ -164,7 +135,6 @@ pub(super) fn links(names: &[String], address: fn(&str) -> String) -> Markup {
     }
 }
 
-/// The first question about a new store: what it is.
 pub(crate) fn kinds(language: Language, kinds: &[ResolverType]) -> Markup {
     html! {
         ul.kinds {
@@ -182,12 +152,11 @@ pub(crate) fn kinds(language: Language, kinds: &[ResolverType]) -> Markup {
 }
 
 impl ResolversPage<'_> {
-    /// Stores that people can be put in a realm from.
+    /// Returns all resolvers except the one for local administrators.
     fn ordinary(&self) -> impl Iterator<Item = &ResolverRow> {
         self.stores.iter().filter(|store| store.kind != ResolverType::Administrators)
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let has_stores = self.ordinary().next().is_some();
         let is_begun = self.realms.iter().any(|realm| !realm.is_admin);
@@ -195,9 +164,9 @@ impl ResolversPage<'_> {
         html! {
             div.work.person {
                 div.head {
-                    h1 { (language.say("User stores", "Benutzerquellen")) }
+                    h1 { (language.say("Resolvers", "Resolver")) }
                     @if self.may_change && has_stores {
-                        (button("main", "/manage/stores/new", Some(Icon::Plus), language.say("New store", "Neue Quelle")))
+                        (button("main", "/manage/stores/new", Some(Icon::Plus), language.say("New resolver", "Neuer Resolver")))
                     }
                 }
                 @if !is_begun { (self.first_steps(language, has_stores)) }
@@ -211,18 +180,22 @@ impl ResolversPage<'_> {
     fn first_steps(&self, language: Language, has_stores: bool) -> Markup {
         let (title, text) = if has_stores {
             (
-                language.say("One step is left: a realm", "Ein Schritt fehlt noch: ein Realm"),
+                language.say("One more step: create a realm", "Ein Schritt fehlt noch: ein Realm"),
                 language.say(
-                    "A realm is a group of people who log in alike, from one user store or several. Name it and choose its stores.",
-                    "Ein Realm ist eine Gruppe von Personen, die sich gleich anmelden, aus einer Quelle oder mehreren. Geben Sie ihm einen Namen und wählen Sie seine Quellen.",
+                    "A realm groups users from one or more resolvers who share the same login rules. Enter a name \
+                     and select its resolvers.",
+                    "Ein Realm fasst Benutzer aus einem oder mehreren Resolvern mit denselben Anmelderegeln \
+                     zusammen. Geben Sie einen Namen ein und wählen Sie die Resolver.",
                 ),
             )
         } else {
             (
-                language.say("Tessera does not know your people yet", "Tessera kennt Ihre Benutzer noch nicht"),
+                language.say("Add your first resolver", "Ersten Resolver hinzufügen"),
                 language.say(
-                    "Say where they are, and see at once whether that is right. Tessera only reads there and copies nothing.",
-                    "Sagen Sie, wo sie sind, und sehen Sie gleich, ob das stimmt. Tessera liest dort nur und kopiert nichts.",
+                    "A resolver is where users come from, such as a directory or database. Tessera only reads from \
+                     it, and you can test the connection before saving.",
+                    "Ein Resolver ist die Quelle Ihrer Benutzer, etwa ein Verzeichnis oder eine Datenbank. Tessera \
+                     greift nur lesend zu, und Sie können die Verbindung vor dem Speichern testen.",
                 ),
             )
         };
@@ -234,7 +207,7 @@ impl ResolversPage<'_> {
 
     fn list(&self, language: Language) -> Markup {
         html! {
-            section aria-label=(language.say("User stores", "Benutzerquellen")) {
+            section aria-label=(language.say("Resolvers", "Resolver")) {
                 ul.card.items.stores {
                     @for store in self.stores {
                         li {
@@ -244,7 +217,7 @@ impl ResolversPage<'_> {
                                 p.soft.small { (store.kind.name(language)) @if !store.place.is_empty() { " · " (store.place) } }
                             }
                             p.small.soft.users-of {
-                                @if store.realms.is_empty() { (language.say("in no realm", "in keinem Realm")) }
+                                @if store.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
                                 @else { (language.say("in ", "in ")) (links(&store.realms, realm_address)) }
                             }
                             (answers(language, store.answers))
@@ -271,7 +244,7 @@ impl ResolversPage<'_> {
                             div {
                                 h3 { a href=(realm_address(&realm.name)) { (realm.name) } }
                                 @if realm.is_admin {
-                                    p.soft.small { (language.say("People here are administrators", "Personen hier sind Administratoren")) }
+                                    p.soft.small { (language.say("Users in this realm are administrators", "Benutzer dieses Realms sind Administratoren")) }
                                 }
                             }
                             p.small.soft.users-of { (links(&realm.stores, resolver_address)) }
@@ -283,22 +256,21 @@ impl ResolversPage<'_> {
         }
     }
 
-    /// A new realm from stores that exist.
     fn realm_form(&self, language: Language) -> Markup {
         let given = self.new_realm.cloned().unwrap_or_default();
         let only = self.ordinary().count() == 1;
         let content = html! {
             h2 { (language.say("New realm", "Neuer Realm")) }
-            (field("realm", language.say("Name", "Name"), language.say("People may type it behind their login: alice@office", "Man kann ihn hinter dem Login eingeben: alice@office"),
+            (field("realm", language.say("Name", "Name"), language.say("Users can append it to their username: alice@office", "Kann an den Benutzernamen angehängt werden: alice@office"),
                 given.problem.as_deref(), &text("realm", "text", &given.name)))
             fieldset {
-                legend.label { (language.say("People from", "Personen aus")) }
+                legend.label { (language.say("Resolvers", "Resolver")) }
                 @for store in self.ordinary() {
                     (tick("stores[]", &store.name, only || given.stores.contains(&store.name), &store.name))
                 }
             }
             div.buttons {
-                button.button.main name="action" value="realm" { (language.say("Make realm", "Realm anlegen")) }
+                button.button.main name="action" value="realm" { (language.say("Create realm", "Realm anlegen")) }
                 @if self.realms.iter().any(|realm| !realm.is_admin) { (button("", "/manage/stores", None, language.say("Cancel", "Abbrechen"))) }
             }
         };
@@ -306,36 +278,32 @@ impl ResolversPage<'_> {
     }
 }
 
-/// Whether a store answers.
 pub(crate) fn answers(language: Language, answers: bool) -> Markup {
     if answers {
-        StatusStyle::Well.state(&language.say("Answers", "Antwortet"))
+        StatusStyle::Well.state(&language.say("Reachable", "Erreichbar"))
     } else {
-        StatusStyle::Stop.state(&language.say("Does not answer", "Antwortet nicht"))
+        StatusStyle::Stop.state(&language.say("Unreachable", "Nicht erreichbar"))
     }
 }
 
-/// The way back to the list, above the title of a page.
 pub(crate) fn crumbs(language: Language) -> Markup {
     breadcrumbs(&[(Section::Stores.address(), Section::Stores.name(language))], "")
 }
 
-/// The page that asks what a new store is.
 pub(crate) fn choose(language: Language, all: &[ResolverType]) -> Markup {
     html! {
         div.work.person {
-            div { (crumbs(language)) h1 { (language.say("Where are your people?", "Wo sind Ihre Benutzer?")) } }
+            div { (crumbs(language)) h1 { (language.say("Choose a resolver type", "Resolver-Typ wählen")) } }
             (kinds(language, all))
         }
     }
 }
 
-/// How many people, in words.
 pub(super) fn people(language: Language, count: u64) -> String {
     let number = language.number(count);
     match count {
-        1 => language.say("1 person", "1 Person").to_owned(),
-        _ => say!(language, "{number} people", "{number} Personen"),
+        1 => language.say("1 user", "1 Benutzer").to_owned(),
+        _ => say!(language, "{number} users", "{number} Benutzer"),
     }
 }
 

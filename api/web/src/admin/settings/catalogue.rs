@@ -1,4 +1,4 @@
-//! The settings that we know, in the words of people. Keys are LinOTP's, as tickets and scripts use them.
+//! The known settings, with their labels and types. Keys match LinOTP's, which scripts and support tickets use.
 
 mod security;
 pub(crate) mod table;
@@ -9,76 +9,63 @@ use tessera_api_http::say;
 
 use self::table::GROUPS;
 
-/// What a setting holds, and so which field it has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SettingType {
-    /// On or off.
     Switch,
-    /// A whole number between these two.
+    /// An integer in this inclusive range.
     Number(i64, i64),
     /// A duration such as `15m`.
     Duration,
-    /// Any text.
     Text,
-    /// Addresses and networks, with commas.
+    /// Comma-separated IP addresses and networks.
     Networks,
-    /// A time zone.
     Zone,
-    /// Several lines.
     Lines,
-    /// What nobody gets to see again.
+    /// A write-only value.
     Secret,
-    /// One of these values; their names in English and German.
+    /// One of these values, each with an English and a German label.
     Choice(&'static [(&'static str, [&'static str; 2])]),
 }
 
-/// A setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SettingSpec {
-    /// Its key.
     pub(crate) key: &'static str,
-    /// What it holds.
     pub(crate) kind: SettingType,
-    /// What counts while nothing is stored.
+    /// The effective value when nothing is stored.
     pub(crate) without: &'static str,
     names: [&'static str; 2],
     help: [&'static str; 2],
 }
 
-/// Settings that people look for together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Group {
-    /// Its place on the page.
+    /// The section's anchor on the page.
     pub(crate) id: &'static str,
-    /// Its settings.
     pub(crate) settings: &'static [SettingSpec],
     names: [&'static str; 2],
     about: [&'static str; 2],
 }
 
-/// How the keys of all settings end that say how long a challenge can be answered.
+/// The key suffix shared by all challenge lifetime settings.
 const VALIDITY: &str = "ChallengeValidityTime";
 
 impl SettingSpec {
-    /// Its name.
     pub(crate) const fn name(&self, language: Language) -> &'static str {
         let [english, german] = self.names;
         language.say(english, german)
     }
 
-    /// What it does.
     pub(crate) const fn help(&self, language: Language) -> &'static str {
         let [english, german] = self.help;
         language.say(english, german)
     }
 
-    /// Whether this is its key. The server also knows how long a challenge lives in other spellings of the token type.
+    /// Returns true if `key` names this setting. In challenge lifetime keys, the token type is case-insensitive.
     pub(crate) fn has(&self, key: &str) -> bool {
         key == self.key
             || (self.key.ends_with(VALIDITY) && key.ends_with(VALIDITY) && key.eq_ignore_ascii_case(self.key))
     }
 
-    /// A value as people say it.
     pub(crate) fn told(&self, language: Language, value: &str) -> String {
         match self.kind {
             SettingType::Switch if value == "True" => language.say("on", "an").to_owned(),
@@ -103,34 +90,34 @@ impl SettingSpec {
         }
     }
 
-    /// What is wrong with a value that does not fit; `None` if any text does.
+    /// Returns the error message for an invalid value, or `None` if any value is accepted.
     pub(crate) fn expected(&self, language: Language) -> Option<String> {
         Some(match self.kind {
             SettingType::Number(least, i64::MAX) => {
                 say!(
                     language,
-                    "A whole number from {least} on is needed.",
-                    "Nötig ist eine ganze Zahl ab {least}."
+                    "Enter a whole number of at least {least}.",
+                    "Geben Sie eine ganze Zahl ab {least} ein."
                 )
             }
             SettingType::Number(least, most) => say!(
                 language,
-                "A whole number from {least} to {most} is needed.",
-                "Nötig ist eine ganze Zahl von {least} bis {most}."
+                "Enter a whole number from {least} to {most}.",
+                "Geben Sie eine ganze Zahl von {least} bis {most} ein."
             ),
             SettingType::Duration => language
-                .say("A duration such as 15m or 1d 3h is needed.", "Nötig ist eine Dauer wie 15m oder 1d 3h.")
+                .say("Enter a duration such as 15m or 1d 3h.", "Geben Sie eine Dauer wie 15m oder 1d 3h ein.")
                 .to_owned(),
             SettingType::Networks => language
                 .say(
-                    "Addresses and networks with commas are needed, such as 10.0.0.0/8, 192.0.2.7.",
-                    "Nötig sind Adressen und Netze mit Kommas, etwa 10.0.0.0/8, 192.0.2.7.",
+                    "Enter comma-separated IP addresses or networks, such as 10.0.0.0/8, 192.0.2.7.",
+                    "Geben Sie IP-Adressen oder Netze durch Kommas getrennt ein, etwa 10.0.0.0/8, 192.0.2.7.",
                 )
                 .to_owned(),
             SettingType::Zone => language
                 .say(
-                    "This time zone is not known. UTC+1 is one, and CET-1CEST,M3.5.0,M10.5.0/3 another.",
-                    "Diese Zeitzone ist unbekannt. UTC+1 ist eine, CET-1CEST,M3.5.0,M10.5.0/3 eine andere.",
+                    "Unknown time zone. Use a format such as UTC+1 or CET-1CEST,M3.5.0,M10.5.0/3.",
+                    "Unbekannte Zeitzone. Verwenden Sie ein Format wie UTC+1 oder CET-1CEST,M3.5.0,M10.5.0/3.",
                 )
                 .to_owned(),
             SettingType::Switch
@@ -143,20 +130,17 @@ impl SettingSpec {
 }
 
 impl Group {
-    /// Its name.
     pub(crate) const fn name(&self, language: Language) -> &'static str {
         let [english, german] = self.names;
         language.say(english, german)
     }
 
-    /// What all of them have in common; may be empty.
     pub(crate) const fn about(&self, language: Language) -> &'static str {
         let [english, german] = self.about;
         language.say(english, german)
     }
 }
 
-/// The setting with this key.
 pub(crate) fn find(key: &str) -> Option<&'static SettingSpec> {
     GROUPS.iter().flat_map(|group| group.settings).find(|known| known.has(key))
 }
@@ -174,18 +158,18 @@ const fn known(
 const COUNT: SettingType = SettingType::Number(0, i64::MAX);
 const SOME: SettingType = SettingType::Number(1, i64::MAX);
 const HASHES: SettingType = SettingType::Choice(&[
-    ("sha1", ["SHA-1, which every app knows", "SHA-1, das jede App kennt"]),
+    ("sha1", ["SHA-1 (works with all apps)", "SHA-1 (für alle Apps)"]),
     ("sha256", ["SHA-256", "SHA-256"]),
     ("sha512", ["SHA-512", "SHA-512"]),
 ]);
 const PIN_CHECK: SettingType =
-    SettingType::Choice(&[("0", ["by the other server", "vom anderen Server"]), ("1", ["here", "hier"])]);
+    SettingType::Choice(&[("0", ["on the remote server", "auf dem Remote-Server"]), ("1", ["locally", "lokal"])]);
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// What the dialogs "System Config" and "Token Config" of LinOTP have.
+    /// The keys in LinOTP's "System Config" and "Token Config" dialogs.
     const DIALOGS: [&str; 49] = [
         "splitAtSign",
         "allowSamlAttributes",

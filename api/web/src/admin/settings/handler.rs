@@ -19,17 +19,14 @@ use crate::components::Tone;
 use crate::components::form::encoded;
 use crate::layout::{Notice, Section};
 
-/// The page.
 const PAGE: &str = Tab::Settings.address();
 
-/// What was typed, and what is wrong with it.
+/// Submitted values and their validation errors, by key.
 #[derive(Default)]
 struct Typed {
-    /// By key.
     values: BTreeMap<String, String>,
-    /// By key.
     problems: BTreeMap<String, String>,
-    /// A new setting.
+    /// Key and value of the setting being added.
     new: (String, String),
     new_problem: Option<String>,
 }
@@ -53,7 +50,7 @@ pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
     shown(&call, typed).await
 }
 
-/// Saves what is different from what the form showed. What was typed comes back if something is wrong with it.
+/// Saves the fields that changed. Returns the submitted values if validation fails.
 async fn save(call: &Call) -> Result<Result<Reply, Typed>, Failure> {
     let mut typed = Typed::default();
     let mut changes = Vec::new();
@@ -70,7 +67,7 @@ async fn save(call: &Call) -> Result<Result<Reply, Typed>, Failure> {
         let known = catalogue::find(&key);
         let sent = call.params.text(&format!("set:{key}")).map(lines);
         let is_switch = known.is_some_and(|known| known.kind == SettingType::Switch);
-        // What is not ticked is not sent.
+        // Browsers do not submit unchecked boxes.
         let Some(sent) = sent.or_else(|| is_switch.then(|| "False".to_owned())) else { continue };
         let value = match known {
             Some(known) => changed(known, &seen, &sent),
@@ -94,8 +91,8 @@ async fn save(call: &Call) -> Result<Result<Reply, Typed>, Failure> {
     change(call, changes, typed).await
 }
 
-/// The new value if the field shows something else than before. An empty field goes back to what a new cluster has, and a
-/// secret that nobody has typed stays.
+/// Returns the new value if the field changed. An empty field restores the default, except that an empty secret field
+/// keeps the stored secret.
 fn changed(known: &SettingSpec, seen: &str, sent: &str) -> Option<Option<String>> {
     let before = if seen.is_empty() { known.without } else { seen };
     if sent == value::shown(known, before) || (known.kind == SettingType::Secret && sent.is_empty()) {
@@ -104,7 +101,6 @@ fn changed(known: &SettingSpec, seen: &str, sent: &str) -> Option<Option<String>
     Some(if sent.is_empty() { initial(known.key).map(str::to_owned) } else { Some(sent.to_owned()) })
 }
 
-/// The setting that is to be added, if there is one.
 fn add_new(call: &Call, typed: &mut Typed, changes: &mut Vec<Change>) {
     let text = |name: &str| call.params.text(name).unwrap_or_default().trim().to_owned();
     typed.new = (text("new-key"), text("new-value"));
@@ -114,19 +110,19 @@ fn add_new(call: &Call, typed: &mut Typed, changes: &mut Vec<Change>) {
     }
     let language = call.page_request.language;
     if key.is_empty() {
-        typed.new_problem = Some(language.say("It needs a name.", "Sie braucht einen Namen.").to_owned());
+        typed.new_problem = Some(language.say("Enter a name.", "Geben Sie einen Namen ein.").to_owned());
     } else if call.shared.node.configuration().settings.entry(&key).is_some()
         || catalogue::find(&key).is_some()
     {
         let text = language
-            .say("This setting is on the page already.", "Diese Einstellung steht schon auf der Seite.");
+            .say("This setting already exists.", "Diese Einstellung gibt es bereits.");
         typed.new_problem = Some(text.to_owned());
     } else {
         changes.push(Change { key, seen: String::new(), value: Some(value) });
     }
 }
 
-/// Makes changes, and goes on to the page that tells them.
+/// Applies the changes and redirects to the page with a confirmation.
 async fn change(
     call: &Call,
     changes: Vec<Change>,
@@ -156,7 +152,7 @@ async fn change(
     }
 }
 
-/// What a change does, for the line that tells it and takes it back. Secrets stay out of it.
+/// Records a change for the confirmation and for undo. Secret values are omitted.
 fn step(call: &Call, change: &Change) -> Step {
     let Change { key, seen, value } = change;
     let configuration = call.shared.node.configuration();
@@ -166,7 +162,6 @@ fn step(call: &Call, change: &Change) -> Step {
     Step { key: key.clone(), values: (!is_secret).then(|| (seen.clone(), after)) }
 }
 
-/// Takes back what the line at the top tells.
 async fn undo(call: &Call) -> Result<Result<Reply, Typed>, Failure> {
     let Some(saved) = told(call) else { return Ok(Ok(see_other(PAGE))) };
     let back = |step: Step| {
@@ -176,13 +171,12 @@ async fn undo(call: &Call) -> Result<Result<Reply, Typed>, Failure> {
     change(call, saved.steps.into_iter().filter_map(back).collect(), Typed::default()).await
 }
 
-/// What was saved before this page, if the address says so and we have written it.
+/// Reads the last saved changes from the URL, if their signature is valid.
 fn told(call: &Call) -> Option<Saved> {
     let session = call.session.as_ref()?;
     Saved::read(&session.claims.csrf, call.params.text("saved")?)
 }
 
-/// Forms end lines with two characters.
 fn lines(text: &str) -> String {
     text.trim().replace("\r\n", "\n")
 }
@@ -219,7 +213,7 @@ async fn shown(call: &Call, typed: Typed) -> Result<Reply, Failure> {
 }
 
 fn row(known: &'static SettingSpec, listed: &[Listed], typed: &Typed) -> Row {
-    // Of several spellings, the server heeds the one in small letters first, then the one in capitals.
+    // If a key is stored in several spellings, the server prefers lower case, then upper case.
     let rank = |entry: &&Listed| {
         let begin = entry.key.split("Challenge").next().unwrap_or_default();
         (begin == begin.to_lowercase(), begin == begin.to_uppercase())
@@ -273,7 +267,7 @@ mod tests {
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "10")][..], "10", false),
             ("DefaultMaxFailCount", &[], "10", false),
             ("DefaultMaxFailCount", &[("DefaultMaxFailCount", "8")], "8", true),
-            // A new cluster has 15 minutes; without the entry, locks have no end.
+            // A new cluster starts with 15 minutes. Without an entry, lockouts never expire.
             ("DefaultLockEnds", &[], "0", true),
             ("DefaultLockEnds", &[("DefaultLockEnds", "900")], "15m", false),
             ("PrependPin", &[("PrependPin", "no")], "False", true),

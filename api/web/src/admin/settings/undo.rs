@@ -1,7 +1,7 @@
-//! What was saved, on its way to the page that tells it and can take it back.
+//! Carries saved changes to the next page, which confirms them and offers to undo them.
 //!
-//! It travels in the address, signed with the session's secret for forms. So nobody can make a link whose button "Undo" changes
-//! settings.
+//! The data travels in the URL and is signed with the session's CSRF token, so an attacker cannot craft a link whose
+//! "Undo" button changes settings.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -16,23 +16,20 @@ use super::{catalogue, value};
 use crate::admin::context::AdminContext;
 use crate::components::form::encoded;
 
-/// Seconds for which a change can be taken back.
 const UNDO_SECONDS: u64 = 60;
-/// Longer texts make no address.
+/// Values are left out of the URL above this length.
 const LENGTH_MAX: usize = 1500;
 
-/// A setting that was changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Step {
     pub(crate) key: String,
-    /// The stored text before and after, empty without an entry; `None` for secrets.
+    /// The old and new values, empty if unset; `None` for secrets.
     pub(crate) values: Option<(String, String)>,
 }
 
-/// What was saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Saved {
-    /// When, in seconds since 1970.
+    /// Unix time in seconds.
     pub(crate) at: u64,
     pub(crate) steps: Vec<Step>,
 }
@@ -42,7 +39,6 @@ fn signature(secret: &str, text: &str) -> String {
 }
 
 impl Saved {
-    /// As text, with its signature.
     pub(crate) fn signed(&self, secret: &str) -> String {
         let steps = |has_values: bool| {
             let step = |step: &Step| match &step.values {
@@ -58,7 +54,7 @@ impl Saved {
         format!("{}!{text}", signature(secret, &text))
     }
 
-    /// What such a text says; `None` if this session has not written it.
+    /// Parses a signed string. Returns `None` unless this session signed it.
     pub(crate) fn read(secret: &str, signed: &str) -> Option<Self> {
         let (mark, text) = signed.split_once('!')?;
         if !equal(mark.as_bytes(), signature(secret, text).as_bytes()) {
@@ -74,7 +70,6 @@ impl Saved {
         Some(Self { at, steps: parts.filter_map(step).collect() })
     }
 
-    /// The line that tells it.
     pub(crate) fn sentence(&self, language: Language) -> String {
         let change = |step: &'_ Step| {
             let Some(known) = catalogue::find(&step.key) else {
@@ -92,7 +87,7 @@ impl Saved {
         saved(language, &changes)
     }
 
-    /// The button that takes it back, for a short time.
+    /// Renders the undo button while the change can still be undone.
     pub(crate) fn undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
         let is_known = self.steps.iter().all(|step| step.values.is_some());
         if !is_known || ctx.now.seconds().saturating_sub(self.at) > UNDO_SECONDS {
@@ -134,10 +129,10 @@ mod tests {
         let told = |steps: &[Step]| Saved { at: 0, steps: steps.to_vec() }.sentence(Language::English);
         assert_eq!(
             told(&[step("PrependPin", Some(("True", "False")))]),
-            "The PIN comes before the code: off now, on before"
+            "PIN before code: changed from on to off"
         );
         assert_eq!(told(&[step("my.own", None)]), "my.own: saved");
         let two = [step("my.own", None), step("DefaultOtpLen", Some(("6", "8")))];
-        assert_eq!(told(&two), "Saved: my.own · Digits of a code");
+        assert_eq!(told(&two), "Saved: my.own · Code length");
     }
 }

@@ -1,10 +1,10 @@
-//! Values of settings as fields show them.
+//! Formats and validates setting values.
 
 use tessera_core::settings::{check, parse_duration};
 
 use super::catalogue::{SettingSpec, SettingType};
 
-/// Switches that only the word `true` turns on.
+/// Switches that are enabled only by the literal value `true`.
 const LITERAL: [&str; 5] = [
     "splitAtSign",
     "PassOnUserNotFound",
@@ -13,10 +13,8 @@ const LITERAL: [&str; 5] = [
     "allowSamlAttributes",
 ];
 
-/// The units of a duration, in seconds.
 const UNITS: [(u64, &str); 4] = [(86_400, "d"), (3600, "h"), (60, "m"), (1, "s")];
 
-/// A stored text as the field shows it.
 pub(crate) fn shown(known: &SettingSpec, stored: &str) -> String {
     let text = stored.trim();
     match known.kind {
@@ -40,7 +38,7 @@ pub(crate) fn shown(known: &SettingSpec, stored: &str) -> String {
     }
 }
 
-/// As short as people write it: `1d 3h`.
+/// Formats a duration such as `1d 3h`.
 fn duration(seconds: u64) -> String {
     let mut rest = seconds;
     let mut parts = Vec::new();
@@ -53,7 +51,6 @@ fn duration(seconds: u64) -> String {
     if parts.is_empty() { "0".to_owned() } else { parts.join(" ") }
 }
 
-/// Whether a setting can have this value.
 pub(crate) fn fits(known: &SettingSpec, typed: &str) -> bool {
     let is_right = match known.kind {
         SettingType::Number(least, most) => {
@@ -115,7 +112,6 @@ mod tests {
         }
     }
 
-    /// What a new cluster has, and what counts without an entry, is shown and accepted as it is.
     #[test]
     fn the_defaults_are_values_that_fit() {
         for known in GROUPS.iter().flat_map(|group| group.settings) {
@@ -126,7 +122,6 @@ mod tests {
         }
     }
 
-    /// The page says what the server does without an entry.
     #[test]
     fn what_counts_without_an_entry_is_what_the_server_takes() {
         let none = Settings::default();

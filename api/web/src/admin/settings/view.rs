@@ -1,4 +1,4 @@
-//! Settings of the cluster, and what stands beside them: administrators, API keys, reports, subscription.
+//! Renders the settings page and the tabs for related pages.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -9,22 +9,14 @@ use crate::admin::tokens::view::search;
 use crate::components::form::encoded;
 use crate::components::{Form, Note, Tone, hidden};
 
-/// A page that belongs to the settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tab {
-    /// The settings themselves.
     Settings,
-    /// Administrators.
     Administrators,
-    /// API keys.
     Keys,
-    /// RADIUS clients.
     Radius,
-    /// The subscription.
     Subscription,
-    /// Numbers of tokens and users.
     Reports,
-    /// Weaknesses of the configuration and the cluster.
     Doctor,
 }
 
@@ -39,7 +31,6 @@ impl Tab {
         Self::Doctor,
     ];
 
-    /// Its address.
     pub(crate) const fn address(self) -> &'static str {
         match self {
             Self::Settings => "/manage/settings",
@@ -52,7 +43,6 @@ impl Tab {
         }
     }
 
-    /// Its name.
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
             Self::Settings => language.say("Settings", "Einstellungen"),
@@ -65,7 +55,6 @@ impl Tab {
         }
     }
 
-    /// Links to all of them.
     pub(crate) fn links(self, language: Language) -> Markup {
         html! {
             nav.chips.tabs aria-label=(Self::Settings.name(language)) {
@@ -77,70 +66,53 @@ impl Tab {
     }
 }
 
-/// A setting that we know.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
-    /// What we know.
     pub(crate) known: &'static SettingSpec,
-    /// Its key as it is stored.
     pub(crate) key: String,
-    /// The stored text; empty without any, and for secrets.
+    /// The stored value; empty if unset or secret.
     pub(crate) seen: String,
-    /// What the field shows.
     pub(crate) value: String,
-    /// What a new cluster has.
+    /// The value in a new cluster.
     pub(crate) default: String,
-    /// Whether it is different from that.
+    /// Whether the value differs from the default.
     pub(crate) is_changed: bool,
-    /// Whether a secret is stored.
     pub(crate) has_secret: bool,
-    /// What is wrong with what was typed.
     pub(crate) problem: Option<String>,
 }
 
-/// A setting of a free name.
+/// A setting that is not in the catalogue.
 #[derive(Clone, Debug)]
 pub(crate) struct Free {
-    /// Its key.
     pub(crate) key: String,
-    /// The stored text; empty for secrets.
+    /// The stored value; empty for secrets.
     pub(crate) seen: String,
-    /// What the field shows.
     pub(crate) value: String,
-    /// Whether its value is secret.
     pub(crate) is_secret: bool,
-    /// What is wrong with what was typed.
     pub(crate) problem: Option<String>,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings<'a> {
-    /// What is looked for.
     pub(crate) query: &'a str,
-    /// The settings that we know, by group.
     pub(crate) groups: &'a [(&'static Group, Vec<Row>)],
-    /// The others.
     pub(crate) others: &'a [Free],
-    /// A setting that is to be added: key, value, and what is wrong with them.
+    /// Key, value and validation error of the setting being added.
     pub(crate) new: (&'a str, &'a str, Option<&'a str>),
-    /// The time in the zone of the site, `HH:MM`.
+    /// The current time in the configured zone, as `HH:MM`.
     pub(crate) clock: &'a str,
-    /// Whether the administrator may change anything.
     pub(crate) may_write: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
-/// What a field is called in the form, so that a key can be any text.
+/// Returns the form field name for `key`. The prefix prevents clashes with other fields.
 fn field_of(key: &str) -> String {
     format!("set:{key}")
 }
 
 impl Settings<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
-        let hint = language.say("Find a setting by word or name", "Einstellung nach Wort oder Name suchen");
+        let hint = language.say("Search settings", "Einstellungen durchsuchen");
         let is_plain = self.problems().is_empty() && self.may_write;
         html! {
             div.work.person.settings {
@@ -161,14 +133,12 @@ impl Settings<'_> {
         self.groups.iter().flat_map(|(_, rows)| rows)
     }
 
-    /// The keys of the settings that were refused.
     fn problems(&self) -> Vec<&str> {
         let known = self.rows().filter(|row| row.problem.is_some()).map(|row| row.key.as_str());
         let others = self.others.iter().filter(|free| free.problem.is_some()).map(|free| free.key.as_str());
         known.chain(others).collect()
     }
 
-    /// What stands at the top if something was refused.
     fn refusal(&self, language: Language) -> Markup {
         let problems = self.problems();
         if problems.is_empty() && self.new.2.is_none() {
@@ -178,21 +148,20 @@ impl Settings<'_> {
             @for key in &problems {
                 a href={ "#" (encoded(key)) } { (catalogue::find(key).map_or(*key, |known| known.name(language))) }
             }
-            @if self.new.2.is_some() { a href="#new" { (language.say("The new setting", "Die neue Einstellung")) } }
+            @if self.new.2.is_some() { a href="#new" { (language.say("New setting", "Neue Einstellung")) } }
         };
         let note = Note {
             tone: Tone::Stop,
-            title: language.say("Nothing was saved yet", "Noch ist nichts gespeichert"),
+            title: language.say("Your changes were not saved", "Ihre Änderungen wurden nicht gespeichert"),
             text: language.say(
-                "What you typed is still there. Look at:",
-                "Was Sie eingegeben haben, ist noch da. Sehen Sie nach bei:",
+                "Fix these fields and save again:",
+                "Korrigieren Sie diese Felder und speichern Sie erneut:",
             ),
             buttons: Some(links),
         };
         html! { div role="alert" { (note.small()) } }
     }
 
-    /// The keys of the settings that fit the search; none without a search.
     pub(crate) fn hits(&self) -> Vec<&str> {
         let words: Vec<String> = self.query.to_lowercase().split_whitespace().map(str::to_owned).collect();
         let fits = |text: &str| !words.is_empty() && words.iter().all(|word| text.contains(word));
@@ -201,12 +170,12 @@ impl Settings<'_> {
         known.chain(others).collect()
     }
 
-    /// What the search has found: links into the page, so that nothing is lost that was typed there.
+    /// Renders search results as in-page links, so that unsaved input is preserved.
     fn found(&self, language: Language) -> Markup {
         let hits = self.hits();
         html! {
             @if self.query.is_empty() {} @else if hits.is_empty() {
-                p.soft { (language.say("No setting fits. What differs by user or realm is a matter of ", "Keine Einstellung passt. Was je nach Benutzer oder Realm anders ist, regeln "))
+                p.soft { (language.say("No matching settings. For options per user or realm, see ", "Keine Treffer. Optionen je Benutzer oder Realm finden Sie unter "))
                     a href="/manage/policies" { (language.say("policies", "Richtlinien")) } "." }
             } @else {
                 ul.card.lines.hits {
@@ -228,7 +197,7 @@ impl Settings<'_> {
         html! {
             nav.contents aria-label=(language.say("On this page", "Auf dieser Seite")) {
                 @for (group, _) in self.groups { a href={ "#" (group.id) } { (group.name(language)) } }
-                a href="#others" { (language.say("Others", "Weitere")) }
+                a href="#others" { (language.say("Other settings", "Weitere")) }
             }
         }
     }
@@ -241,7 +210,7 @@ impl Settings<'_> {
                         h2 { (group.name(language)) }
                         @if !group.about(language).is_empty() { p.soft { (group.about(language)) } }
                         @if group.id == "time" {
-                            p.soft { (say!(language, "It is {0} there now.", "Dort ist es jetzt {0}.", self.clock)) }
+                            p.soft { (say!(language, "The current time in this zone is {0}.", "Aktuelle Uhrzeit in dieser Zone: {0}.", self.clock)) }
                         }
                         @for row in rows { (row.show(language)) }
                     }
@@ -252,8 +221,8 @@ impl Settings<'_> {
                 div.save {
                     button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
                     span.soft.small {
-                        (language.say("Only what you have changed. An empty field goes back to the default.",
-                            "Nur, was Sie geändert haben. Ein leeres Feld geht auf den Standard zurück."))
+                        (language.say("Only changed fields are saved. Clear a field to restore its default.",
+                            "Nur geänderte Felder werden gespeichert. Ein leeres Feld stellt den Standard wieder her."))
                     }
                 }
             }
@@ -264,16 +233,16 @@ impl Settings<'_> {
         let (key, value, problem) = self.new;
         html! {
             section #others {
-                h2 { (language.say("Others", "Weitere")) }
+                h2 { (language.say("Other settings", "Weitere")) }
                 p.soft {
-                    (language.say("Settings under names that these pages do not know: rare ones, and those of your own scripts.",
-                        "Einstellungen unter Namen, die diese Seiten nicht kennen: seltene und die Ihrer eigenen Skripte."))
+                    (language.say("Rarely used settings and custom keys, such as those set by your scripts.",
+                        "Selten genutzte und eigene Einstellungen, etwa aus Ihren Skripten."))
                 }
                 @for free in self.others { (free.show(language)) }
                 @if self.may_write {
                     div.setting #new {
                         div {
-                            label for="new-key" { (language.say("Name of a new one", "Name einer neuen")) }
+                            label for="new-key" { (language.say("New setting name", "Name der neuen Einstellung")) }
                             input.input.code #new-key name="new-key" value=(key) autocomplete="off" autocapitalize="none" spellcheck="false";
                             @if let Some(problem) = problem { p.problem { (problem) } }
                         }
@@ -288,13 +257,11 @@ impl Settings<'_> {
     }
 }
 
-/// All the text that a search finds a setting by.
 fn sought(row: &Row) -> String {
     let texts = Language::ALL.map(|language| [row.known.name(language), row.known.help(language)].join(" "));
     format!("{} {}", row.key, texts.join(" ")).to_lowercase()
 }
 
-/// A way to forget what is stored.
 fn forget(language: Language, key: &str) -> Markup {
     html! {
         label.tick { input type="checkbox" name={ "drop:" (key) } value="1"; span { (language.say("Remove", "Entfernen")) } }
@@ -363,7 +330,7 @@ impl Row {
             SettingType::Secret if self.has_secret => line(
                 "password",
                 None,
-                Some(language.say("stored; type a new one", "gespeichert; neu eingeben")),
+                Some(language.say("stored; type to replace", "gespeichert; zum Ändern eingeben")),
             ),
             SettingType::Secret => line("password", None, None),
             SettingType::Lines => {
@@ -384,7 +351,7 @@ impl Free {
     fn show(&self, language: Language) -> Markup {
         let name = field_of(&self.key);
         let hint =
-            self.is_secret.then(|| language.say("stored; type a new one", "gespeichert; neu eingeben"));
+            self.is_secret.then(|| language.say("stored; type to replace", "gespeichert; zum Ändern eingeben"));
         html! {
             div.setting id=(self.key) {
                 div {
@@ -406,11 +373,11 @@ impl Free {
     }
 }
 
-/// What was saved, as the next page tells it: names, and the values before and after, unless nobody is to see them.
+/// Returns the confirmation message for saved changes. Secret values are omitted.
 pub(crate) fn saved(language: Language, changes: &[(&str, Option<(String, String)>)]) -> String {
     match changes {
         [(name, Some((before, after)))] => {
-            say!(language, "{name}: {after} now, {before} before", "{name}: jetzt {after}, vorher {before}")
+            say!(language, "{name}: changed from {before} to {after}", "{name}: jetzt {after}, vorher {before}")
         }
         [(name, None)] => say!(language, "{name}: saved", "{name}: gespeichert"),
         several => {
@@ -420,7 +387,6 @@ pub(crate) fn saved(language: Language, changes: &[(&str, Option<(String, String
     }
 }
 
-/// The button that takes back what was saved; `saved` says what that is.
 pub(crate) fn undo(language: Language, csrf: &str, saved: &str) -> Markup {
     let content = html! {
         (hidden("saved", saved))

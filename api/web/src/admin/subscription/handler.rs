@@ -1,4 +1,4 @@
-//! `/manage/subscription`: LinOTP's subscription file, for those who have one.
+//! `/manage/subscription`: installs or removes the optional LinOTP subscription file.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};

@@ -1,4 +1,4 @@
-//! The subscription: who holds it, what it covers, when it ends. Nothing depends on it.
+//! Renders the subscription's licensee, usage and expiry. No feature depends on a subscription.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -8,41 +8,29 @@ use tessera_core::licence::Volume;
 use crate::admin::settings::view::Tab;
 use crate::components::{Form, Note, Timestamp, Tone, button, hidden};
 
-/// The page.
 const PAGE: &str = "/manage/subscription";
 
-/// A subscription.
 #[derive(Clone, Debug)]
 pub(crate) struct Subscription<'a> {
-    /// Who holds it.
     pub(crate) holder: &'a str,
-    /// The volume it covers and the number in use; `None` if it names no number.
+    /// The licensed volume and current usage; `None` if the file sets no limit.
     pub(crate) usage: Option<(Volume, u64)>,
-    /// Its last day; `None` without end.
+    /// The last valid day; `None` if the subscription never expires.
     pub(crate) ends: Option<Timestamp>,
-    /// Why it is not valid, as the server says it.
     pub(crate) problem: Option<&'a str>,
-    /// All that the file says.
     pub(crate) entries: &'a [(String, String)],
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Page<'a> {
-    /// The subscription, if there is one.
     pub(crate) subscription: Option<&'a Subscription<'a>>,
-    /// Whether the page asks if the subscription shall be removed.
     pub(crate) asks_removal: bool,
-    /// Why a file was refused.
     pub(crate) problem: Option<&'a str>,
-    /// Whether the administrator may change anything.
     pub(crate) may_write: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Page<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person.settings {
@@ -60,8 +48,8 @@ impl Page<'_> {
 
     fn upload(&self, language: Language) -> Markup {
         let title = match self.subscription {
-            Some(_) => language.say("New file", "Neue Datei"),
-            None => language.say("Install a file", "Datei einspielen"),
+            Some(_) => language.say("Replace the subscription", "Subskription ersetzen"),
+            None => language.say("Install a subscription", "Datei einspielen"),
         };
         html! {
             section {
@@ -72,7 +60,7 @@ impl Page<'_> {
                     div.field {
                         label for="license" { (language.say("Subscription file", "Subskriptionsdatei")) }
                         input.input type="file" name="license" id="license" accept=".pem,.txt,.lic" aria-describedby="license-help";
-                        span.help #license-help { (language.say("The text file that came with it.", "Die Textdatei, die Sie dazu bekommen haben.")) }
+                        span.help #license-help { (language.say("The text file that came with your subscription.", "Die Textdatei, die Sie dazu bekommen haben.")) }
                     }
                     div.buttons {
                         button.button name="action" value="install" { (language.say("Install", "Einspielen")) }
@@ -88,8 +76,8 @@ impl Page<'_> {
     fn removal(&self, language: Language) -> Markup {
         let content = html! {
             h2 { (language.say("Remove the subscription?", "Subskription entfernen?")) }
-            p.soft { (language.say("Everything goes on working. To have it back, you need the file.",
-                "Alles funktioniert weiter. Um sie zurückzuhaben, brauchen Sie die Datei.")) }
+            p.soft { (language.say("No features are affected. To reinstall the subscription, you will need the file.",
+                "Alle Funktionen bleiben verfügbar. Um die Subskription erneut einzuspielen, brauchen Sie die Datei.")) }
             div.buttons {
                 button.button.stop name="action" value="remove" { (language.say("Remove", "Entfernen")) }
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
@@ -102,10 +90,11 @@ impl Page<'_> {
 fn none(language: Language) -> Markup {
     let note = Note {
         tone: Tone::Good,
-        title: language.say("No subscription, and none is needed", "Keine Subskription, und es braucht auch keine"),
+        title: language.say("No subscription required", "Keine Subskription erforderlich"),
         text: language.say(
-            "Everything works without one. If you have a subscription of LinOTP, you can keep an eye on it here.",
-            "Alles funktioniert ohne. Wenn Sie eine Subskription von LinOTP haben, können Sie sie hier im Auge behalten.",
+            "All features work without one. If you have a LinOTP subscription, you can track its usage here.",
+            "Alle Funktionen sind auch ohne verfügbar. Wenn Sie eine LinOTP-Subskription haben, sehen Sie hier \
+             deren Nutzung.",
         ),
         buttons: None,
     };
@@ -116,12 +105,12 @@ impl Subscription<'_> {
     fn show(&self, language: Language) -> Markup {
         let usage = self.usage.map(|usage| usage_text(language, usage));
         let goes_on =
-            language.say("Logins and new tokens go on.", "Anmeldungen und neue Token gehen weiter.");
+            language.say("Logins and enrollment are not affected.", "Anmeldungen und neue Token sind weiter möglich.");
         let note = match self.problem {
             Some(problem) => Note {
                 tone: Tone::Warn,
                 title: language.say("The subscription is not valid", "Die Subskription ist nicht gültig"),
-                text: &say!(language, "The reason: {problem}. {goes_on}", "Der Grund: {problem}. {goes_on}"),
+                text: &say!(language, "Reason: {problem}. {goes_on}", "Grund: {problem}. {goes_on}"),
                 buttons: None,
             },
             None => Note {
@@ -134,13 +123,13 @@ impl Subscription<'_> {
         html! {
             (note.answer())
             dl.facts {
-                dt { (language.say("Held by", "Gehört")) } dd { (self.holder) }
-                @if let Some(usage) = &usage { dt { (language.say("Covers", "Deckt ab")) } dd { (usage) } }
-                dt { (language.say("Ends", "Endet")) }
+                dt { (language.say("Licensee", "Lizenznehmer")) } dd { (self.holder) }
+                @if let Some(usage) = &usage { dt { (language.say("Usage", "Nutzung")) } dd { (usage) } }
+                dt { (language.say("Expires", "Endet")) }
                 dd { @match &self.ends { Some(ends) => { (ends.short(language)) } None => { (language.say("never", "nie")) } } }
             }
             details {
-                summary { (language.say("All that the file says", "Alles, was in der Datei steht")) }
+                summary { (language.say("File contents", "Inhalt der Datei")) }
                 dl.facts.entries { @for (name, value) in self.entries { dt.code { (name) } dd { (value) } } }
             }
         }

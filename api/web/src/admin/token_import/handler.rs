@@ -1,5 +1,7 @@
-//! `/manage/tokens/import`: token files. What is in a file is shown before anything is imported, by the code behind
-//! `/admin/loadtokens`. The file is kept nowhere: browsers send it a second time, our script by itself.
+//! `/manage/tokens/import`: previews and imports token files, using the same code as `/admin/loadtokens`.
+//!
+//! The server does not keep the file, so the browser uploads it again for the import. The script does this
+//! automatically.
 
 use data_encoding::HEXLOWER;
 use serde_json::Value;
@@ -23,7 +25,7 @@ use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
 const ADDRESS: &str = "/manage/tokens/import";
-/// Lines that the page about the result names.
+/// Maximum number of skipped lines listed on the result page.
 const LINES_MAX: usize = 20;
 
 /// `ANY /manage/tokens/import`.
@@ -31,7 +33,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("admin/loadtokens");
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     if !ctx.may("admin/import") {
-        return Err(Refusal::NotAllowed("you do not have the right 'import' for any realm".to_owned()).into());
+        return Err(Refusal::NotAllowed("you do not have the permission 'import' in any realm".to_owned()).into());
     }
     let Some(action) = call.params.owned("action") else {
         return Ok(match done(&call.params)? {
@@ -51,7 +53,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Ok(opened) => opened,
         Err(problem) => return Ok(upload.shown(&call, &ctx, Some(&problem), None)),
     };
-    // Another file or another realm than was shown is shown first.
+    // If the file or the options differ from the preview, show a new preview first.
     let ended = if action == "import" && call.params.text("seen") == Some(upload.seen.as_str()) {
         import(&call, opened, permit).await
     } else {
@@ -76,12 +78,10 @@ fn title(ctx: &AdminContext) -> &'static str {
     ctx.language.say("Import tokens", "Token importieren")
 }
 
-/// A file on its way, and how it is to be taken.
 struct Upload {
     choices: Choices,
-    /// Its name.
     file: String,
-    /// Stands for the file and the choices.
+    /// Fingerprint of the file and the options.
     seen: String,
 }
 
@@ -102,14 +102,14 @@ impl Upload {
         Self { choices, file: String::new(), seen: String::new() }
     }
 
-    /// Reads the file; the error is for people.
+    /// Parses the uploaded file. The error is a user-facing message.
     async fn open(&mut self, call: &mut Call, ctx: &AdminContext) -> Result<ParsedFile, String> {
         let language = ctx.language;
         let (name, content) =
             call.params.take_file("file").filter(|(_, content)| !content.is_empty()).ok_or_else(|| {
                 language
                     .say(
-                        "Choose a file. It must not be empty.",
+                        "Choose a file that is not empty.",
                         "Wählen Sie eine Datei. Sie darf nicht leer sein.",
                     )
                     .to_owned()
@@ -119,8 +119,8 @@ impl Upload {
         let format =
             Format::find(&self.choices.format).or_else(|| guess(text.expose())).ok_or_else(|| {
                 let (english, german) = (
-                    "No format that is known fits this file. Choose the one your supplier names.",
-                    "Kein bekanntes Format passt zu dieser Datei. Wählen Sie das, das Ihr Lieferant nennt.",
+                    "The file format was not recognized. Select the format specified by your vendor.",
+                    "Das Dateiformat wurde nicht erkannt. Wählen Sie das Format, das Ihr Lieferant angibt.",
                 );
                 language.say(english, german).to_owned()
             })?;
@@ -153,7 +153,7 @@ impl Upload {
     }
 }
 
-/// What stands for a file and what is done with it. It reveals nothing about the secrets.
+/// Returns a keyed fingerprint of the file and options. It reveals nothing about the seeds.
 fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Option<String> {
     let keyring = node.keyring();
     let file = HEXLOWER.encode(&keyring.fingerprint(text.expose().as_bytes()).ok()?);
@@ -164,7 +164,7 @@ fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Optio
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))
 }
 
-/// The realms in which the administrator may import, and none if they may do so everywhere.
+/// Returns the realms that the administrator may import into. "No realm" requires the permission in all realms.
 fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
     let right = "admin/import";
     let none = ctx
@@ -176,7 +176,7 @@ fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
     none.into_iter().chain(allowed.map(|realm| (realm.to_string(), realm.to_string()))).collect()
 }
 
-/// The default realm if the administrator may import there.
+/// Returns the default realm if it is allowed, and otherwise the first option.
 fn first_realm(call: &Call, ctx: &AdminContext) -> String {
     let realms = realms(ctx);
     let default = call.shared.node.configuration().settings.default_realm();
@@ -185,7 +185,7 @@ fn first_realm(call: &Call, ctx: &AdminContext) -> String {
     chosen.map(|(code, _)| code.clone()).unwrap_or_default()
 }
 
-/// Lines that are no tokens, or cannot be read, by their numbers.
+/// Returns the skipped and invalid lines, sorted by line number.
 fn left_out(skipped: &[Skipped], failed: &[ImportError]) -> Vec<(usize, String)> {
     let skipped = skipped.iter().map(|skipped| (skipped.place, skipped.reason.to_owned()));
     let mut all: Vec<_> =
@@ -198,7 +198,6 @@ fn number(count: usize) -> u64 {
     u64::try_from(count).unwrap_or(u64::MAX)
 }
 
-/// Finds out what an import would do.
 async fn look(call: &Call, opened: ParsedFile, seen: &str) -> Result<Preview, ImportStopped> {
     let ParsedFile { job, skipped, failed, has_owners } = opened;
     let mut summary = Summary { failed, ..Summary::default() };
@@ -230,7 +229,7 @@ fn sample(token: &Value) -> Sample {
     }
 }
 
-/// Imports the tokens. Our script reads a line for each batch; without it, the page about the result follows at the end.
+/// Imports the tokens. Streams a progress line per batch to the script, or else redirects to the result page.
 async fn import(
     call: &Call,
     opened: ParsedFile,
@@ -243,7 +242,7 @@ async fn import(
     let (node, caller) = (call.shared.node.clone(), call.caller.clone());
     let import = token_import::Import { node, job, dry_run: false, caller, permit };
     let mut summary = Summary { failed, ..Summary::default() };
-    // On its own task, the import goes on if somebody leaves the page.
+    // Run in a separate task so that the import continues if the client disconnects.
     let running = tokio::spawn(async move {
         import.run(&mut |reports| summary.add(reports)).await?;
         Ok::<_, ImportStopped>(summary)
@@ -260,8 +259,7 @@ async fn import(
     )))
 }
 
-/// What an import has done, from the address that follows it. There are only numbers in it, so that nobody can put a text of
-/// their own on our page.
+/// Reads the import result from the URL. Only numbers are accepted, so a link cannot inject text.
 fn done(params: &Params) -> Result<Option<Done>, Refusal> {
     let Some(created) = params.number("created")? else { return Ok(None) };
     let number = |name| params.number(name).map(Option::unwrap_or_default);

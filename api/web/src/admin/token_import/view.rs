@@ -1,4 +1,4 @@
-//! The import of token files: what is in a file, before and after its tokens come in.
+//! Renders the token import form, preview and result.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -8,119 +8,93 @@ use crate::components::form::{choice, text};
 use crate::components::token::TokenTypeLabel;
 use crate::components::{Icon, Note, Tone, button, field, hidden};
 
-/// Rows with a problem that are shown.
 const TROUBLES_MAX: usize = 50;
 
-/// The formats by their names in requests.
+/// File formats, keyed by request parameter value.
 const FORMATS: [(&str, [&str; 2]); 7] = [
-    ("oathcsv", ["Table (OATH CSV)", "Tabelle (OATH CSV)"]),
+    ("oathcsv", ["OATH (CSV)", "OATH (CSV)"]),
     ("pskc", ["PSKC", "PSKC"]),
     ("yubikeycsv", ["YubiKeys (CSV)", "YubiKeys (CSV)"]),
     ("aladdin-xml", ["SafeNet or Aladdin (XML)", "SafeNet oder Aladdin (XML)"]),
     ("feitian", ["Feitian (XML)", "Feitian (XML)"]),
     ("dat", ["eToken or SafeWord (DAT)", "eToken oder SafeWord (DAT)"]),
-    ("dpw", ["Day passwords", "Tagespasswörter"]),
+    ("dpw", ["Daily passwords", "Tagespasswörter"]),
 ];
 
-/// Reasons why a row is no token, in German.
+/// German translations of the parser's error messages.
 const REASONS: [(&str, &str); 12] = [
     ("no key", "kein Schlüssel"),
     ("no serial number", "keine Seriennummer"),
     ("no serial or no seed", "keine Seriennummer oder kein Schlüssel"),
     ("fewer than six columns", "weniger als sechs Spalten"),
-    ("a static password is no token", "ein festes Passwort ist kein Token"),
+    ("static passwords cannot be imported", "ein festes Passwort ist kein Token"),
     ("the otp length is not a number", "die Länge der Codes ist keine Zahl"),
     ("the time step is not a number", "der Zeitschritt ist keine Zahl"),
     (
-        "the token type is not known; hotp, totp and ocra2 are",
-        "der Typ ist nicht bekannt; hotp, totp und ocra2 sind es",
+        "unknown token type; expected hotp, totp or ocra2",
+        "unbekannter Token-Typ; erwartet wird hotp, totp oder ocra2",
     ),
     (
-        "the hash is not known; sha1, sha256 and sha512 are",
-        "der Hash ist nicht bekannt; sha1, sha256 und sha512 sind es",
+        "unknown hash algorithm; expected sha1, sha256 or sha512",
+        "unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512",
     ),
     (
         "The provided token seed contains non-hexadecimal characters",
         "der Schlüssel besteht nicht aus Hexadezimalziffern",
     ),
-    ("a later line writes the same slot", "eine spätere Zeile beschreibt denselben Platz"),
-    ("there are more columns than names of columns", "es gibt mehr Spalten als Namen von Spalten"),
+    ("a later line overwrites the same slot", "eine spätere Zeile überschreibt denselben Slot"),
+    ("the row has more columns than the header", "die Zeile hat mehr Spalten als die Kopfzeile"),
 ];
 
-/// How the file is to be taken.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Choices {
-    /// The format's name in requests; empty before a file was sent, and if none fits.
+    /// Empty before an upload, or if the format was not recognized.
     pub(crate) format: String,
-    /// The realm; may be empty.
     pub(crate) realm: String,
     /// `as-written`, `without-domain` or `ignored`.
     pub(crate) owners: String,
-    /// Whether the tokens can be used at once.
     pub(crate) enable: bool,
 }
 
-/// A token as it was understood.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sample {
-    /// Its line in the file.
     pub(crate) line: u64,
-    /// Its serial.
     pub(crate) serial: String,
-    /// Its type.
     pub(crate) token_type: String,
-    /// Digits of a code.
     pub(crate) digits: Option<u64>,
     /// Seconds between codes.
     pub(crate) step: Option<u64>,
-    /// The hash function.
     pub(crate) hash: String,
-    /// The login that gets it.
     pub(crate) user: String,
-    /// Whether it has a PIN.
     pub(crate) has_pin: bool,
 }
 
-/// What an import would do.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preview {
-    /// Tokens that are new.
     pub(crate) fresh: u64,
-    /// Tokens that are here with another secret, and get that of the file.
+    /// Existing tokens whose seed would be replaced.
     pub(crate) replaced: u64,
-    /// Tokens that are here already.
     pub(crate) unchanged: u64,
-    /// Lines that are left out, and why.
     pub(crate) troubles: Vec<(usize, String)>,
-    /// The first tokens.
     pub(crate) first: Vec<Sample>,
-    /// Whether the file names users.
     pub(crate) has_owners: bool,
-    /// Stands for the file and the choices, so that only what was shown is imported.
+    /// Fingerprint of the file and options, which ensures that the import matches the preview.
     pub(crate) seen: String,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Import<'a> {
-    /// How the file is to be taken.
     pub(crate) choices: &'a Choices,
-    /// Realms to choose from: value and name.
     pub(crate) realms: &'a [(String, String)],
-    /// The name of the file; empty before there is one.
     pub(crate) file: &'a str,
-    /// Why there is no preview.
     pub(crate) problem: Option<&'a str>,
-    /// What is in the file.
     pub(crate) preview: Option<&'a Preview>,
-    /// Whether the browser has forgotten the file: it does so without our script.
+    /// Whether the file must be selected again, as happens without JavaScript.
     pub(crate) is_forgotten: bool,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Import<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person {
@@ -137,8 +111,8 @@ impl Import<'_> {
                     (details(language))
                 }
                 p.soft.small {
-                    (language.say("Are the devices still empty? These commands write YubiKeys and eTokens at your own machine: ",
-                        "Sind die Geräte noch leer? Diese Befehle beschreiben YubiKeys und eTokens an Ihrer eigenen Maschine: "))
+                    (language.say("To program blank YubiKeys or eTokens, run these commands on your own computer: ",
+                        "Leere YubiKeys und eTokens programmieren Sie mit diesen Befehlen an Ihrem Computer: "))
                     code { "tessera token program-yubikeys" } ", " code { "program-etokens" }
                 }
             }
@@ -149,12 +123,12 @@ impl Import<'_> {
         html! {
             @if let Some(problem) = self.problem { p.problem role="alert" { (reason(language, problem)) } }
             @if self.is_forgotten && !self.file.is_empty() {
-                p { (language.say("Choose the same file again before you go on: the browser does not keep it.",
-                    "Wählen Sie dieselbe Datei noch einmal, bevor es weitergeht: Der Browser behält sie nicht.")) }
+                p { (language.say("Select the same file again to continue.",
+                    "Wählen Sie dieselbe Datei erneut aus, um fortzufahren.")) }
             }
             @if let Some(preview) = self.preview { (self.answer(language, preview)) }
             @if self.file.is_empty() {
-                button.button.main name="action" value="preview" { (language.say("Show what is in it", "Inhalt zeigen")) }
+                button.button.main name="action" value="preview" { (language.say("Preview", "Vorschau")) }
             } @else {
                 (self.choices(language))
             }
@@ -165,7 +139,6 @@ impl Import<'_> {
         }
     }
 
-    /// What is in the file, and the button.
     fn answer(&self, language: Language, preview: &Preview) -> Markup {
         let Preview { fresh, replaced, unchanged, troubles, seen, .. } = preview;
         let (coming, left_out) = (fresh + replaced, count(troubles.len()));
@@ -176,7 +149,7 @@ impl Import<'_> {
                 *replaced,
                 say!(
                     language,
-                    "{0} here with another secret, which is replaced",
+                    "{0} existing, seed will be replaced",
                     "{0} mit anderem Schlüssel vorhanden, der ersetzt wird",
                     number(*replaced)
                 ),
@@ -185,12 +158,12 @@ impl Import<'_> {
                 *unchanged,
                 say!(
                     language,
-                    "{0} here already, unchanged",
-                    "{0} schon vorhanden, unverändert",
+                    "{0} unchanged",
+                    "{0} unverändert",
                     number(*unchanged)
                 ),
             ),
-            (left_out, say!(language, "{0} cannot be read", "{0} nicht lesbar", number(left_out))),
+            (left_out, say!(language, "{0} invalid", "{0} ungültig", number(left_out))),
         ];
         let parts: Vec<String> =
             parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
@@ -227,24 +200,24 @@ impl Import<'_> {
             self.realms.iter().map(|(code, name)| (code.as_str(), name.as_str())).collect();
         let has_owners = self.preview.is_some_and(|preview| preview.has_owners);
         let states = [
-            ("true", language.say("Ready to use", "Gleich benutzbar")),
-            ("false", language.say("Disabled at first", "Zunächst deaktiviert")),
+            ("true", language.say("Enabled", "Aktiviert")),
+            ("false", language.say("Disabled", "Deaktiviert")),
         ];
         html! {
             div.pair {
                 (field("type", language.say("Format", "Format"), "", None, &choice("type", &formats, format)))
                 (field("realm", "Realm", "", None, &choice("realm", &realms, realm)))
-                (field("enable", language.say("The tokens are", "Die Token sind"), "", None, &choice("enable", &states, if *enable { "true" } else { "false" })))
+                (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &choice("enable", &states, if *enable { "true" } else { "false" })))
                 @if has_owners {
                     (field("owners", language.say("Users in the file", "Benutzer in der Datei"), "", None, &choice("owners", &[
-                        ("as-written", language.say("get their tokens", "bekommen ihre Token")),
-                        ("without-domain", language.say("the same, without what follows the @", "ebenso, ohne das hinter dem @")),
-                        ("ignored", language.say("are ignored, and PINs too", "werden übergangen, auch PINs")),
+                        ("as-written", language.say("Assign tokens", "Token zuweisen")),
+                        ("without-domain", language.say("Assign tokens, ignoring @domain", "Token zuweisen, ohne @Domain")),
+                        ("ignored", language.say("Ignore users and PINs", "Benutzer und PINs ignorieren")),
                     ], owners)))
                 }
             }
             @if self.is_forgotten {
-                p { button.button name="action" value="preview" { (language.say("Look again", "Noch einmal ansehen")) } }
+                p { button.button name="action" value="preview" { (language.say("Refresh preview", "Neue Vorschau")) } }
             }
         }
     }
@@ -254,7 +227,6 @@ fn count(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }
 
-/// Where files are dropped or chosen.
 fn drop(language: Language) -> Markup {
     html! {
         div.drop {
@@ -263,65 +235,64 @@ fn drop(language: Language) -> Markup {
                 b { (language.say("Choose the file that came with your tokens", "Wählen Sie die Datei, die mit Ihren Token kam")) }
                 " " span.soft { (language.say("or drop it anywhere on this page", "oder legen Sie sie irgendwo auf dieser Seite ab")) }
             }
-            p.soft.small { (language.say("CSV, PSKC, XML of SafeNet, Aladdin or Feitian, DAT, day passwords",
+            p.soft.small { (language.say("CSV, PSKC, XML (SafeNet, Aladdin, Feitian), DAT or daily passwords",
                 "CSV, PSKC, XML von SafeNet, Aladdin oder Feitian, DAT, Tagespasswörter")) }
             input type="file" name="file" id="file" required;
         }
     }
 }
 
-/// What opens a PSKC file. It stands beside the preview, which never has a secret in it.
+/// Renders the PSKC password and key fields. They are outside the preview, which never contains secrets.
 fn protection(language: Language) -> Markup {
     let secret = |name: &str| html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
     html! {
         div.pair.protection {
-            (field("pskc_type", language.say("The file is protected", "Die Datei ist geschützt"), "", None, &choice("pskc_type", &[
-                ("plain", language.say("by nothing", "durch nichts")),
-                ("password", language.say("by a password", "durch ein Passwort")),
-                ("key", language.say("by a key", "durch einen Schlüssel")),
+            (field("pskc_type", language.say("File encryption", "Dateischutz"), "", None, &choice("pskc_type", &[
+                ("plain", language.say("None", "Keiner")),
+                ("password", language.say("Password", "Passwort")),
+                ("key", language.say("Pre-shared key", "Schlüssel")),
             ], "plain")))
             div.by-password { (field("pskc_password", language.say("Password", "Passwort"), "", None, &secret("pskc_password"))) }
-            div.by-key { (field("pskc_preshared", language.say("Key, in hexadecimal digits", "Schlüssel, hexadezimal"), "", None, &secret("pskc_preshared"))) }
+            div.by-key { (field("pskc_preshared", language.say("Key (hexadecimal)", "Schlüssel (hexadezimal)"), "", None, &secret("pskc_preshared"))) }
         }
     }
 }
 
-/// How far the import is. The script fills it in.
+/// Renders the progress bar, which the script updates.
 fn progress(language: Language) -> Markup {
     html! {
         div.progress #progress role="status" hidden
             data-words=(language.say("{done} of {total}, about {left} s left", "{done} von {total}, noch etwa {left} s"))
-            data-broken=(language.say("The import broke off. Press the button again: what is done stays as it is.",
-                "Der Import brach ab. Drücken Sie den Knopf noch einmal: Was fertig ist, bleibt, wie es ist.")) {
+            data-broken=(language.say("The import was interrupted. Start it again to continue. Tokens already imported are kept.",
+                "Der Import wurde unterbrochen. Starten Sie ihn erneut. Bereits importierte Token bleiben erhalten.")) {
             progress aria-label=(language.say("Import", "Import")) {}
             p {}
-            p.soft { (language.say("You can leave this page, the import goes on.", "Sie können die Seite verlassen, der Import läuft weiter.")) }
+            p.soft { (language.say("The import continues if you leave this page.", "Sie können die Seite verlassen, der Import läuft weiter.")) }
         }
     }
 }
 
-/// What only some files need.
 fn details(language: Language) -> Markup {
     let encodings = [
         ("", "Unicode"),
         ("windows-1252", language.say("Windows (ANSI)", "Windows (ANSI)")),
-        ("macintosh", language.say("Old Macs", "Alte Macs")),
+        ("macintosh", language.say("Mac OS Roman", "Mac OS Roman")),
     ];
     let hashes =
-        [("", language.say("By its length", "Nach seiner Länge")), ("sha1", "SHA-1"), ("sha256", "SHA-256")];
+        [("", language.say("Detect from seed length", "Anhand der Seed-Länge")), ("sha1", "SHA-1"), ("sha256", "SHA-256")];
     html! {
         details {
-            summary { (language.say("For unusual files", "Für ungewöhnliche Dateien")) }
+            summary { (language.say("Advanced options", "Erweiterte Optionen")) }
             div.pair {
-                (field("encoding", language.say("Saved as", "Gespeichert als"), "", None, &choice("encoding", &encodings, "")))
-                (field("startdate", language.say("First day of the counters", "Erster Tag der Zähler"), "eToken, SafeWord", None, &text("startdate", "date", "")))
-                (field("aladdin_hashlib", language.say("Hash of the secret", "Hash des Schlüssels"), "SafeNet, Aladdin", None, &choice("aladdin_hashlib", &hashes, "")))
+                (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &choice("encoding", &encodings, "")))
+                (field("startdate", language.say("Counter start date", "Startdatum der Zähler"), "eToken, SafeWord", None, &text("startdate", "date", "")))
+                (field("aladdin_hashlib", language.say("Hash algorithm", "Hash-Algorithmus"), "SafeNet, Aladdin", None, &choice("aladdin_hashlib", &hashes, "")))
             }
         }
     }
 }
 
-/// A reason in the words of the language, if it has any for it.
+/// Translates a parser error, falling back to English.
 fn reason(language: Language, text: &str) -> Markup {
     let german = REASONS.iter().find(|(english, _)| *english == text).map(|(_, german)| *german);
     match (language, german) {
@@ -331,13 +302,12 @@ fn reason(language: Language, text: &str) -> Markup {
     }
 }
 
-/// The lines that are left out.
 fn troubles(language: Language, troubles: &[(usize, String)]) -> Markup {
     let more = troubles.len().saturating_sub(TROUBLES_MAX);
     html! {
         @if !troubles.is_empty() {
             section {
-                h2 { (language.say("Cannot be read", "Nicht lesbar")) }
+                h2 { (language.say("Invalid lines", "Ungültige Zeilen")) }
                 ul.lines.card {
                     @for (line, problem) in troubles.iter().take(TROUBLES_MAX) {
                         li { (say!(language, "Line {line}: ", "Zeile {line}: ")) (reason(language, problem)) }
@@ -349,7 +319,6 @@ fn troubles(language: Language, troubles: &[(usize, String)]) -> Markup {
     }
 }
 
-/// The first tokens as they were understood.
 fn samples(language: Language, samples: &[Sample]) -> Markup {
     let codes = |sample: &Sample| {
         let Sample { digits, step, hash, .. } = sample;
@@ -362,7 +331,7 @@ fn samples(language: Language, samples: &[Sample]) -> Markup {
     html! {
         @if !samples.is_empty() {
             section {
-                h2 { (language.say("The first ones, as they were understood", "Die ersten, wie sie verstanden wurden")) }
+                h2 { (language.say("First tokens in the file", "Erste Token der Datei")) }
                 table.table {
                     thead {
                         tr {
@@ -393,23 +362,17 @@ fn samples(language: Language, samples: &[Sample]) -> Markup {
     }
 }
 
-/// What an import has done.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Done {
-    /// Tokens that are new.
     pub(crate) created: u64,
-    /// Tokens that got another secret.
     pub(crate) replaced: u64,
-    /// Tokens that were here already.
     pub(crate) unchanged: u64,
-    /// The first lines that were left out.
+    /// Numbers of the first few skipped lines.
     pub(crate) lines: Vec<u64>,
-    /// How many were left out.
     pub(crate) left_out: u64,
 }
 
 impl Done {
-    /// The page, with what to do next.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let number = |count: u64| language.number(count);
         let imported = self.created + self.replaced;
@@ -422,8 +385,8 @@ impl Done {
         if self.unchanged > 0 {
             text.push(say!(
                 language,
-                "{0} were here already and stay as they are.",
-                "{0} waren schon da und bleiben, wie sie sind.",
+                "{0} already existed.",
+                "{0} bereits vorhanden.",
                 number(self.unchanged)
             ));
         }
@@ -432,8 +395,8 @@ impl Done {
             let more = if self.left_out > count(lines.len()) { " …" } else { "" };
             text.push(say!(
                 language,
-                "{0} were left out: line {1}{more}.",
-                "{0} wurden ausgelassen: Zeile {1}{more}.",
+                "{0} skipped: line {1}{more}.",
+                "{0} übersprungen: Zeile {1}{more}.",
                 number(self.left_out),
                 lines.join(", ")
             ));
@@ -442,14 +405,14 @@ impl Done {
             text.push(
                 language
                     .say(
-                        "Those without an owner lie in stock until somebody gets them.",
-                        "Die ohne Besitzer liegen im Lager, bis jemand sie bekommt.",
+                        "Tokens without an owner are ready to be assigned.",
+                        "Token ohne Besitzer können jetzt zugewiesen werden.",
                     )
                     .to_owned(),
             );
         }
         let buttons = html! {
-            (button("main", "/manage/tokens?show=stock", None, language.say("Tokens in stock", "Token im Lager")))
+            (button("main", "/manage/tokens?show=stock", None, language.say("Unassigned tokens", "Nicht zugewiesene Token")))
             (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import another file", "Weitere Datei importieren")))
         };
         let tone = match (imported + self.unchanged, self.left_out) {
@@ -495,7 +458,7 @@ mod tests {
         let english = page(Language::English, &preview);
         for text in [
             "1,500 tokens in order.csv",
-            "1,487 new · 11 here already, unchanged · 2 cannot be read",
+            "1,487 new · 11 unchanged · 2 invalid",
             "Import these 1,487 tokens",
             "Line 17: no key",
         ] {
@@ -517,7 +480,7 @@ mod tests {
     fn the_result_says_what_is_next() {
         let done = Done { created: 1, unchanged: 2, lines: vec![4, 9], left_out: 3, ..Done::default() };
         let text = done.show(Language::English).0;
-        for part in ["1 token imported", "2 were here already", "line 4, 9 …", "Tokens in stock"] {
+        for part in ["1 token imported", "2 already existed", "line 4, 9 …", "Unassigned tokens"] {
             assert!(text.contains(part), "{part}: {text}");
         }
     }

@@ -1,4 +1,4 @@
-//! What the buttons of token pages do.
+//! Actions on a single token.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use tessera_core::secret::SecretText;
 use super::detail::Settings;
 use crate::local_time::utc_seconds;
 
-/// What needs no further answers.
+/// Runs an action that needs no further input.
 pub(crate) async fn to_one(call: &Call, action: &str, serial: &str) -> Result<(), Failure> {
     let selection = Selection::serial(serial);
     match action {
@@ -35,11 +35,10 @@ pub(crate) async fn to_one(call: &Call, action: &str, serial: &str) -> Result<()
             let request = Remove { serials: vec![serial.to_owned()], user: UserParams::default() };
             call.run_as("admin/remove", request).await.map(drop)
         }
-        _ => Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+        _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
 }
 
-/// Gives the token to somebody.
 pub(crate) async fn assign(call: &Call, serial: &str) -> Result<(), Failure> {
     let user = call.user();
     if user.user.trim().is_empty() {
@@ -48,36 +47,34 @@ pub(crate) async fn assign(call: &Call, serial: &str) -> Result<(), Failure> {
     call.run_as("admin/assign", Assign { serials: vec![serial.to_owned()], user, pin: None }).await.map(drop)
 }
 
-/// Sets the PIN in front of the code.
 pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let pin = call.params.take_secret("pin").unwrap_or_default();
     let request = Set { selection: Selection::serial(serial), changes: vec![Change::Pin(pin)] };
     call.run_as("admin/set", request).await.map(drop)
 }
 
-/// Says whether a code is right; what is wrong with it is a refusal, which the page shows beside the field.
+/// Checks a code. An invalid code is returned as an error for the form to display.
 pub(crate) async fn try_code(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let otp = call.params.take_secret("code").unwrap_or_else(|| SecretText::from(""));
     let language = call.page_request.language;
     let problem = match call.run_as("admin/getSerialByOtp", TryCode { serial: serial.into(), otp }).await? {
         Tried::Right => return Ok(()),
         Tried::Earlier => language.say(
-            "This is an earlier code of the device. It was used already, or a later one was.",
-            "Das ist ein früherer Code des Geräts. Er wurde schon benutzt, oder ein späterer.",
+            "This code is outdated: it or a later code has already been used.",
+            "Dieser Code ist veraltet: Er oder ein späterer wurde bereits verwendet.",
         ),
         Tried::OutOfStep => language.say(
-            "It is a code of this device, but the device is out of step. Two codes put it right: see “Codes refused”.",
-            "Es ist ein Code dieses Geräts, aber das Gerät geht falsch. Zwei Codes stellen es nach: siehe „Codes abgelehnt“.",
+            "The code belongs to this token, but the token is out of sync. Use “Resync” to fix it.",
+            "Der Code gehört zu diesem Token, aber es ist nicht synchron. Wählen Sie „Synchronisieren“.",
         ),
         Tried::Wrong => language.say(
-            "This device does not show such a code. Is it the right one, and the right account in the app?",
-            "So einen Code zeigt dieses Gerät nicht. Ist es das richtige, und das richtige Konto in der App?",
+            "This code does not match the token. Check the device and the account in the app.",
+            "Dieser Code passt nicht zum Token. Prüfen Sie das Gerät und das Konto in der App.",
         ),
     };
     Err(Refusal::Other(problem.to_owned()).into())
 }
 
-/// Finds the place of the device by two codes.
 pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failure> {
     let mut otp = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
     let (otp1, otp2) = (otp("otp1"), otp("otp2"));
@@ -85,7 +82,6 @@ pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failur
         .await
 }
 
-/// Replaces a lost token.
 pub(crate) async fn replace(
     call: &Call,
     serial: &str,
@@ -99,7 +95,7 @@ pub(crate) async fn replace(
     call.run_as("admin/losttoken", request).await
 }
 
-/// Changes the settings that the form shows differently from what is stored.
+/// Saves the settings that differ from the stored ones.
 pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result<(), Failure> {
     let params = &call.params;
     let changes = changes(params, stored)?;
@@ -147,7 +143,7 @@ fn changes(params: &Params, stored: &Settings) -> Result<Vec<Change>, Refusal> {
     Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
-/// Limits that were changed, by the names of `admin/setValidity`. An empty field removes one.
+/// Returns the changed limits as `admin/setValidity` parameters. An empty field removes the limit.
 fn limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>, Refusal> {
     let mut limits = BTreeMap::new();
     let unlimited = || "unlimited".to_owned();
@@ -165,7 +161,7 @@ fn limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>
             let limit = match sent {
                 "" => unlimited(),
                 _ => utc_seconds(sent)
-                    .ok_or_else(|| params::invalid(field, "a date and a time are needed"))?
+                    .ok_or_else(|| params::invalid(field, "expected a date and time"))?
                     .to_string(),
             };
             limits.insert(name.to_owned(), limit);

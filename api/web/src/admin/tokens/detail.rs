@@ -1,4 +1,4 @@
-//! One token: its story, its settings, and what can be done with it.
+//! Renders a token's status, history, settings and actions.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -10,25 +10,16 @@ use crate::components::form::{choice, encoded, text, tick};
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
 
-/// What the page asks before it does something.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
-    /// Nothing.
     #[default]
     Nothing,
-    /// A new PIN.
     Pin,
-    /// Other settings.
     Edit,
-    /// How to replace the token.
     Lost,
-    /// A code, to see whether it is right.
     Try,
-    /// Two codes, to put it right.
     Resync,
-    /// A new owner.
     Assign,
-    /// Whether to delete it.
     Remove,
 }
 
@@ -43,83 +34,59 @@ impl Dialog {
         (Self::Remove, "remove"),
     ];
 
-    /// The question with this name in an address.
     pub(crate) fn of(name: &str) -> Self {
         Self::ALL.into_iter().find(|(_, known)| *known == name).map_or(Self::Nothing, |(ask, _)| ask)
     }
 }
 
-/// The settings that can be changed, as fields show them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settings {
-    /// Description.
     pub(crate) description: String,
-    /// Realms, with commas.
+    /// Comma-separated realm names.
     pub(crate) realms: String,
-    /// Digits of a code.
     pub(crate) digits: u32,
-    /// Wrong codes until it is locked.
     pub(crate) fails_max: u32,
-    /// How far a login looks ahead.
     pub(crate) window: u32,
-    /// How far resynchronisation looks.
     pub(crate) sync_window: u32,
-    /// Logins until it ends; empty without limit.
+    /// Maximum number of logins; empty for no limit.
     pub(crate) logins_max: String,
-    /// Successful logins until it ends; empty without limit.
+    /// Maximum number of successful logins; empty for no limit.
     pub(crate) successes_max: String,
-    /// `YYYY-MM-DDTHH:MM` in UTC; empty without limit.
+    /// `YYYY-MM-DDTHH:MM` in UTC; empty for no limit.
     pub(crate) starts: String,
-    /// As `starts`.
     pub(crate) ends: String,
-    /// Seconds between two codes, for tokens with a clock.
+    /// The TOTP time step in seconds.
     pub(crate) step: Option<String>,
-    /// Where codes are sent to: the name of the field, and the number or address.
+    /// Field name and value of the phone number or email address that receives codes.
     pub(crate) target: Option<(String, String)>,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Token<'a> {
-    /// Serial number.
     pub(crate) serial: &'a str,
-    /// The owner.
     pub(crate) owner: Option<&'a Owner>,
-    /// What it is.
     pub(crate) kind: TokenTypeLabel,
-    /// How it is.
     pub(crate) state: State,
-    /// Whether it is enabled.
     pub(crate) active: bool,
-    /// When the lock ends by itself.
     pub(crate) locked_until: Option<Timestamp>,
-    /// Wrong codes since the last right one.
     pub(crate) fails: u32,
-    /// When it was made.
     pub(crate) created: Timestamp,
-    /// What happened with it; `None` for those who may not see the audit trail.
+    /// `None` if the caller may not view the audit log.
     pub(crate) events: Option<&'a [Event]>,
-    /// The settings.
     pub(crate) settings: &'a Settings,
-    /// What is asked.
     pub(crate) ask: Dialog,
-    /// Why the answer was refused.
     pub(crate) problem: Option<&'a str>,
-    /// Realms to choose from.
     pub(crate) realms: &'a [String],
-    /// What the administrator may do.
     pub(crate) may: TokenPermissions,
-    /// The page to go back to; the list if it is empty.
+    /// The return URL; empty for the token list.
     pub(crate) back: &'a str,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
-/// What can take the place of a lost token.
 fn substitutes(language: Language) -> Markup {
     field(
         "type",
-        language.say("Until then", "Bis dahin"),
+        language.say("Temporary replacement", "Vorläufiger Ersatz"),
         "",
         None,
         &choice(
@@ -127,10 +94,10 @@ fn substitutes(language: Language) -> Markup {
             &[
                 (
                     "password",
-                    language.say("A password that you pass on", "Ein Passwort, das Sie weitergeben"),
+                    language.say("Temporary password", "Vorläufiges Passwort"),
                 ),
                 ("sms", language.say("Codes by SMS", "Codes per SMS")),
-                ("email", language.say("Codes by e-mail", "Codes per E-Mail")),
+                ("email", language.say("Codes by email", "Codes per E-Mail")),
             ],
             "password",
         ),
@@ -138,7 +105,6 @@ fn substitutes(language: Language) -> Markup {
 }
 
 impl Token<'_> {
-    /// The address of the token.
     fn address(&self) -> String {
         format!("/manage/tokens/{}", encoded(self.serial))
     }
@@ -157,11 +123,10 @@ impl Token<'_> {
         self.form("", &html! { button.button.(class) name="action" value=(action) { (text) } })
     }
 
-    /// The pane beside the list.
     pub(crate) fn pane(&self, language: Language) -> Markup {
         let title = match self.owner {
             Some(owner) => owner.name.as_str(),
-            None => language.say("Nobody’s token", "Token ohne Besitzer"),
+            None => language.say("Unassigned token", "Token ohne Besitzer"),
         };
         html! {
             aside.pane.open #token aria-label=(self.serial) {
@@ -170,7 +135,7 @@ impl Token<'_> {
                         h2 { (title) }
                         p.soft {
                             @if let Some(owner) = self.owner.filter(|owner| !owner.address.is_empty()) {
-                                a href=(owner.address) { (language.say("Everything about this person", "Alles zu dieser Person")) } " · "
+                                a href=(owner.address) { (language.say("View user", "Benutzer anzeigen")) } " · "
                             }
                             (self.kind.name(language))
                         }
@@ -191,7 +156,7 @@ impl Token<'_> {
         }
     }
 
-    /// What is wrong with it, and what puts it right.
+    /// Renders the token's current problem and the action that fixes it.
     fn answer(&self, language: Language) -> Markup {
         let TokenPermissions { reset, enable, .. } = self.may;
         let state = self.state.text(language);
@@ -199,29 +164,29 @@ impl Token<'_> {
             State::Locked => (
                 match &self.locked_until {
                     Some(until) => html! {
-                        (say!(language, "{0} wrong codes in a row. The lock ends by itself: ", "{0} falsche Codes in Folge. Die Sperre endet von selbst: ", self.fails))
+                        (say!(language, "{0} failed attempts in a row. Locked until: ", "{0} Fehlversuche in Folge. Gesperrt bis: ", self.fails))
                         (until.long(language))
                     },
                     None => {
-                        html! { (say!(language, "{0} wrong codes in a row.", "{0} falsche Codes in Folge.", self.fails)) }
+                        html! { (say!(language, "{0} failed attempts in a row.", "{0} Fehlversuche in Folge.", self.fails)) }
                     }
                 },
                 html! { @if reset { (self.act("main", "unlock", language.say("Unlock", "Entsperren"))) } },
             ),
             State::Disabled => (
-                html! { (language.say("It lets nobody in until it is enabled.", "Damit kommt niemand hinein, bis es aktiviert wird.")) },
+                html! { (language.say("This token cannot be used until it is enabled.", "Dieses Token ist erst nach dem Aktivieren nutzbar.")) },
                 html! { @if enable { (self.act("main", "enable", language.say("Enable", "Aktivieren"))) } },
             ),
             State::InStock => (
-                html! { (language.say("Give it to somebody.", "Geben Sie es jemandem.")) },
+                html! { (language.say("Assign this token to a user.", "Weisen Sie dieses Token einem Benutzer zu.")) },
                 html! { @if self.may.assign { (self.ask_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
             ),
             State::Ended | State::EndsIn(_) | State::NotYet | State::Damaged => (
-                html! { (language.say("Its limits are among the settings.", "Die Grenzen stehen in den Einstellungen.")) },
-                html! { @if self.may.edit { (self.ask_link("main", "edit", language.say("Change…", "Ändern…"))) } },
+                html! { (language.say("Check the token’s validity period and usage limits.", "Prüfen Sie Gültigkeit und Limits des Tokens.")) },
+                html! { @if self.may.edit { (self.ask_link("main", "edit", language.say("Edit limits…", "Limits ändern…"))) } },
             ),
             State::Unconnected => (
-                html! { (language.say("Its phone or key was never connected: set up a new token.", "Das Handy oder der Schlüssel dazu wurde nie verbunden: Richten Sie ein neues Token ein.")) },
+                html! { (language.say("The phone or security key was never paired. Enroll a new token.", "Das Handy oder der Schlüssel wurde nie gekoppelt. Rollen Sie ein neues Token aus.")) },
                 html! {},
             ),
             State::Ready | State::NeverUsed | State::Forbidden => return html! {},
@@ -251,8 +216,8 @@ impl Token<'_> {
         let Some(events) = self.events else { return html! {} };
         html! {
             section {
-                h3 { (language.say("What happened", "Was geschah")) }
-                @if events.is_empty() { p.soft { (language.say("Nothing yet.", "Noch nichts.")) } }
+                h3 { (language.say("Recent activity", "Letzte Ereignisse")) }
+                @if events.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
                 (event::list(language, events))
                 @if !events.is_empty() {
                     p { a href={ "/manage/audit?q=" (encoded(self.serial)) } { (language.say("All events", "Alle Ereignisse")) } }
@@ -282,8 +247,8 @@ impl Token<'_> {
                     (fact(language.say("Codes", "Codes"), &codes))
                     @if let Some((_, target)) = target { (fact(language.say("Sent to", "Gesendet an"), target)) }
                     (fact(language.say("Valid until", "Gültig bis"), &ends.replace('T', " ")))
-                    (fact(language.say("Locks after", "Sperrt nach"), &say!(language, "{fails_max} wrong codes", "{fails_max} falschen Codes")))
-                    dt { (language.say("Made", "Angelegt")) } dd { (self.created.long(language)) }
+                    (fact(language.say("Locks after", "Sperrt nach"), &say!(language, "{fails_max} failed attempts", "{fails_max} Fehlversuchen")))
+                    dt { (language.say("Created", "Angelegt")) } dd { (self.created.long(language)) }
                 }
             }
         }
@@ -298,12 +263,12 @@ impl Token<'_> {
             div.buttons {
                 @if edit { (self.ask_link("", "edit", language.say("Edit…", "Bearbeiten…"))) }
                 @if set_pin { (self.ask_link("", "pin", language.say("Set PIN…", "PIN setzen…"))) }
-                @if lost && owned { (self.ask_link("", "lost", language.say("Lost…", "Verloren…"))) }
-                @if try_code && self.kind.shows_codes { (self.ask_link("", "try", language.say("Try a code…", "Code ausprobieren…"))) }
-                @if resync { (self.ask_link("", "resync", language.say("Codes refused…", "Codes abgelehnt…"))) }
+                @if lost && owned { (self.ask_link("", "lost", language.say("Report lost…", "Verlust melden…"))) }
+                @if try_code && self.kind.shows_codes { (self.ask_link("", "try", language.say("Test a code…", "Code testen…"))) }
+                @if resync { (self.ask_link("", "resync", language.say("Resync…", "Synchronisieren…"))) }
                 @if disable && self.active { (self.act("", "disable", language.say("Disable", "Deaktivieren"))) }
-                @if assign && self.state != State::InStock { (self.ask_link("", "assign", language.say("Other owner…", "Anderer Besitzer…"))) }
-                @if unassign && owned { (self.act("", "unassign", language.say("Take from owner", "Dem Besitzer entziehen"))) }
+                @if assign && self.state != State::InStock { (self.ask_link("", "assign", language.say("Reassign…", "Neu zuweisen…"))) }
+                @if unassign && owned { (self.act("", "unassign", language.say("Unassign", "Zuweisung aufheben"))) }
                 @if remove { (self.ask_link("stop", "remove", language.say("Delete…", "Löschen…"))) }
             }
         }
@@ -328,7 +293,7 @@ impl Token<'_> {
             Dialog::Nothing => html! {},
             Dialog::Pin => ask(
                 language.say("New PIN", "Neue PIN"),
-                language.say("It is typed in front of the code.", "Sie wird vor dem Code eingegeben."),
+                language.say("The PIN is entered before the code.", "Sie wird vor dem Code eingegeben."),
                 &field("pin", "PIN", "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }),
                 ("main", "pin", language.say("Save", "Speichern")),
             ),
@@ -336,35 +301,35 @@ impl Token<'_> {
             Dialog::Lost => ask(
                 language.say("Replace the lost token", "Das verlorene Token ersetzen"),
                 language.say(
-                    "The lost one is disabled at once. Until a new one is there, a password for some days takes its place.",
-                    "Das verlorene wird sofort deaktiviert. Bis ein neues da ist, tritt für einige Tage ein Passwort an seine Stelle.",
+                    "The lost token is disabled immediately. The user gets a temporary replacement for a few days.",
+                    "Das verlorene Token wird sofort deaktiviert. Der Benutzer erhält für einige Tage einen Ersatz.",
                 ),
                 &substitutes(language),
                 ("main", "lost", language.say("Replace", "Ersetzen")),
             ),
             Dialog::Try => ask(
-                language.say("Is the code right?", "Stimmt der Code?"),
+                language.say("Test a code", "Code testen"),
                 language.say(
-                    "Type the code that the device shows now. Nobody is logged in, and no failure counts.",
-                    "Geben Sie den Code ein, den das Gerät jetzt zeigt. Niemand wird angemeldet, und kein Fehler zählt.",
+                    "Enter the token’s current code. This does not log anyone in or count as a failed attempt.",
+                    "Geben Sie den aktuellen Code des Tokens ein. Das zählt weder als Anmeldung noch als Fehlversuch.",
                 ),
                 &field("code", "Code", "", None, &html! { input.input name="code" id="code" inputmode="numeric" autocomplete="off" autofocus; }),
-                ("main", "try", language.say("Try", "Ausprobieren")),
+                ("main", "try", language.say("Test", "Testen")),
             ),
             Dialog::Resync => ask(
-                language.say("Two codes put it right", "Zwei Codes stellen es nach"),
-                language.say("Type two codes that the device shows one after the other.", "Geben Sie zwei Codes ein, die das Gerät nacheinander zeigt."),
+                language.say("Resync token", "Token synchronisieren"),
+                language.say("Enter two consecutive codes from the token.", "Geben Sie zwei Codes ein, die das Gerät nacheinander zeigt."),
                 &html! {
                     (field("otp1", language.say("First code", "Erster Code"), "", None, &html! { input.input name="otp1" id="otp1" inputmode="numeric" autocomplete="off" autofocus; }))
                     (field("otp2", language.say("Next code", "Nächster Code"), "", None, &html! { input.input name="otp2" id="otp2" inputmode="numeric" autocomplete="off"; }))
                 },
-                ("main", "resync", language.say("Put right", "Nachstellen")),
+                ("main", "resync", language.say("Resync", "Synchronisieren")),
             ),
             Dialog::Assign => ask(
-                language.say("Who gets it?", "Wer bekommt es?"),
+                language.say("Assign token", "Token zuweisen"),
                 "",
                 &html! {
-                    (field("user", language.say("Login", "Login"), "", None, &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" autofocus; }))
+                    (field("user", language.say("Username", "Benutzername"), "", None, &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" autofocus; }))
                     (field("realm", "Realm", "", None, &choice("realm", &self.realm_options(), "")))
                 },
                 ("main", "assign", language.say("Assign", "Zuweisen")),
@@ -372,7 +337,7 @@ impl Token<'_> {
             Dialog::Remove => ask(
                 &say!(language, "Delete {0}?", "{0} löschen?", self.serial),
                 match self.owner {
-                    Some(_) => language.say("Its owner cannot log in with it any more. This cannot be undone.", "Damit kann sich niemand mehr anmelden. Das lässt sich nicht rückgängig machen."),
+                    Some(_) => language.say("The owner will no longer be able to log in with it. This cannot be undone.", "Damit kann sich niemand mehr anmelden. Das lässt sich nicht rückgängig machen."),
                     None => language.say("This cannot be undone.", "Das lässt sich nicht rückgängig machen."),
                 },
                 &html! {},
@@ -408,20 +373,20 @@ impl Token<'_> {
                 (moment("ends", language.say("Valid until (UTC)", "Gültig bis (UTC)"), &settings.ends))
             }
             details {
-                summary { (language.say("Limits and windows", "Grenzen und Fenster")) }
-                (number("maxfailcount", language.say("Locks after this many wrong codes", "Sperrt nach so vielen falschen Codes"), "", &settings.fails_max.to_string()))
-                (number("otplen", language.say("Digits of a code", "Ziffern eines Codes"), "", &settings.digits.to_string()))
-                (number("counterwindow", language.say("How many codes a login looks ahead", "So viele Codes schaut eine Anmeldung voraus"), "", &settings.window.to_string()))
-                (number("syncwindow", language.say("How many codes putting right looks ahead", "So viele Codes schaut das Nachstellen voraus"), "", &settings.sync_window.to_string()))
-                (number("countauthmax", language.say("Ends after this many logins", "Endet nach so vielen Anmeldungen"), language.say("Empty: never", "Leer: nie"), &settings.logins_max))
-                (number("countauthsuccessmax", language.say("Ends after this many successful logins", "Endet nach so vielen erfolgreichen Anmeldungen"), language.say("Empty: never", "Leer: nie"), &settings.successes_max))
-                @if let Some(step) = &settings.step { (number("timestep", language.say("Seconds between codes", "Sekunden zwischen Codes"), "", step)) }
+                summary { (language.say("Limits and windows", "Limits und Fenster")) }
+                (number("maxfailcount", language.say("Maximum failed attempts", "Maximale Fehlversuche"), "", &settings.fails_max.to_string()))
+                (number("otplen", language.say("Code length", "Code-Länge"), "", &settings.digits.to_string()))
+                (number("counterwindow", language.say("Look-ahead window", "Zählerfenster"), "", &settings.window.to_string()))
+                (number("syncwindow", language.say("Resync window", "Sync-Fenster"), "", &settings.sync_window.to_string()))
+                (number("countauthmax", language.say("Maximum logins", "Limit für Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.logins_max))
+                (number("countauthsuccessmax", language.say("Maximum successful logins", "Limit für erfolgreiche Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.successes_max))
+                @if let Some(step) = &settings.step { (number("timestep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", step)) }
             }
         }
     }
 }
 
-/// The password that stands in for a lost token: shown once.
+/// Renders the temporary password for a lost token. It is shown only once.
 pub(crate) fn replacement(
     language: Language,
     serial: &str,
@@ -441,8 +406,8 @@ pub(crate) fn replacement(
         } else {
             say!(
                 language,
-                "Until {until}, this password takes the place of the code ({serial}). It is shown only now.",
-                "Bis {until} tritt dieses Passwort an die Stelle des Codes ({serial}). Es wird nur jetzt angezeigt."
+                "This password replaces the code until {until} ({serial}). It will not be shown again.",
+                "Dieses Passwort ersetzt den Code bis {until} ({serial}). Es wird nur einmal angezeigt."
             )
         },
         buttons: None,

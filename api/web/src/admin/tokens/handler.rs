@@ -1,4 +1,4 @@
-//! `/manage/tokens`: the list, and one token beside it.
+//! `/manage/tokens`: the token list and detail pane.
 
 use std::time::Duration;
 
@@ -28,13 +28,11 @@ use crate::components::pager::page_number;
 use crate::components::token::token_address;
 use crate::layout::Section;
 
-/// Rows on a page.
 const ROWS: u64 = 15;
-/// People shown above the tokens.
 const PEOPLE: usize = 5;
-/// How long tokens wait for people while somebody types. A slow directory comes after them.
+/// How long a live search waits for resolvers. Slower results are loaded afterwards.
 const PEOPLE_WAIT: Duration = Duration::from_millis(250);
-/// From this length on a text is looked for among people: one letter fits nearly everybody.
+/// Minimum query length for a user search, since one letter matches almost every user.
 const NAME_MIN: usize = 2;
 
 /// `ANY /manage/tokens`.
@@ -73,7 +71,7 @@ async fn act_on_one(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         "resync" => {
             if !actions::resync(call, serial).await? {
                 return Err(
-                    Refusal::Other("these are not two codes in a row of this token".to_owned()).into()
+                    Refusal::Other("these are not two consecutive codes from this token".to_owned()).into()
                 );
             }
         }
@@ -96,7 +94,6 @@ async fn act_on_one(call: &mut Call, serial: &str, action: &str, back: &str) -> 
     Ok(Flash { what: action, about: serial, count: 1 }.back_to(page))
 }
 
-/// One token, with its owner's name.
 async fn token(call: &Call, serial: &str) -> Result<TokenRow, Failure> {
     let show = Show {
         serial: Some(serial.replace('*', "")),
@@ -147,7 +144,7 @@ async fn shown(
     Ok(found.page(call, &ctx, Some(&pane), serial))
 }
 
-/// What the administrator may do with tokens of these realms, or with any at all.
+/// Returns the administrator's token permissions in `realms`, or in any realm if `None`.
 pub(crate) fn may(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
     let has = |action: &str| {
         let right = format!("admin/{action}");
@@ -170,27 +167,25 @@ pub(crate) fn may(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPerm
     }
 }
 
-/// What the list shows.
 pub(super) struct Search {
     query: String,
     filter: Filter,
     people: People,
-    /// Whether the user stores are still being asked.
+    /// Whether resolver results are still outstanding.
     is_early: bool,
     pub(super) page: TokenPage,
-    /// The token that shows the code that was typed.
+    /// The token whose current code matches the query.
     by_code: Option<Serial>,
 }
 
 impl Search {
-    /// Finds what the parameters ask for, on this page of so many rows.
     pub(super) async fn run(
         call: &Call,
         ctx: &AdminContext,
         (page, size): (u64, u64),
     ) -> Result<Self, Failure> {
         let params = &call.params;
-        // A form on a page about one token has other fields.
+        // Forms on a token's page may not include the search fields.
         let query = params.text("q").unwrap_or_default().trim().to_owned();
         let filter = params.text("show").map(Filter::of).unwrap_or_default();
         let by_code = by_code(call, ctx, &query).await?;
@@ -222,7 +217,7 @@ impl Search {
         Ok(Self { query, filter, people, is_early, page, by_code })
     }
 
-    /// Where Enter leads if only one person or token can be meant. While one types, the list stays.
+    /// Returns the URL of the only matching user or token. Live searches never redirect.
     fn only_hit(&self, call: &Call) -> Option<String> {
         if self.query.is_empty() || call.page_request.is_part {
             return None;
@@ -270,12 +265,12 @@ impl Search {
     }
 }
 
-/// Whether the first thing to do is to connect a user store.
+/// Returns true if there are no user realms yet and the administrator may add a resolver.
 pub(crate) fn lacks_people(ctx: &AdminContext) -> bool {
     ctx.realms().next().is_none() && ctx.may("system/write")
 }
 
-/// The token that shows a code, if the text can be one.
+/// Looks up a token by its current code, if the query looks like one.
 async fn by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<Serial>, Failure> {
     let is_code = (6..=10).contains(&query.len()) && query.bytes().all(|byte| byte.is_ascii_digit());
     if !is_code || !ctx.may("admin/getserial") {
@@ -285,7 +280,7 @@ async fn by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<
         SerialByOtp { otp: Some(SecretText::from(query)), token_type: None, realm: None, assigned: None };
     match call.run_as("admin/getSerialByOtp", request).await {
         Ok(found) => Ok(found.map(|found| found.serial)),
-        // The right may hold in some realms only, or several tokens show the code.
+        // The permission may be limited to some realms, or several tokens may match.
         Err(Failure::Refused { .. }) => Ok(None),
         Err(other) => Err(other),
     }

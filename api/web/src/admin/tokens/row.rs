@@ -1,4 +1,4 @@
-//! Tokens as the pages show them.
+//! Converts tokens into page data.
 
 use tessera_api_http::call::Call;
 use tessera_core::calendar::{DateTime, parse_validity};
@@ -14,12 +14,10 @@ use crate::components::form::encoded;
 use crate::components::token::token_address;
 use crate::components::token::{State, TokenTypeLabel};
 
-/// What the pages want to know of an owner.
 pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
 
 const DAY: u64 = 86_400;
 
-/// The page about a user.
 pub(crate) fn person_address(realm: &str, login: &str) -> String {
     format!("/manage/users/{}/{}", encoded(realm), encoded(login))
 }
@@ -35,7 +33,7 @@ pub(crate) fn row(call: &Call, ctx: &AdminContext, token: &TokenRow) -> Row {
     }
 }
 
-/// A name as people say it, or the login.
+/// Returns the full name, falling back to the username.
 pub(crate) fn full_name(given: &str, surname: &str, login: &str) -> String {
     let name = format!("{} {}", given.trim(), surname.trim());
     if name.trim().is_empty() { login.to_owned() } else { name.trim().to_owned() }
@@ -91,7 +89,7 @@ fn number(token: &TokenRow, key: &str) -> Option<String> {
     }
 }
 
-/// A limit of the validity as a field of the form shows it.
+/// Formats a validity bound for a `datetime-local` input.
 fn local(token: &TokenRow, key: &str) -> String {
     let Some(at) = text(token, key).and_then(parse_validity) else { return String::new() };
     let DateTime { year, month, day, hour, minute, .. } = DateTime::of(at);

@@ -8,30 +8,23 @@ use crate::components::pager::Pager;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Icon, Timestamp, button, form, hidden};
 
-/// Which tokens are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Filter {
-    /// All.
     #[default]
     All,
-    /// Locked after too many wrong codes.
     Locked,
-    /// Switched off.
     Disabled,
-    /// Over, or over soon.
+    /// Expired or about to expire.
     Ending,
-    /// Never used.
     Unused,
-    /// Without owner.
     Stock,
 }
 
 impl Filter {
-    /// All filters, in the order of the page.
     pub(crate) const ALL: [Self; 6] =
         [Self::All, Self::Locked, Self::Disabled, Self::Ending, Self::Unused, Self::Stock];
 
-    /// Its value in addresses.
+    /// Returns the value used in URLs.
     pub(crate) const fn code(self) -> &'static str {
         match self {
             Self::All => "",
@@ -43,7 +36,6 @@ impl Filter {
         }
     }
 
-    /// The filter with this value.
     pub(crate) fn of(code: &str) -> Self {
         Self::ALL.into_iter().find(|filter| filter.code() == code).unwrap_or_default()
     }
@@ -53,143 +45,103 @@ impl Filter {
             Self::All => language.say("All", "Alle"),
             Self::Locked => language.say("Locked", "Gesperrt"),
             Self::Disabled => language.say("Disabled", "Deaktiviert"),
-            Self::Ending => language.say("Ending soon", "Bald abgelaufen"),
+            Self::Ending => language.say("Expiring", "Läuft ab"),
             Self::Unused => language.say("Never used", "Nie benutzt"),
-            Self::Stock => language.say("In stock", "Im Lager"),
+            Self::Stock => language.say("Unassigned", "Nicht zugewiesen"),
         }
     }
 }
 
-/// The owner of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Owner {
-    /// First and last name, or the login.
+    /// The full name, falling back to the username.
     pub(crate) name: String,
-    /// The realms.
     pub(crate) realm: String,
-    /// The page about the owner; empty if there is none.
+    /// Empty if the owner has no page.
     pub(crate) address: String,
 }
 
-/// A row of the list.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
-    /// Serial number.
     pub(crate) serial: String,
-    /// Its page.
     pub(crate) address: String,
-    /// The owner, if it has one.
     pub(crate) owner: Option<Owner>,
-    /// What it is.
     pub(crate) kind: TokenTypeLabel,
-    /// How it is.
     pub(crate) state: State,
-    /// The last login with it, if that is recorded.
     pub(crate) last: Option<Timestamp>,
 }
 
-/// A person whom the search has found.
 #[derive(Clone, Debug)]
 pub(crate) struct Found {
-    /// First and last name, or the login.
     pub(crate) name: String,
     /// `login@realm`.
     pub(crate) login: String,
-    /// The page about them.
     pub(crate) address: String,
 }
 
-/// What the administrator may do.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct TokenPermissions {
-    /// Make tokens.
     pub(crate) enroll: bool,
-    /// Import files.
     pub(crate) import: bool,
-    /// Reset fail counters.
     pub(crate) reset: bool,
-    /// Enable.
     pub(crate) enable: bool,
-    /// Disable.
     pub(crate) disable: bool,
-    /// Take tokens from their owners.
     pub(crate) unassign: bool,
-    /// Delete.
     pub(crate) remove: bool,
-    /// Change settings.
     pub(crate) edit: bool,
-    /// Set PINs.
     pub(crate) set_pin: bool,
-    /// See whether a code is right.
     pub(crate) try_code: bool,
-    /// Put tokens right.
     pub(crate) resync: bool,
-    /// Replace lost ones.
     pub(crate) lost: bool,
-    /// Give tokens to people.
     pub(crate) assign: bool,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Tokens<'a> {
-    /// What is looked for.
     pub(crate) query: &'a str,
-    /// Which are shown.
     pub(crate) filter: Filter,
-    /// How many there are of each, in the order of [`Filter::ALL`].
+    /// Token counts, in the order of [`Filter::ALL`].
     pub(crate) counts: [u64; 6],
-    /// People who fit the search.
     pub(crate) people: &'a [Found],
-    /// User stores that did not answer the search.
+    /// Resolvers that did not respond to the search.
     pub(crate) silent: &'a [String],
-    /// Whether user stores are still being asked; people and their tokens follow.
+    /// Whether resolver results are still outstanding.
     pub(crate) is_early: bool,
-    /// The rows.
     pub(crate) rows: &'a [Row],
-    /// The page.
     pub(crate) pager: Pager,
-    /// The serial that is open.
+    /// Serial of the token shown in the detail pane.
     pub(crate) open: &'a str,
-    /// Whether logins are dated; without it there is no column for the last one.
     pub(crate) are_logins_dated: bool,
-    /// Whether there are no people yet, and the administrator may connect a user store.
     pub(crate) lacks_people: bool,
-    /// What the administrator may do.
     pub(crate) may: TokenPermissions,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
-/// Names the user stores that did not answer.
 pub(crate) fn silent(language: Language, stores: &[String]) -> Markup {
     html! {
         @for store in stores {
             p.soft.small {
-                (say!(language, "The user store {store} does not answer. People in it are missing here.",
-                    "Die Benutzerquelle {store} antwortet nicht. Personen aus ihr fehlen hier."))
+                (say!(language, "The resolver {store} is unreachable, so its users are not shown.",
+                    "Der Resolver {store} ist nicht erreichbar. Seine Benutzer werden nicht angezeigt."))
             }
         }
     }
 }
 
-/// The first thing to do on a new cluster.
 pub(crate) fn first_step(language: Language) -> Markup {
     html! {
-        p.soft { (language.say("Connect a user store first, then give somebody a token.",
-            "Verbinden Sie zuerst eine Benutzerquelle, dann geben Sie jemandem ein Token.")) }
-        div.buttons { (button("main", "/manage/stores/new", None, language.say("Connect a user store", "Benutzerquelle verbinden"))) }
+        p.soft { (language.say("Add a resolver to connect your user directory, then enroll a token.",
+            "Binden Sie Ihre Benutzer über einen Resolver an und rollen Sie dann ein Token aus.")) }
+        div.buttons { (button("main", "/manage/stores/new", None, language.say("Add a resolver", "Resolver hinzufügen"))) }
     }
 }
 
 impl Tokens<'_> {
-    /// The address of the list with this filter, without the page.
     fn address(&self, filter: Filter) -> String {
         let query = form::encoded(self.query);
         format!("/manage/tokens?q={query}&show={}", filter.code())
     }
 
-    /// The page; `pane` is about the token that is open.
     pub(crate) fn show(&self, language: Language, pane: Option<&Markup>) -> Markup {
         html! {
             div.with-pane {
@@ -203,7 +155,7 @@ impl Tokens<'_> {
                             (button(if self.lacks_people { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say("New token", "Neues Token")))
                         }
                     }
-                    (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say("Name, serial or a code it shows", "Name, Seriennummer oder ein Code")))
+                    (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say("Name, serial or current code", "Name, Seriennummer oder ein Code")))
                     div #found {
                         (self.chips(language))
                         (self.people(language))
@@ -234,7 +186,7 @@ impl Tokens<'_> {
     fn people(&self, language: Language) -> Markup {
         html! {
             @if !self.people.is_empty() {
-                ul.people aria-label=(language.say("People", "Personen")) {
+                ul.people aria-label=(language.say("Users", "Benutzer")) {
                     @for person in self.people {
                         li { a href=(person.address) { (Icon::People) b { (person.name) } " " span.soft { (person.login) } } }
                     }
@@ -243,7 +195,7 @@ impl Tokens<'_> {
             @if self.is_early {
                 p.soft.small {
                     a data-late data-part="found" href={ (self.address(self.filter)) "&wait=true" } {
-                        (language.say("The user stores are still being asked…", "Die Benutzerquellen werden noch gefragt…"))
+                        (language.say("Still searching resolvers…", "Resolver werden noch durchsucht…"))
                     }
                 }
             }
@@ -266,7 +218,7 @@ impl Tokens<'_> {
                             kbd { "↑" } " " kbd { "↓" } (language.say(" move ", " bewegen "))
                             kbd { "x" } (language.say(" select ", " auswählen "))
                             kbd { "↵" } (language.say(" open ", " öffnen "))
-                            button.plain type="button" popovertarget="shortcuts" { kbd { "?" } (language.say(" all keys", " alle Tasten")) }
+                            button.plain type="button" popovertarget="shortcuts" { kbd { "?" } (language.say(" shortcuts", " Tastenkürzel")) }
                         }
                     }
                 }
@@ -275,13 +227,13 @@ impl Tokens<'_> {
         }
     }
 
-    /// Tells why there is no column for the last login.
+    /// Explains why the "Last login" column is missing.
     fn undated(&self, language: Language) -> Markup {
         html! {
             @if !self.are_logins_dated && !self.rows.is_empty() {
                 p.soft.small {
-                    (language.say("The last login of a token is not recorded. ", "Die letzte Anmeldung eines Tokens wird nicht festgehalten. "))
-                    a href="/manage/settings?q=token.last_access" { (language.say("Change that", "Das ändern")) }
+                    (language.say("Last login times are not recorded. ", "Die letzte Anmeldung wird nicht gespeichert. "))
+                    a href="/manage/settings?q=token.last_access" { (language.say("Change this setting", "Einstellung ändern")) }
                 }
             }
         }
@@ -294,13 +246,13 @@ impl Tokens<'_> {
                     h2 { (language.say("No tokens yet", "Noch keine Token")) }
                     @if self.lacks_people { (first_step(language)) }
                     @else {
-                        p.soft { (language.say("Import the file that came with your tokens, or set up the first phone.",
-                            "Importieren Sie die Datei, die mit Ihren Token kam, oder richten Sie das erste Handy ein.")) }
+                        p.soft { (language.say("Import your vendor’s token file, or enroll your first token.",
+                            "Importieren Sie die Token-Datei Ihres Lieferanten oder rollen Sie das erste Token aus.")) }
                     }
                 } @else {
-                    h2 { (language.say("No token fits", "Kein Token passt")) }
+                    h2 { (language.say("No matching tokens", "Keine Treffer")) }
                     @if !self.query.is_empty() {
-                        p.soft { (language.say("Looked for it in serials, descriptions, owners and current codes.",
+                        p.soft { (language.say("The search covers serials, descriptions, owners and current codes.",
                             "Gesucht in Seriennummern, Beschreibungen, Besitzern und aktuellen Codes.")) }
                     }
                 }
@@ -318,7 +270,7 @@ impl Tokens<'_> {
                         th { (language.say("Owner", "Besitzer")) }
                         th { (language.say("Token", "Token")) }
                         th.serial { (language.say("Serial", "Seriennummer")) }
-                        th { (language.say("State", "Zustand")) }
+                        th { (language.say("Status", "Status")) }
                         @if self.are_logins_dated { th.end.when { (language.say("Last login", "Letzte Anmeldung")) } }
                     }
                 }
@@ -331,7 +283,7 @@ impl Tokens<'_> {
         let select = say!(language, "Select {0}", "{0} auswählen", row.serial);
         let (name, realm) = match &row.owner {
             Some(owner) => (owner.name.as_str(), owner.realm.as_str()),
-            None => (language.say("Nobody yet", "Noch niemand"), ""),
+            None => (language.say("No owner", "Kein Besitzer"), ""),
         };
         html! {
             tr aria-selected=[(row.serial == self.open).then_some("true")] {
@@ -347,7 +299,7 @@ impl Tokens<'_> {
         }
     }
 
-    /// What can be done with the tokens that are ticked. It appears with the first tick.
+    /// Renders the bulk actions, which appear once a token is selected.
     fn selected(&self, language: Language) -> Markup {
         let act = |allowed: bool, action: &str, text: &str| {
             html! { @if allowed { button.button form="list" name="action" value=(action) { (text) } } }
@@ -359,14 +311,14 @@ impl Tokens<'_> {
                 @if self.pager.total > self.pager.size {
                     label.tick {
                         input type="checkbox" name="all" value="true" form="list";
-                        (say!(language, "All {0} that match", "Alle {0}, die passen", language.number(self.pager.total)))
+                        (say!(language, "All {0} matching tokens", "Alle {0} Treffer", language.number(self.pager.total)))
                     }
                 }
                 div.stack {
                     (act(reset, "unlock", language.say("Unlock", "Entsperren")))
                     (act(disable, "disable", language.say("Disable", "Deaktivieren")))
                     (act(enable, "enable", language.say("Enable", "Aktivieren")))
-                    (act(unassign, "unassign", language.say("Take from owners", "Besitzern entziehen")))
+                    (act(unassign, "unassign", language.say("Unassign", "Zuweisung aufheben")))
                 }
                 @if remove { div { button.button.stop form="list" name="action" value="ask-remove" { (language.say("Delete…", "Löschen…")) } } }
             }
@@ -374,8 +326,7 @@ impl Tokens<'_> {
     }
 }
 
-/// The field that looks for something while one types. What it finds stands in the element `found`. The query comes with whether
-/// the page begins with it.
+/// Renders a live search field whose results replace the `found` element. `is_first` enables autofocus.
 pub(crate) fn search(
     language: Language,
     address: &str,

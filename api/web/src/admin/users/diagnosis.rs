@@ -25,8 +25,8 @@ impl UserPage<'_> {
             Reason::Forwarded => {
                 let title = say!(
                     language,
-                    "Another server decides about {who}",
-                    "Ein anderer Server entscheidet über {who}"
+                    "Logins for {who} are forwarded to another server",
+                    "Anmeldungen von {who} prüft ein anderer Server"
                 );
                 (Tone::Plain, title)
             }
@@ -69,52 +69,54 @@ impl UserPage<'_> {
                 ),
             ),
             Reason::UsedUp => {
-                ("The token was used as often as it may be.", "Das Token wurde so oft benutzt, wie es darf.")
+                ("The token has reached its usage limit.", "Das Token hat sein Nutzungslimit erreicht.")
             }
-            Reason::Expired => ("The token’s time is over.", "Die Zeit des Tokens ist abgelaufen."),
+            Reason::Expired => ("The token has expired.", "Das Token ist abgelaufen."),
             Reason::NotYetValid => {
-                ("The token’s time has not begun.", "Die Zeit des Tokens hat noch nicht begonnen.")
+                ("The token is not valid yet.", "Das Token ist noch nicht gültig.")
             }
             Reason::Disabled => (
                 of("The only token is disabled.", "All tokens are disabled."),
                 of("Das einzige Token ist deaktiviert.", "Alle Token sind deaktiviert."),
             ),
             Reason::Unconfirmed => (
-                "The new token waits for its first right code. If the phone never got it, set up another one.",
-                "Das neue Token wartet auf seinen ersten richtigen Code. Hat das Handy es nie bekommen, richten Sie ein anderes ein.",
+                "The new token has not been confirmed with a valid code. If it was never added to the phone, enroll \
+                 another one.",
+                "Das neue Token wurde noch nicht mit einem Code bestätigt. Falls es nie auf dem Handy eingerichtet \
+                 wurde, rollen Sie ein neues aus.",
             ),
             Reason::Unconnected => (
-                "The phone or key of the new token was never connected. Set it up again.",
-                "Das Handy oder der Schlüssel zum neuen Token wurde nie verbunden. Richten Sie es noch einmal ein.",
+                "The phone or security key was never paired. Enroll the token again.",
+                "Das Handy oder der Schlüssel wurde nie gekoppelt. Rollen Sie das Token erneut aus.",
             ),
             Reason::TokenForbidden => {
-                ("A policy forbids this kind of token.", "Eine Richtlinie verbietet diese Art von Token.")
+                ("A policy does not allow this token type.", "Eine Richtlinie verbietet diese Art von Token.")
             }
             Reason::OutOfScope => {
-                ("The token is not for logins here.", "Das Token ist nicht für Anmeldungen hier.")
+                ("The token’s scope does not allow this kind of login.", "Das Token ist für diese Art der Anmeldung nicht freigegeben.")
             }
             Reason::Damaged => (
-                "The token’s limits cannot be read, or another token that it needs is gone.",
-                "Die Grenzen des Tokens sind nicht lesbar, oder ein anderes, das es braucht, ist weg.",
+                "The token’s limits are corrupt, or a token that it depends on is missing.",
+                "Die Limits des Tokens sind beschädigt, oder ein benötigtes Token fehlt.",
             ),
             Reason::NoToken => return self.without_token(language),
             Reason::UserForbidden => (
-                "No policy with the action authorize lets this person in.",
-                "Keine Richtlinie mit der Aktion authorize lässt diese Person hinein.",
+                "No policy with the action authorize applies to this user.",
+                "Für diesen Benutzer gilt keine Richtlinie mit der Aktion authorize.",
             ),
             Reason::Forwarded => (
-                "What is typed goes to the server that a policy names.",
-                "Was eingegeben wird, geht an den Server, den eine Richtlinie nennt.",
+                "The credentials are checked by the server specified in a policy.",
+                "Die Anmeldedaten gehen an den Server, den eine Richtlinie festlegt.",
             ),
             Reason::UnknownUser => (
-                "No user store of the realm knows this login.",
-                "Keine Benutzerquelle des Realms kennt dieses Login.",
+                "This username was not found in any of the realm’s resolvers.",
+                "Dieser Benutzername wurde in keinem Resolver des Realms gefunden.",
             ),
             Reason::AmbiguousUser => (
-                "Several people of the realm have this login.",
-                "Mehrere Personen des Realms haben dieses Login.",
+                "Several users in the realm have this username.",
+                "Mehrere Benutzer des Realms haben diesen Benutzernamen.",
             ),
-            Reason::SilentStore => ("A user store does not answer.", "Eine Benutzerquelle antwortet nicht."),
+            Reason::SilentStore => ("A resolver is unreachable.", "Ein Resolver ist nicht erreichbar."),
             Reason::AccountDisabled => {
                 ("The directory account is disabled.", "Das Verzeichniskonto ist deaktiviert.")
             }
@@ -127,40 +129,39 @@ impl UserPage<'_> {
 
     fn without_token(&self, language: Language) -> String {
         if self.doors.is_empty() {
-            return language.say("There is no token yet.", "Es gibt noch kein Token.").to_owned();
+            return language.say("This user has no token yet.", "Dieser Benutzer hat noch kein Token.").to_owned();
         }
         let doors = self.doors.join(", ");
         say!(
             language,
-            "There is no token, and this lets people without one in: {doors}.",
-            "Es gibt kein Token, und das lässt Personen ohne eines hinein: {doors}."
+            "Logging in without a token is allowed by: {doors}.",
+            "Die Anmeldung ohne Token ist erlaubt durch: {doors}."
         )
     }
 
     fn last_login(&self, language: Language) -> String {
         let (english, german) = match self.last {
-            Last::Unknown => ("Nothing stands in the way.", "Nichts steht im Weg."),
+            Last::Unknown => ("No problems found.", "Keine Probleme gefunden."),
             Last::Accepted => (
-                "The last login worked. If it fails now, look at the VPN or portal.",
-                "Die letzte Anmeldung hat funktioniert. Wenn es jetzt nicht geht, sehen Sie beim VPN oder Portal nach.",
+                "The last login succeeded. If logins fail now, check the VPN or application.",
+                "Die letzte Anmeldung war erfolgreich. Bei Problemen prüfen Sie das VPN oder die Anwendung.",
             ),
             Last::WrongCode => (
-                "But the last code was wrong: mistyped, used before, or the device is out of step.",
-                "Aber der letzte Code war falsch: vertippt, schon benutzt, oder das Gerät geht falsch.",
+                "However, the last code was wrong. It was mistyped or already used, or the token is out of sync.",
+                "Der letzte Code war jedoch falsch: vertippt, schon benutzt, oder das Token ist nicht synchron.",
             ),
             Last::WrongPin => (
-                "But the last PIN or password was wrong.",
+                "However, the last PIN or password was wrong.",
                 "Aber die letzte PIN oder das letzte Passwort war falsch.",
             ),
             Last::Other => (
-                "But the last login was not finished or was refused; see below.",
-                "Aber die letzte Anmeldung wurde nicht beendet oder abgelehnt; siehe unten.",
+                "However, the last login was rejected or not completed. See below.",
+                "Die letzte Anmeldung wurde jedoch abgelehnt oder nicht abgeschlossen, siehe unten.",
             ),
         };
         language.say(english, german).to_owned()
     }
 
-    /// What puts it right.
     fn remedy(&self, language: Language) -> Markup {
         let TokenPermissions { reset, enable, edit, try_code, resync, set_pin, enroll, .. } = self.may;
         let worst = self.tokens.first();
@@ -169,13 +170,13 @@ impl UserPage<'_> {
                 Reason::Locked => { @if reset { (self.act("main", "unlock", language.say("Unlock", "Entsperren"))) } }
                 Reason::Disabled => { @if enable { (self.act("main", "enable", language.say("Enable", "Aktivieren"))) } }
                 Reason::UsedUp | Reason::Expired | Reason::NotYetValid | Reason::Damaged => {
-                    @if let (true, Some(item)) = (edit, worst) { (self.ask("main", item, "edit", language.say("Change its limits…", "Grenzen ändern…"))) }
+                    @if let (true, Some(item)) = (edit, worst) { (self.ask("main", item, "edit", language.say("Edit limits…", "Limits ändern…"))) }
                 }
                 Reason::NoToken | Reason::Unconfirmed | Reason::Unconnected => { @if enroll { (self.new_token("main", language)) } }
                 Reason::Ready => {
                     @if let Some(item) = worst {
-                        @if try_code && item.kind.shows_codes { (self.ask("", item, "try", language.say("Try a code together…", "Zusammen einen Code ausprobieren…"))) }
-                        @if self.last == Last::WrongCode && resync { (self.ask("", item, "resync", language.say("Put right with two codes…", "Mit zwei Codes nachstellen…"))) }
+                        @if try_code && item.kind.shows_codes { (self.ask("", item, "try", language.say("Test a code…", "Code testen…"))) }
+                        @if self.last == Last::WrongCode && resync { (self.ask("", item, "resync", language.say("Resync…", "Synchronisieren…"))) }
                         @if self.last == Last::WrongPin && set_pin { (self.ask("", item, "pin", language.say("Set PIN…", "PIN setzen…"))) }
                     }
                 }

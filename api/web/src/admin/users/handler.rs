@@ -1,4 +1,4 @@
-//! `/manage/users`: looking for people, and one of them with the answer on top.
+//! `/manage/users`: user search, and the user page with its login diagnosis.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -34,7 +34,6 @@ use crate::components::token::token_address;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::layout::Section;
 
-/// People on a page.
 const ROWS: u64 = 20;
 
 /// `GET /manage/users`.
@@ -106,7 +105,7 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
         .map(|name| field(name).trim().to_owned())
         .filter(|text| !text.is_empty())
         .collect();
-    // The description of a passwd file repeats all the others.
+    // In a passwd file, the description repeats the other fields.
     let repeats = |text: &String| about.iter().any(|other| other != text && text.contains(other.as_str()));
     let about: Vec<String> = about.iter().filter(|text| !repeats(text)).cloned().collect();
     let realms = [RealmName::folded(&realm)];
@@ -128,7 +127,6 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
     Ok(ctx.answer(&call, &name, &content.show(ctx.language)))
 }
 
-/// A rule in the words of the page.
 fn rule(language: Language, rule: &policy::Rule) -> Rule {
     let text = action_sentence(language, rule.scope.name(), &rule.action, &rule.value);
     Rule { text, policy: rule.policy.to_string() }
@@ -143,7 +141,7 @@ async fn act(call: &Call, user: &UserParams, action: &str, page: &str) -> Result
         "sign-out" => {
             call.run_as("admin/endsessions", EndSessions { user: selection.user }).await?;
         }
-        _ => return Err(Refusal::Other(format!("the page has no action '{action}'")).into()),
+        _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
     Ok(Flash { what: action, about: &user.user, count: 1 }.back_to(page))
 }
@@ -152,7 +150,7 @@ async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure
     let sort_by = Some("State".to_owned());
     match call.run_as("admin/show", Show { user: user.clone(), sort_by, ..Show::default() }).await {
         Ok(page) => Ok(page.rows),
-        // The diagnosis says what is wrong with the login.
+        // The diagnosis already reports an unknown or ambiguous username.
         Err(Failure::Refused { refusal: Refusal::AmbiguousUser(_) | Refusal::UnknownUser(_), .. }) => {
             Ok(Vec::new())
         }
@@ -160,7 +158,7 @@ async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure
     }
 }
 
-/// What the user store knows; nothing without the right to list users.
+/// Looks up the user's resolver entry. Returns `None` without permission to list users.
 async fn entry(
     call: &Call,
     ctx: &AdminContext,

@@ -1,4 +1,4 @@
-//! Users: looking for them, and one of them with the answer on top.
+//! Renders the user list and the user page.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -14,27 +14,19 @@ use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Form, Icon, button, hidden};
 use crate::layout::Section;
 
-/// What the page with all users shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Users<'a> {
-    /// What is looked for.
     pub(crate) query: &'a str,
-    /// Only in this realm; in all if it is empty.
+    /// Empty for all realms.
     pub(crate) realm: &'a str,
-    /// The realms to choose from.
     pub(crate) realms: &'a [String],
-    /// The people of this page.
     pub(crate) people: &'a [Found],
-    /// User stores that did not answer.
     pub(crate) silent: &'a [String],
-    /// Whether there is nobody yet, and the administrator may connect a user store.
     pub(crate) lacks_people: bool,
-    /// The page.
     pub(crate) pager: Pager,
 }
 
 impl Users<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let address =
             |realm: &str| format!("/manage/users?q={}&realm={}", encoded(self.query), encoded(realm));
@@ -42,7 +34,7 @@ impl Users<'_> {
         html! {
             div.work {
                 div.head { h1 { (language.say("Users", "Benutzer")) } }
-                (search(language, "/manage/users", (self.query, true), language.say("Name, login or e-mail", "Name, Login oder E-Mail")))
+                (search(language, "/manage/users", (self.query, true), language.say("Name, username or email", "Name, Benutzername oder E-Mail")))
                 div #found {
                     @if self.realms.len() > 1 {
                         nav.chips aria-label=(language.say("Realms", "Realms")) {
@@ -55,11 +47,11 @@ impl Users<'_> {
                         }
                     }
                     @if self.lacks_people {
-                        div.empty { h2 { (language.say("Nobody yet", "Noch niemand")) } (first_step(language)) }
+                        div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (first_step(language)) }
                     } @else if !has_asked {
-                        p.soft { (language.say("Type a part of a name, or choose a realm.", "Geben Sie einen Teil des Namens ein, oder wählen Sie einen Realm.")) }
+                        p.soft { (language.say("Enter part of a name, or choose a realm.", "Geben Sie einen Teil des Namens ein, oder wählen Sie einen Realm.")) }
                     } @else if self.people.is_empty() {
-                        div.empty { h2 { (language.say("Nobody fits", "Niemand passt")) } }
+                        div.empty { h2 { (language.say("No matching users", "Keine Treffer")) } }
                     } @else {
                         (self.table(language))
                     }
@@ -73,7 +65,7 @@ impl Users<'_> {
     fn table(&self, language: Language) -> Markup {
         html! {
             table.table.roll {
-                thead { tr { th { (language.say("Name", "Name")) } th { (language.say("Login", "Login")) } } }
+                thead { tr { th { (language.say("Name", "Name")) } th { (language.say("Username", "Benutzername")) } } }
                 tbody {
                     @for person in self.people {
                         tr {
@@ -87,85 +79,61 @@ impl Users<'_> {
     }
 }
 
-/// How the last login ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Last {
-    /// There was none, or the administrator may not know.
+    /// No login is recorded, or the caller may not view the audit log.
     #[default]
     Unknown,
-    /// It worked.
     Accepted,
-    /// The code was wrong.
     WrongCode,
-    /// The PIN or password was wrong.
     WrongPin,
-    /// It was refused for another reason, or waits for an answer.
+    /// Rejected for another reason, or still pending.
     Other,
 }
 
-/// A token of the person.
 #[derive(Clone, Debug)]
 pub(crate) struct Item {
-    /// Serial number.
     pub(crate) serial: String,
-    /// The page about it.
     pub(crate) address: String,
-    /// Description.
     pub(crate) description: String,
-    /// What it is.
     pub(crate) kind: TokenTypeLabel,
-    /// How it is.
     pub(crate) state: State,
 }
 
-/// A rule that counts for the person.
 #[derive(Clone, Debug)]
 pub(crate) struct Rule {
-    /// In words.
     pub(crate) text: String,
-    /// The policy.
     pub(crate) policy: String,
 }
 
-/// What the page about a person shows.
 #[derive(Clone, Debug)]
 pub(crate) struct UserPage<'a> {
-    /// First and last name, or the login.
     pub(crate) name: &'a str,
-    /// How to call them in a sentence.
     pub(crate) short: &'a str,
-    /// The login.
     pub(crate) login: &'a str,
-    /// The realm.
     pub(crate) realm: &'a str,
-    /// Department, phone numbers, address: what the user store knows.
+    /// Description, phone numbers and email address from the resolver.
     pub(crate) about: &'a [String],
-    /// What keeps them out.
     pub(crate) reason: Reason,
-    /// Settings and policies by which they may get in without a token.
+    /// Settings and policies that allow logging in without a token.
     pub(crate) doors: &'a [&'static str],
-    /// How the last login ended.
     pub(crate) last: Last,
-    /// Their tokens.
     pub(crate) tokens: &'a [Item],
-    /// The rules that count for them; `None` for those who may not see policies.
+    /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
-    /// What happened; `None` for those who may not see the audit trail.
+    /// `None` if the caller may not view the audit log.
     pub(crate) events: Option<&'a [Event]>,
-    /// What the administrator may do.
     pub(crate) may: TokenPermissions,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl UserPage<'_> {
-    /// The address of the page.
     fn address(&self) -> String {
         format!("/manage/users/{}/{}", encoded(self.realm), encoded(self.login))
     }
 
     fn form(&self) -> Form<'_> {
-        // A form without an address posts to the page it is on.
+        // A form with an empty action posts to the current page.
         Form { action: "", csrf: self.csrf }
     }
 
@@ -173,7 +141,6 @@ impl UserPage<'_> {
         self.form().button(class, "action", action, text)
     }
 
-    /// Does something to one token and comes back.
     fn act_on(&self, item: &Item, action: &str, text: &str) -> Markup {
         let content = html! {
             (hidden("back", &self.address()))
@@ -182,7 +149,7 @@ impl UserPage<'_> {
         Form { action: &item.address, csrf: self.csrf }.around("", &content)
     }
 
-    /// A question about a token; the answer leads back here.
+    /// Links to a token dialog that returns to this page.
     pub(super) fn ask(&self, class: &str, item: &Item, ask: &str, text: &str) -> Markup {
         button(class, &format!("{}?ask={ask}&back={}", item.address, encoded(&self.address())), None, text)
     }
@@ -197,7 +164,6 @@ impl UserPage<'_> {
         )
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let events = format!("/manage/audit?q={}", encoded(self.login));
         html! {
@@ -213,10 +179,10 @@ impl UserPage<'_> {
                 @if let Some(happened) = self.events {
                     section {
                         div.head {
-                            h2 { (language.say("Last logins", "Letzte Anmeldungen")) }
+                            h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
                             a.small href=(events) { (language.say("All events", "Alle Ereignisse")) }
                         }
-                        @if happened.is_empty() { p.soft { (language.say("Nothing yet.", "Noch nichts.")) } }
+                        @if happened.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
                         @else { (event::table(language, happened)) }
                     }
                 }
@@ -238,7 +204,7 @@ impl UserPage<'_> {
                 // Sessions and links may exist without any active token.
                 @if disable && is_known {
                     (self.act("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
-                    (self.act("", "block", language.say("Block all", "Alles sperren")))
+                    (self.act("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))
                 }
                 @if enroll && has_new { (self.new_token(if self.reason == Reason::Ready { "main" } else { "" }, language)) }
             }
@@ -274,7 +240,7 @@ impl UserPage<'_> {
                 } @else if item.state == State::Disabled && self.may.enable {
                     (self.act_on(item, "enable", language.say("Enable", "Aktivieren")))
                 }
-                a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, "More for {0}", "Mehr zu {0}", item.serial)) { (Icon::More) }
+                a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, "Details of {0}", "Details zu {0}", item.serial)) { (Icon::More) }
             }
         }
     }
@@ -284,11 +250,11 @@ impl UserPage<'_> {
         html! {
             section {
                 div.head {
-                    h2 { (say!(language, "What counts for {0}", "Was für {0} gilt", self.short)) }
+                    h2 { (say!(language, "Effective policies for {0}", "Wirksame Richtlinien für {0}", self.short)) }
                     a.small href="/manage/policies" { (language.say("Policies", "Richtlinien")) }
                 }
                 @if rules.is_empty() {
-                    p.soft { (language.say("No policy: the PIN of the token, then the code.", "Keine Richtlinie: erst die PIN des Tokens, dann der Code.")) }
+                    p.soft { (language.say("No policies apply. The user enters the token PIN, then the code.", "Keine Richtlinie gilt. Der Benutzer gibt die Token-PIN und dann den Code ein.")) }
                 } @else {
                     ul.card.lines {
                         @for rule in rules {

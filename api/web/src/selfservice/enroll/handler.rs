@@ -1,4 +1,4 @@
-//! `/selfservice/new`: adding a way to log in.
+//! `/selfservice/new`: adds a sign-in method.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -21,16 +21,15 @@ use crate::selfservice::layout::FormError;
 use crate::selfservice::second_factor::view::FactorInput;
 use crate::selfservice::{recovery, verify};
 
-/// The characters in front of what a YubiKey types that name the key.
+/// Length of the public ID at the start of a YubiKey OTP.
 const YUBICO_ID: usize = 12;
 
 impl PortalContext {
-    /// What can be added.
     pub(crate) fn offers(&self) -> Vec<&'static str> {
         let account = &self.account;
         let is_offered = |code: &&str| match TokenType::find(code) {
             None => account.may(&ASSIGN),
-            // They are for the day another way is gone.
+            // Recovery codes are only a fallback for another method.
             Some(TokenType::Tan) if !account.tokens.iter().any(OwnToken::is_finished) => false,
             Some(token_type) => {
                 account.may_add(token_type) && account.address(token_type) != Some(("", false))
@@ -65,7 +64,7 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
         TokenType::find(code).and_then(|known| portal.account.address(known)).unwrap_or(("", true));
     let page = EnrollForm {
         code,
-        // Not from a link, which could propose somebody else's number.
+        // Ignore values from the URL, since a link could prefill an attacker's number.
         typed: call.params.text("typed").filter(|_| call.page_request.posts).unwrap_or(stored),
         is_fixed: !may_edit,
         finds_by_code: portal.account.may(&GET_SERIAL),
@@ -75,7 +74,6 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
     Ok(portal.page(call, &page.show(portal.reader())))
 }
 
-/// Begins a token of this type.
 pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure> {
     let (typed, replaces) = (call.params.owned("typed"), call.params.owned("replaces"));
     let given = call.params.take_secret("otpkey").filter(|_| !view::begins_at_once(code));
@@ -100,7 +98,7 @@ pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure>
     }
 }
 
-/// Shows what the device of a new token needs, and asks for its first answer.
+/// Renders the setup data for a new token and prompts for its first response.
 pub(crate) async fn show(
     call: &mut Call,
     enrolled: &Enrolled,
@@ -137,7 +135,7 @@ pub(crate) async fn show(
     Ok(portal.page(call, &page.show(reader)))
 }
 
-/// Takes a token from stock, by its serial or by a code that it shows.
+/// Claims an unassigned token by its serial or current code.
 async fn take(mut call: Call) -> Result<Reply, Failure> {
     let (typed, pin) = (call.params.owned("typed").unwrap_or_default(), call.params.take_secret("pin"));
     let mut serial = None;

@@ -1,4 +1,4 @@
-//! Adding a way to log in: the choice, what some of them need to know, and what their devices are shown.
+//! Renders the pages for choosing and setting up a sign-in method.
 
 use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
@@ -8,11 +8,11 @@ use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, er
 use crate::selfservice::pin;
 use crate::selfservice::second_factor::view::Question;
 
-/// What can be added, in the order in which it is offered: the types as calls name them, and `stock` for a token that exists.
+/// The enrollable token types, in display order. `stock` means claiming an existing token.
 pub(crate) const ADDABLE: [&str; 12] =
     ["totp", "fido2", "push", "tan", "stock", "sms", "email", "qr", "yubico", "hmac", "motp", "pw"];
 
-/// Whether a type is set up without any question before.
+/// Returns true if enrolling this type needs no input.
 pub(crate) fn begins_at_once(code: &str) -> bool {
     matches!(code, "totp" | "hmac" | "fido2" | "push" | "qr")
 }
@@ -31,11 +31,11 @@ fn words(reader: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str))
         ),
         "push" => (
             Icon::Phone,
-            ["Phone that asks", "You confirm with a tap"],
-            ["Handy, das fragt", "Sie bestätigen per Fingertipp"],
+            ["Push notification", "Approve sign-ins with a tap"],
+            ["Push-Nachricht", "Sie bestätigen per Fingertipp"],
         ),
         "tan" => {
-            (Icon::Lines, ["Recovery codes", "Ten codes on paper"], ["Notfallcodes", "Zehn Codes auf Papier"])
+            (Icon::Lines, ["Recovery codes", "Ten single-use codes"], ["Notfallcodes", "Zehn Codes auf Papier"])
         }
         "stock" => (
             Icon::Token,
@@ -49,28 +49,28 @@ fn words(reader: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str))
         ),
         "email" => (
             Icon::Envelope,
-            ["E-mail", "We send a code to your address"],
+            ["Email", "We send a code to your inbox"],
             ["E-Mail", "Wir senden einen Code an Ihre Adresse"],
         ),
         "qr" => (
             Icon::Phone,
-            ["Phone that scans", "Works without a network"],
-            ["Handy, das scannt", "Geht auch ohne Netz"],
+            ["QR code login", "Works when your phone is offline"],
+            ["QR-Code-Anmeldung", "Geht auch ohne Netz"],
         ),
         "yubico" => {
             (Icon::Key, ["YubiKey", "It types the code for you"], ["YubiKey", "Er tippt den Code für Sie"])
         }
         "hmac" => (
             Icon::Phone,
-            ["App that counts", "A new code at each tap (HOTP)"],
-            ["App, die zählt", "Ein neuer Code auf Knopfdruck (HOTP)"],
+            ["Counter-based app (HOTP)", "Tap to get a new code"],
+            ["Zählerbasierte App (HOTP)", "Ein neuer Code auf Knopfdruck"],
         ),
         "motp" => (
             Icon::Phone,
-            ["mOTP app", "An app with a PIN of its own"],
+            ["mOTP app", "An app with its own PIN"],
             ["mOTP-App", "Eine App mit eigener PIN"],
         ),
-        _ => (Icon::Lock, ["Second password", "Always the same"], ["Zweites Passwort", "Immer dasselbe"]),
+        _ => (Icon::Lock, ["Second password", "A static password"], ["Zweites Passwort", "Ein festes Passwort"]),
     };
     (icon, (reader.say(name, named), reader.say(hint, hinted)))
 }
@@ -88,45 +88,39 @@ pub(crate) fn offers(reader: Viewer<'_>, codes: &[&str]) -> Markup {
     }
 }
 
-/// The choice.
 pub(crate) fn choice(reader: Viewer<'_>, codes: &[&str]) -> PortalPage {
     let lead = match codes {
         [] => reader.say(
-            "You cannot add one yourself. Ask your helpdesk.",
-            "Sie können selbst keinen hinzufügen. Fragen Sie Ihren Helpdesk.",
+            "You cannot add a sign-in method yourself. Contact your helpdesk.",
+            "Sie können selbst keine Anmeldemethode hinzufügen. Wenden Sie sich an Ihren Helpdesk.",
         ),
         _ => reader.say(
-            "How do you want to confirm that it is you?",
+            "Choose how you want to verify your identity.",
             "Wie möchten Sie bestätigen, dass Sie es sind?",
         ),
     };
     PortalPage::new(
         Layout::Task,
-        reader.say("Add a way to log in", "Anmeldeweg hinzufügen"),
+        reader.say("Add a sign-in method", "Methode hinzufügen"),
         lead,
         offers(reader, codes),
     )
 }
 
-/// What a type has to know before it begins.
 #[derive(Clone, Debug)]
 pub(crate) struct EnrollForm<'a> {
     /// One of [`ADDABLE`].
     pub(crate) code: &'a str,
-    /// The number, address or serial as far as it is known.
+    /// The prefilled phone number, email address or serial.
     pub(crate) typed: &'a str,
-    /// Whether that cannot be changed.
     pub(crate) is_fixed: bool,
-    /// Whether a code will do instead of a serial.
+    /// Whether a code is accepted instead of a serial.
     pub(crate) finds_by_code: bool,
-    /// The rule for the PIN of a token from stock.
     pub(crate) pin: Option<PinRule>,
-    /// Why it did not work.
     pub(crate) error: Option<FormError>,
 }
 
 impl EnrollForm<'_> {
-    /// The page.
     pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
         let line = |name: &str, kind: &str, label: &str| {
             let value = (kind != "password").then_some(self.typed);
@@ -142,27 +136,29 @@ impl EnrollForm<'_> {
             (error_note(reader, self.error.as_ref()))
             @match self.code {
                 "sms" => (line("typed", "tel", reader.say("Phone number", "Handynummer"))),
-                "email" => (line("typed", "email", reader.say("E-mail address", "E-Mail-Adresse"))),
+                "email" => (line("typed", "email", reader.say("Email address", "E-Mail-Adresse"))),
                 "yubico" => (line("typed", "password", reader.say("Touch your YubiKey", "Berühren Sie Ihren YubiKey"))),
                 "pw" => (line("otpkey", "password", reader.say("Second password", "Zweites Passwort"))),
                 "motp" => {
-                    (line("otpkey", "password", reader.say("Secret that the app shows", "Geheimnis, das die App zeigt")))
-                    (line("otppin", "password", reader.say("PIN of the app", "PIN der App")))
+                    (line("otpkey", "password", reader.say("Secret shown in the app", "Secret aus der App")))
+                    (line("otppin", "password", reader.say("App PIN", "PIN der App")))
                 }
                 "stock" => {
                     (line("typed", "text", match self.finds_by_code {
-                        true => reader.say("Serial number on its back, or a code it shows", "Seriennummer auf der Rückseite oder ein Code"),
-                        false => reader.say("Serial number on its back", "Seriennummer auf der Rückseite"),
+                        true => reader.say("Serial number (on the back) or current code", "Seriennummer auf der Rückseite oder ein Code"),
+                        false => reader.say("Serial number (on the back)", "Seriennummer auf der Rückseite"),
                     }))
                     @if let Some(rule) = &self.pin { (pin::input(rule, reader, reader.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
                 }
                 "tan" => p { (reader.say(
-                    "Each code lets you in once when your phone is gone. Codes that you got earlier stop working.",
-                    "Mit jedem Code kommen Sie einmal hinein, wenn Ihr Handy weg ist. Frühere Codes gelten dann nicht mehr.",
+                    "Each code signs you in once if you don’t have your phone. Any previous recovery codes will \
+                     stop working.",
+                    "Mit jedem Code können Sie sich einmal ohne Ihr Handy anmelden. Frühere Notfallcodes werden \
+                     ungültig.",
                 )) },
                 _ => {}
             }
-            button.button.main.wide { (if self.code == "tan" { reader.say("Show my codes", "Codes anzeigen") } else { reader.say("Set it up", "Einrichten") }) }
+            button.button.main.wide { (if self.code == "tan" { reader.say("Show my codes", "Codes anzeigen") } else { reader.say("Set up", "Einrichten") }) }
         };
         let (_, (name, hint)) = words(reader, self.code);
         PortalPage::new(
@@ -174,34 +170,31 @@ impl EnrollForm<'_> {
     }
 }
 
-/// What a phone scans. It is in this reply only.
+/// The page that shows the QR code. No other response contains it.
 #[derive(Clone, Copy)]
 // Not `Debug`: it holds a seed.
 pub(crate) struct ToScan<'a> {
-    /// The code, as an image in an address (`data:`).
+    /// The QR code as a `data:` URL.
     pub(crate) image: &'a str,
-    /// What it says, for a phone that shows this page.
+    /// The QR code's content, offered as a link for use on the phone itself.
     pub(crate) url: &'a str,
-    /// The key to type instead; empty for apps that are paired.
+    /// The key for manual entry; empty for apps that use pairing.
     pub(crate) key: &'a str,
-    /// Whether an older phone goes.
     pub(crate) replaces: bool,
-    /// The second step.
     pub(crate) question: &'a Question,
 }
 
 impl ToScan<'_> {
-    /// The page.
     pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
         let apps = match (self.key, self.url.starts_with("otpauth:")) {
             ("", true) => reader.say(
-                "You need the app privacyIDEA Authenticator.",
+                "You need the privacyIDEA Authenticator app.",
                 "Sie brauchen die App privacyIDEA Authenticator.",
             ),
             ("", false) => reader
-                .say("You need the app LinOTP Authenticator.", "Sie brauchen die App LinOTP Authenticator."),
+                .say("You need the LinOTP Authenticator app.", "Sie brauchen die App LinOTP Authenticator."),
             _ => reader.say(
-                "Any will do: Google Authenticator, Microsoft Authenticator, Aegis, 2FAS.",
+                "You can use any app, such as Google Authenticator, Microsoft Authenticator, Aegis or 2FAS.",
                 "Jede eignet sich: Google Authenticator, Microsoft Authenticator, Aegis, 2FAS.",
             ),
         };
@@ -210,10 +203,10 @@ impl ToScan<'_> {
                 li.card.step {
                     div.text {
                         h2 { (reader.say("Add this account to your authenticator app", "Fügen Sie das Konto Ihrer Authenticator-App hinzu")) }
-                        p.soft { (apps) " " span.far { (reader.say("Choose “add” or “+” in the app, then point the camera here.", "Wählen Sie dort „Hinzufügen“ oder „+“ und richten Sie die Kamera hierher.")) } }
+                        p.soft { (apps) " " span.far { (reader.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie dort auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) } }
                         @if !self.key.is_empty() {
                             details data-secret {
-                                summary { (reader.say("I cannot scan it", "Ich kann nicht scannen")) }
+                                summary { (reader.say("Can’t scan the code?", "Scannen nicht möglich?")) }
                                 p { (reader.say("Type this key into the app: ", "Geben Sie diesen Schlüssel in die App ein: ")) span.code { (self.key) } }
                             }
                         }
@@ -221,18 +214,18 @@ impl ToScan<'_> {
                     div.scan data-secret {
                         a.button.main.wide.near href=(self.url) { (reader.say("Open the app", "App öffnen")) }
                         p.soft.small.near { (reader.say("or scan this with another phone", "oder mit einem anderen Handy scannen")) }
-                        img.qr src=(self.image) alt=(reader.say("Code to scan", "Code zum Scannen"));
+                        img.qr src=(self.image) alt=(reader.say("QR code", "QR-Code"));
                     }
                 }
                 li.card.step { div.text {
-                    h2 { (if self.key.is_empty() { reader.say("Confirm once on the phone", "Bestätigen Sie einmal am Handy") }
-                        else { reader.say("Enter the code the app shows", "Geben Sie den Code aus der App ein") }) }
+                    h2 { (if self.key.is_empty() { reader.say("Approve the request on your phone", "Bestätigen Sie die Anfrage am Handy") }
+                        else { reader.say("Enter the code from the app", "Geben Sie den Code aus der App ein") }) }
                     (self.question.show(reader, "main"))
                 } }
             }
             p.soft.small.after {
-                (reader.say("Your phone counts as soon as that has worked. Until then nothing has changed.", "Ihr Handy zählt, sobald das geklappt hat. Bis dahin ändert sich nichts."))
-                @if self.replaces { " " (reader.say("From then on the old one does not.", "Das alte gilt danach nicht mehr.")) }
+                (reader.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
+                @if self.replaces { " " (reader.say("Your old phone will then stop working for sign-in.", "Das alte gilt danach nicht mehr.")) }
             }
         };
         let title = if self.replaces {
@@ -249,15 +242,15 @@ impl ToScan<'_> {
     }
 }
 
-/// New recovery codes.
 pub(crate) fn recovery_codes(reader: Viewer<'_>, codes: &[String]) -> PortalPage {
     let lead = reader.say(
-        "Print them or write them down, and keep them away from your phone. Each works once. They are shown only now.",
+        "Print these codes or write them down, and store them separately from your phone. Each works once. They \
+         will not be shown again.",
         "Drucken Sie sie aus oder schreiben Sie sie ab, und bewahren Sie sie nicht beim Handy auf. Jeder gilt einmal. Sie sehen sie nur jetzt.",
     );
     let body = html! {
         div.block data-address=(HOME) { (token::code_list(codes)) }
-        p.after { a.button.main href=(HOME) { (Icon::Check) (reader.say("I have kept them", "Ich habe sie notiert")) } }
+        p.after { a.button.main href=(HOME) { (Icon::Check) (reader.say("I have saved them", "Ich habe sie notiert")) } }
     };
     PortalPage::new(Layout::Task, reader.say("Your recovery codes", "Ihre Notfallcodes"), lead, body)
 }

@@ -12,10 +12,9 @@ use crate::admin::audit::events;
 use crate::components::event::Event;
 use crate::selfservice::context::PortalContext;
 
-/// Rows on the page.
 const ROWS: u64 = 40;
 
-/// What is told besides logins: signing in here, and whatever changes how somebody gets in.
+/// Actions listed in addition to logins: portal sign-ins and changes to sign-in methods.
 const CHANGES: [&str; 18] = [
     "validate/check_t",
     "validate/check_yubikey",

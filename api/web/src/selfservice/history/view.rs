@@ -1,11 +1,11 @@
-//! Was that me? The last logins and changes.
+//! Renders the user's recent sign-ins and changes.
 
 use maud::html;
 
 use crate::components::event::Event;
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 
-/// The page; newest first. The events name their tokens as the owner does.
+/// Renders the events, newest first. Their `serial` holds the token's display name.
 pub(crate) fn show(reader: Viewer<'_>, events: &[Event]) -> PortalPage {
     let language = reader.language;
     let body = html! {
@@ -21,13 +21,13 @@ pub(crate) fn show(reader: Viewer<'_>, events: &[Event]) -> PortalPage {
             }
         }
         p.after {
-            (reader.say("Something here was not you? Change your password and tell ", "Etwas davon waren nicht Sie? Ändern Sie Ihr Passwort und informieren Sie "))
+            (reader.say("Don’t recognize something? Change your password and contact ", "Kommt Ihnen etwas unbekannt vor? Ändern Sie Ihr Passwort und informieren Sie "))
             a href="/selfservice/help" { (reader.say("your helpdesk", "Ihren Helpdesk")) } "."
         }
     };
     let lead = reader.say(
-        "Your last logins and changes, the newest first.",
+        "Your recent sign-ins and changes, newest first.",
         "Ihre letzten Anmeldungen und Änderungen, die neuesten zuerst.",
     );
-    PortalPage::new(Layout::Task, reader.say("Was that me?", "War ich das?"), lead, body)
+    PortalPage::new(Layout::Task, reader.say("Recent activity", "Letzte Aktivitäten"), lead, body)
 }

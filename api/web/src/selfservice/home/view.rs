@@ -1,4 +1,4 @@
-//! Home: how well somebody is protected, their ways to log in, and what may be wrong.
+//! Renders the portal's home page: account status, sign-in methods and troubleshooting links.
 
 use maud::{Markup, html};
 use tessera_api_http::say;
@@ -9,32 +9,23 @@ use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::token::view::TokenCard;
 use crate::selfservice::{enroll, recovery};
 
-/// From this many recovery codes on, new ones are due.
+/// Warn when no more than this many recovery codes remain.
 const FEW_CODES: usize = 2;
 
-/// What the page shows.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Home<'a> {
-    /// What the user is called.
     pub(crate) name: &'a str,
-    /// Their ways to log in.
     pub(crate) ways: &'a [TokenCard],
-    /// The types that can be added.
     pub(crate) offers: &'a [&'a str],
-    /// Whether a lost device can be blocked.
     pub(crate) may_block: bool,
     /// The phones that a new one can replace.
     pub(crate) phones: &'a [TokenCard],
-    /// Whether codes can be put right.
     pub(crate) may_mend: bool,
-    /// Whether the PIN can be changed.
     pub(crate) may_set_pin: bool,
-    /// Whether the last logins can be seen.
     pub(crate) has_history: bool,
 }
 
 impl Home<'_> {
-    /// The page.
     pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
         let (title, lead) = self.standing(reader);
         let troubles = self.troubles(reader);
@@ -43,13 +34,13 @@ impl Home<'_> {
             @if self.ways.is_empty() { (enroll::view::offers(reader, self.offers)) } @else {
                 section.block {
                     div.head {
-                        h2 { (reader.say("Your ways to log in", "Ihre Anmeldewege")) }
+                        h2 { (reader.say("Your sign-in methods", "Ihre Methoden")) }
                         @if !self.offers.is_empty() { a.button.main href="/selfservice/new" { (Icon::Plus) (reader.say("Add another", "Hinzufügen")) } }
                     }
                     ul.card { @for way in self.ways { (way.line(reader, &buttons(reader, way))) } }
                 }
             }
-            @if !troubles.0.is_empty() { section.block { h2 { (reader.say("Something wrong?", "Stimmt etwas nicht?")) } ul.offers { (troubles) } } }
+            @if !troubles.0.is_empty() { section.block { h2 { (reader.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (troubles) } } }
         };
         PortalPage::new(Layout::Home, &title, lead, body)
     }
@@ -57,31 +48,31 @@ impl Home<'_> {
     fn standing(&self, reader: Viewer<'_>) -> (String, &'static str) {
         let (language, name) = (reader.language, self.name);
         let helpdesk = reader.say(
-            "Your helpdesk can set up a way to log in for you.",
-            "Ihr Helpdesk kann Ihnen einen Anmeldeweg einrichten.",
+            "Your helpdesk can set up a sign-in method for you.",
+            "Ihr Helpdesk kann eine Anmeldemethode für Sie einrichten.",
         );
         let unless_closed = |text| if self.offers.is_empty() { helpdesk } else { text };
         match self.ways.iter().filter(|way| way.state == State::Ready).count() {
             0 if self.ways.is_empty() => (
                 say!(language, "Protect your account, {name}", "Schützen Sie Ihr Konto"),
-                unless_closed(reader.say("Choose how you confirm that it is you. It takes a minute.", "Wählen Sie, wie Sie Anmeldungen bestätigen. Das dauert eine Minute.")),
+                unless_closed(reader.say("Choose how to verify your identity. It only takes a minute.", "Wählen Sie, wie Sie Anmeldungen bestätigen. Das dauert eine Minute.")),
             ),
             0 => (
-                say!(language, "You cannot log in at the moment, {name}", "Sie können sich im Moment nicht anmelden"),
-                reader.say("None of your ways works. If nothing here helps, ask your helpdesk.", "Keiner Ihrer Anmeldewege funktioniert. Wenn hier nichts hilft, fragen Sie Ihren Helpdesk."),
+                say!(language, "You cannot sign in at the moment, {name}", "Sie können sich im Moment nicht anmelden"),
+                reader.say("None of your sign-in methods is available. If the options below don’t help, contact your helpdesk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
             ),
             1 => (
-                say!(language, "You have one way to log in, {name}", "Sie haben einen Anmeldeweg"),
+                say!(language, "You have one sign-in method, {name}", "Sie haben eine Methode zur Anmeldung"),
                 match self.offers {
-                    [] => reader.say("If you lose it, ask your helpdesk.", "Wenn Sie ihn verlieren, fragen Sie Ihren Helpdesk."),
-                    _ => reader.say("Add a second one, so that a lost phone does not lock you out.", "Fügen Sie einen zweiten hinzu, damit ein verlorenes Handy Sie nicht aussperrt."),
+                    [] => reader.say("If you lose it, contact your helpdesk.", "Wenn Sie sie verlieren, wenden Sie sich an Ihren Helpdesk."),
+                    _ => reader.say("Add a second one, so that a lost phone does not lock you out.", "Fügen Sie eine zweite hinzu, damit ein verlorenes Handy Sie nicht aussperrt."),
                 },
             ),
             _ => (
                 say!(language, "You are well protected, {name}", "Sie sind gut geschützt"),
                 reader.say(
-                    "You have more than one way to confirm that it is you. If you lose one, another still lets you in.",
-                    "Sie haben mehr als einen Anmeldeweg. Wenn Sie einen verlieren, kommen Sie mit einem anderen hinein.",
+                    "You have more than one sign-in method. If you lose one, you can use another.",
+                    "Sie haben mehrere Anmeldemethoden. Wenn Sie eine verlieren, können Sie eine andere verwenden.",
                 ),
             ),
         }
@@ -107,23 +98,23 @@ impl Home<'_> {
         };
         let lost = words(
             ["I lost my phone", "Mein Handy ist weg"],
-            ["Block it, get a replacement", "Sperren und ersetzen"],
+            ["Disable it and set up a replacement", "Deaktivieren und ersetzen"],
         );
         let moved = words(
             ["I have a new phone", "Ich habe ein neues Handy"],
             ["Move your codes in a minute", "In einer Minute umziehen"],
         );
         let refused = words(
-            ["My codes are refused", "Meine Codes werden abgelehnt"],
-            ["We find out why and put it right", "Wir finden den Grund"],
+            ["My codes don’t work", "Meine Codes werden abgelehnt"],
+            ["Resync your app or token", "App oder Token synchronisieren"],
         );
         let pin = words(
-            ["I want another PIN", "Ich möchte eine andere PIN"],
-            ["What you type before the code", "Was Sie vor dem Code eingeben"],
+            ["Change my PIN", "Meine PIN ändern"],
+            ["The PIN you enter before the code", "Was Sie vor dem Code eingeben"],
         );
         let history = words(
-            ["Was that me?", "War ich das?"],
-            ["Your last logins and changes", "Ihre letzten Anmeldungen"],
+            ["Recent activity", "Letzte Aktivitäten"],
+            ["Review your sign-ins and changes", "Ihre letzten Anmeldungen"],
         );
         html! {
             @if self.may_block { (reader.offer("/selfservice/lost", None, Icon::Phone, lost)) }
@@ -144,10 +135,10 @@ fn buttons(reader: Viewer<'_>, way: &TokenCard) -> Markup {
     let verb = if way.state == State::Unconnected {
         reader.say("Finish", "Abschließen")
     } else {
-        reader.say("Try it", "Testen")
+        reader.say("Test", "Testen")
     };
     html! {
         @if way.may_try { (reader.form(&way.trial_address(), "ask", "", &html! { button.button.bare aria-label={ (verb) ": " (name) } { (verb) } })) }
-        a.button.round href=(way.address()) aria-label=(say!(reader.language, "More for: {name}", "Mehr zu: {name}")) { (Icon::More) }
+        a.button.round href=(way.address()) aria-label=(say!(reader.language, "Manage {name}", "{name} verwalten")) { (Icon::More) }
     }
 }

@@ -49,14 +49,14 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let reply = if stage == Stage::Complete {
         welcome(&mut call).await?
     } else {
-        // As with all challenges: the right answer makes up for it.
+        // As with any challenge, this counts as a rejection until it is answered correctly.
         see_other(&format!("/selfservice/confirm?next={}", encoded(next(&call))))
             .ending(ReplyOutcome::Rejected)
     };
     Ok(call.with_portal_cookie(reply, Some(&issued)))
 }
 
-/// Whoever has nothing yet gets the code to scan at once.
+/// Redirects after sign-in, or starts TOTP enrollment if the user has no tokens.
 async fn welcome(call: &mut Call) -> Result<Reply, Failure> {
     let account = PortalContext::open(call).await?.account;
     if account.tokens.is_empty() && !account.is_stale && account.may_add(TokenType::Totp) {

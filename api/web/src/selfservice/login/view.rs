@@ -1,4 +1,4 @@
-//! Signing in: the password, the second factor, a link, and where to turn without any of them.
+//! Renders the sign-in steps, the enrollment link pages and the help page.
 
 use maud::html;
 use tessera_api_http::say;
@@ -9,34 +9,27 @@ use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, er
 use crate::selfservice::second_factor::view::{Question, passkey_errors};
 use crate::selfservice::token::view::TokenCard;
 
-/// The first step.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FirstStep<'a> {
-    /// What was typed before.
     pub(crate) login: &'a str,
-    /// Where to go afterwards.
     pub(crate) next: &'a str,
-    /// Realms to choose from; none for no choice.
+    /// Selectable realms; empty to hide the selector.
     pub(crate) realms: &'a [&'a str],
-    /// The one that is chosen.
     pub(crate) realm: &'a str,
-    /// Whether the code is typed on the same page.
     pub(crate) has_code_field: bool,
-    /// What a browser signs with a passkey, and its transaction.
+    /// The passkey assertion request and its transaction ID.
     pub(crate) passkey: Option<(&'a str, &'a str)>,
-    /// Why the last attempt failed.
     pub(crate) error: Option<&'a FormError>,
 }
 
 impl FirstStep<'_> {
-    /// The page.
     pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
         let realms: Vec<(&str, &str)> = self.realms.iter().map(|realm| (*realm, *realm)).collect();
         let body = html! {
             div.card.door {
                 form.question method="post" action="/selfservice/login" {
                     (error_note(reader, self.error)) (hidden("next", self.next))
-                    (field("username", reader.say("Login", "Benutzername"), "", None, &html! {
+                    (field("username", reader.say("Username", "Benutzername"), "", None, &html! {
                         input.input #username type="text" name="username" value=(self.login) autocomplete="username webauthn"
                             autocapitalize="none" spellcheck="false" required autofocus[self.login.is_empty()];
                     }))
@@ -44,7 +37,7 @@ impl FirstStep<'_> {
                         input.input #password type="password" name="password" autocomplete="current-password" required autofocus[!self.login.is_empty()];
                     }))
                     @if self.has_code_field {
-                        (field("otp", "Code", reader.say("Leave it empty to confirm in another way.", "Lassen Sie ihn leer, um anders zu bestätigen."), None,
+                        (field("otp", "Code", reader.say("Leave empty to use another method.", "Leer lassen, um eine andere Methode zu verwenden."), None,
                             &html! { input.input #otp name="otp" autocomplete="one-time-code" aria-describedby="otp-help"; }))
                     }
                     @if realms.len() > 1 { (field("realm", reader.say("Realm", "Bereich"), "", None, &choice("realm", &realms, self.realm))) }
@@ -60,42 +53,34 @@ impl FirstStep<'_> {
             }
         };
         let lead = reader.say(
-            "Set up and look after your ways to log in.",
-            "Hier richten Sie Ihre Anmeldewege ein und verwalten sie.",
+            "Set up and manage your sign-in methods.",
+            "Hier richten Sie Ihre Anmeldemethoden ein und verwalten sie.",
         );
         PortalPage::new(Layout::Narrow, reader.say("Sign in", "Anmelden"), lead, body)
     }
 }
 
-/// The second factor, after the password or before a change.
 #[derive(Clone, Debug)]
 pub(crate) struct SecondStep<'a> {
-    /// What the user is called.
     pub(crate) name: &'a str,
-    /// Whether the user is signed in already.
+    /// Whether a signed-in user is confirming a change.
     pub(crate) is_again: bool,
-    /// This page, with what follows it in the query.
     pub(crate) address: &'a str,
-    /// The way that is offered first, if it begins with a button.
+    /// The preferred method, if it needs a challenge first.
     pub(crate) first: Option<TokenCard>,
-    /// What can be answered at once.
     pub(crate) question: Option<Question>,
-    /// The other ways.
     pub(crate) others: Vec<TokenCard>,
-    /// Whether codes can be put right.
     pub(crate) may_mend: bool,
-    /// Why the last attempt failed, unless the question says it.
     pub(crate) error: Option<FormError>,
 }
 
 impl SecondStep<'_> {
-    /// The page.
     pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
         let name = self.name;
         let lead = match self.is_again {
             true => reader
                 .say(
-                    "This change needs your second factor.",
+                    "This change requires your second factor.",
                     "Für diese Änderung brauchen wir Ihren zweiten Faktor.",
                 )
                 .to_owned(),
@@ -121,32 +106,34 @@ impl SecondStep<'_> {
                     (Some(_), Some(question)) => { p.or { span { (reader.say("or", "oder")) } } (question.show(reader, "")) }
                     (None, Some(question)) => (question.show(reader, "main")),
                     (Some(_), None) => {}
-                    (None, None) => p { (reader.say("You have no way to log in that works at the moment.", "Sie haben im Moment keinen Anmeldeweg, der funktioniert.")) },
+                    (None, None) => p { (reader.say("None of your sign-in methods is available.", "Keine Ihrer Anmeldemethoden ist verfügbar.")) },
                 }
             }
             ul.else {
                 @for way in &self.others { li { (choose(way, "plain link")) } }
-                @if self.may_mend { li { a href="/selfservice/refused" { (reader.say("My codes are refused", "Meine Codes werden abgelehnt")) } } }
+                @if self.may_mend { li { a href="/selfservice/refused" { (reader.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
                 li { a href="/selfservice/help" {
-                    @if self.first.is_none() && self.question.is_none() { (reader.say("Ask the helpdesk", "Den Helpdesk fragen")) }
-                    @else { (reader.say("I have none of these with me", "Ich habe nichts davon bei mir")) }
+                    @if self.first.is_none() && self.question.is_none() { (reader.say("Contact the helpdesk", "Helpdesk kontaktieren")) }
+                    @else { (reader.say("I can’t use any of these", "Ich habe nichts davon bei mir")) }
                 } }
             }
         };
         PortalPage::new(
             Layout::Narrow,
-            reader.say("Confirm that it is you", "Bestätigen Sie, dass Sie es sind"),
+            reader.say("Verify your identity", "Bestätigen Sie, dass Sie es sind"),
             &lead,
             body,
         )
     }
 }
 
-/// Where to turn; `contact` is in the site's own words.
+/// Renders the help page with the configured helpdesk contact.
 pub(crate) fn help(reader: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     let lead = reader.say(
-        "They make sure that it is you. Then they give you a temporary password, or a link to set up a new phone.",
-        "Er vergewissert sich, dass Sie es sind. Dann erhalten Sie ein vorläufiges Passwort oder einen Link für ein neues Handy.",
+        "After verifying your identity, the helpdesk can give you a temporary password or a link to set up a new \
+         phone.",
+        "Der Helpdesk prüft Ihre Identität. Danach erhalten Sie ein vorläufiges Passwort oder einen Link für ein \
+         neues Handy.",
     );
     let body = html! {
         @if let Some(contact) = contact { p.card.door { (contact) } }
@@ -160,16 +147,16 @@ pub(crate) fn help(reader: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     )
 }
 
-/// The page of a link. Only its button uses the link up, because mail servers open links to check them.
+/// Renders a link's landing page. Only the button redeems the link, because mail scanners open links automatically.
 pub(crate) fn link(reader: Viewer<'_>, login: &str, key: &str) -> PortalPage {
     let lead = say!(
         reader.language,
-        "For the account {login}. Have your phone or key at hand: this link works only once.",
+        "This link is for the account {login} and works only once. Have your phone or security key ready.",
         "Für das Konto {login}. Halten Sie Handy oder Schlüssel bereit: Dieser Link gilt nur einmal."
     );
     let content =
-        html! { (hidden("key", key)) button.button.main.wide { (reader.say("Begin", "Beginnen")) } };
-    let title = reader.say("Set up your login", "Richten Sie Ihre Anmeldung ein");
+        html! { (hidden("key", key)) button.button.main.wide { (reader.say("Get started", "Beginnen")) } };
+    let title = reader.say("Set up your sign-in method", "Richten Sie Ihre Anmeldung ein");
     PortalPage::new(
         Layout::Narrow,
         title,
@@ -178,24 +165,24 @@ pub(crate) fn link(reader: Viewer<'_>, login: &str, key: &str) -> PortalPage {
     )
 }
 
-/// A link that is over, or never was one.
+/// Renders the page for a used, expired or invalid link.
 pub(crate) fn spent_link(reader: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     let lead = reader.say(
-        "It was used, or its time is over. Ask your helpdesk for a new one, and tell them if it was not you who used it.",
+        "The link has expired or has already been used. Ask your helpdesk for a new one, and let them know if you \
+         did not use it yourself.",
         "Er wurde schon benutzt oder ist abgelaufen. Bitten Sie Ihren Helpdesk um einen neuen, und sagen Sie dazu, falls nicht Sie ihn benutzt haben.",
     );
     let body = html! { @if let Some(contact) = contact { p.card.door { (contact) } } };
     PortalPage::new(
         Layout::Narrow,
-        reader.say("This link does not work any more", "Dieser Link gilt nicht mehr"),
+        reader.say("This link is no longer valid", "Dieser Link gilt nicht mehr"),
         lead,
         body,
     )
 }
 
-/// The end of what a link is for.
 pub(crate) fn ready(reader: Viewer<'_>) -> PortalPage {
     let lead = reader
-        .say("You can close this page and log in.", "Sie können diese Seite schließen und sich anmelden.");
+        .say("You can close this page and sign in.", "Sie können diese Seite schließen und sich anmelden.");
     PortalPage::new(Layout::Narrow, reader.say("You are all set", "Alles ist eingerichtet"), lead, html! {})
 }

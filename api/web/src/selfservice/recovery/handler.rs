@@ -16,7 +16,7 @@ use crate::selfservice::layout::FormError;
 use crate::selfservice::second_factor;
 use crate::selfservice::token::view::TokenCard;
 
-/// Whether a token shows codes by a clock or a counter of its own.
+/// Returns true if the token has a clock or counter that can get out of sync.
 pub(crate) const fn drifts(token: &OwnToken) -> bool {
     matches!(token.token_type, TokenType::Hmac | TokenType::Totp)
 }
@@ -27,7 +27,7 @@ impl PortalContext {
             && self.account.tokens.iter().any(|token| token.is_finished() && drifts(token))
     }
 
-    /// The apps that one on a new phone can replace.
+    /// Returns the app tokens that can be replaced on a new phone.
     pub(crate) fn phones(&self, call: &Call) -> Vec<TokenCard> {
         let mut ways = self.ways(call, &|token| {
             self.account.may_replace(token) && (drifts(token) || answers_online(token.token_type))

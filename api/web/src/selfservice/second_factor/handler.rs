@@ -1,4 +1,4 @@
-//! The steps of showing a second factor, which signing in and trying a token out have in common.
+//! The second-factor flow shared by sign-in and token verification.
 
 use serde_json::Value;
 use tessera_api_http::call::Call;
@@ -15,23 +15,21 @@ use super::view::{FactorInput, Question};
 use crate::selfservice::context::{PortalContext, form_error};
 use crate::selfservice::layout::FormError;
 
-/// A challenge that can be answered.
 pub(crate) struct OpenChallenge {
     transaction: String,
     message: String,
-    /// What a browser signs.
+    /// The passkey assertion request.
     request: Option<String>,
 }
 
-/// Where a form has led.
 pub(crate) enum Step {
-    /// The factor was right; with the session's new secret, if it has one.
+    /// The factor was accepted. Holds the new session secret, if one was issued.
     Right(Option<Issued>),
-    /// The page is shown, with a challenge or what was wrong.
+    /// Show the form again, with a challenge or an error.
     Again(Option<OpenChallenge>, Option<FormError>),
 }
 
-/// Does what the form wants with this token, or with any.
+/// Runs the submitted action against `token`, or against any token if it is `None`.
 pub(crate) async fn step(
     call: &mut Call,
     aim: Aim,
@@ -57,7 +55,7 @@ pub(crate) async fn step(
     };
     if let Some(step) = step {
         let mut errand = Prove { pin, transaction: transaction.clone(), ..Prove::new(aim, step, None) };
-        // Nobody has to know which of their passkeys is at hand: the browser finds it.
+        // Accept any of the user's passkeys. The browser picks the one that is available.
         if is_passkey && aim == Aim::SignIn {
             errand.answers_as = Some(TokenType::Fido2);
         } else {
@@ -112,7 +110,6 @@ impl OpenChallenge {
     }
 }
 
-/// Whether a token's answers are a fixed number of digits.
 pub(crate) const fn has_digits(token: &OwnToken) -> bool {
     matches!(
         token.answers_as,
@@ -125,20 +122,18 @@ pub(crate) const fn has_digits(token: &OwnToken) -> bool {
     )
 }
 
-/// The number of digits that all of these have; 0 if they differ.
+/// Returns the code length shared by all `tokens`, or 0 if they differ.
 pub(crate) fn common_digits(tokens: &[&OwnToken]) -> u32 {
     let digits = tokens.first().map_or(0, |token| token.row.digits);
     if tokens.iter().all(|token| token.row.digits == digits) { digits } else { 0 }
 }
 
-/// Whether the phone of a token has still to send its key.
 pub(crate) fn is_unpaired(token: &OwnToken) -> bool {
     answers_online(token.token_type)
         && matches!(token.unfinished.as_deref(), Some("unpaired" | "pairing_url_sent"))
 }
 
 impl PortalContext {
-    /// The form for a token.
     pub(crate) fn question(
         &self,
         call: &Call,

@@ -1,4 +1,4 @@
-//! The form that asks for a second factor: a code, a passkey, or the word of a phone.
+//! Renders the second-factor form: a code, a passkey or approval on a phone.
 
 use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
@@ -8,50 +8,41 @@ use crate::components::{field, hidden};
 use crate::selfservice::layout::{FormError, Viewer, error_note};
 use crate::selfservice::pin;
 
-/// What is asked for.
 #[derive(Clone, Debug)]
 pub(crate) enum FactorInput {
-    /// A code. It is sent by itself at this many digits; never if that is 0.
+    /// A code that is submitted automatically at this length, or never if the length is 0.
     Code(u32),
-    /// Any text: a password, or what a key types.
+    /// Free text, such as a password or a YubiKey OTP.
     Text,
-    /// The phone answers by itself.
+    /// The phone responds out of band.
     Phone {
-        /// What the server says about it.
         prompt: String,
-        /// The code to scan, as an image in an address (`data:`).
+        /// The QR code as a `data:` URL.
         image: Option<String>,
-        /// Whether a code of the phone can be typed.
         takes_code: bool,
     },
-    /// The phone has to send its key first.
+    /// Waiting for the token with this serial to be paired.
     Pairing(String),
-    /// The browser signs this request.
+    /// A passkey assertion request.
     Passkey(String),
-    /// The browser makes a passkey of this description.
+    /// Passkey creation options.
     NewPasskey(String),
-    /// Nothing yet: a button poses the challenge.
+    /// A button that issues the challenge.
     Challenge,
 }
 
-/// The form.
 #[derive(Clone, Debug)]
 pub(crate) struct Question {
-    /// Where it is sent.
     pub(crate) address: String,
-    /// The token; empty for any.
+    /// Empty to accept any token.
     pub(crate) serial: String,
-    /// The challenge; may be empty.
     pub(crate) transaction: String,
-    /// What its owner calls the token; may be empty.
     pub(crate) name: String,
-    /// What is asked for.
     pub(crate) wanted: FactorInput,
-    /// The rule for the PIN, if one has to be chosen as well.
+    /// Set if the user must also choose a PIN.
     pub(crate) pin: Option<PinRule>,
-    /// Why the last answer was refused.
     pub(crate) error: Option<FormError>,
-    /// Whether it finishes a new token. A wrong code then leaves the rest of the page, and the code to scan, in place.
+    /// Whether this completes an enrollment. If so, the QR code stays on the page after a wrong code.
     pub(crate) finishes: bool,
 }
 
@@ -95,10 +86,10 @@ impl Question {
                 FactorInput::Phone { prompt, image, takes_code } => {
                     @if let Some(image) = image {
                         p { (reader.say("Scan this with the app on your phone.", "Scannen Sie das mit der App auf Ihrem Handy.")) }
-                        img.qr.large src=(image) alt=(reader.say("Code to scan", "Code zum Scannen"));
+                        img.qr.large src=(image) alt=(reader.say("QR code", "QR-Code"));
                     } @else {
                         p { (reader.say("Open the app on your phone and confirm.", "Öffnen Sie die App auf Ihrem Handy und bestätigen Sie.")) }
-                        @if !prompt.is_empty() { p { (reader.say("Press ", "Drücken Sie ")) b.secret { (prompt) } } }
+                        @if !prompt.is_empty() { p { (reader.say("Tap ", "Tippen Sie auf ")) b.secret { (prompt) } } }
                     }
                     @if *takes_code {
                         (field("otp", reader.say("Code, if your phone shows one", "Code, falls Ihr Handy einen zeigt"), "", None,
@@ -110,16 +101,16 @@ impl Question {
                 FactorInput::Passkey(_) => { (hidden("otp", "")) (passkey_errors(reader)) (wide(reader.say("Use my passkey", "Passkey verwenden"))) }
                 FactorInput::NewPasskey(_) => {
                     (hidden("attestationResponse", "")) (passkey_errors(reader))
-                    (wide(reader.say("Create the passkey", "Passkey anlegen")))
+                    (wide(reader.say("Create passkey", "Passkey anlegen")))
                 }
-                FactorInput::Challenge => (wide(reader.say("Ask me", "Anfrage senden"))),
+                FactorInput::Challenge => (wide(reader.say("Send request", "Anfrage senden"))),
             }
         }
     }
 
     fn code(&self, reader: Viewer<'_>, digits: u32, class: &str) -> Markup {
         let name = &self.name;
-        // On a phone the focus would scroll the code to scan out of sight.
+        // On a phone, autofocus would scroll the QR code out of view.
         let has_focus = !self.finishes;
         html! {
             div {
@@ -130,38 +121,38 @@ impl Question {
                     button.button.(class) { (if self.finishes { reader.say("Finish", "Fertig") } else { reader.say("Confirm", "Bestätigen") }) }
                 }
                 p.soft.small.hint #otp-help {
-                    (reader.say("Without a PIN in front.", "Ohne PIN davor."))
-                    @if digits > 0 { " " (reader.say("It is checked as soon as it is complete.", "Er wird geprüft, sobald er vollständig ist.")) }
+                    (reader.say("Do not include your PIN.", "Ohne PIN davor."))
+                    @if digits > 0 { " " (reader.say("The code is checked as soon as you finish typing.", "Er wird geprüft, sobald er vollständig ist.")) }
                 }
             }
         }
     }
 }
 
-/// What can go wrong in the browser, hidden until it does.
+/// Renders hidden error messages that the script reveals as needed.
 pub(crate) fn passkey_errors(reader: Viewer<'_>) -> Markup {
     let snags = [
         (
             "InvalidStateError",
-            reader.say("This device has your passkey already.", "Dieses Gerät hat Ihren Passkey schon."),
+            reader.say("This device already has your passkey.", "Dieses Gerät hat Ihren Passkey schon."),
         ),
         (
             "SecurityError",
             reader.say(
-                "Passkeys do not work under this address. Tell your helpdesk.",
+                "Passkeys do not work at this address. Contact your helpdesk.",
                 "Unter dieser Adresse funktionieren keine Passkeys. Sagen Sie es Ihrem Helpdesk.",
             ),
         ),
         (
             "NotAllowedError",
             reader.say(
-                "It was cancelled, or took too long. Try again.",
+                "The request timed out or was cancelled. Try again.",
                 "Es wurde abgebrochen oder hat zu lange gedauert. Versuchen Sie es noch einmal.",
             ),
         ),
         (
             "",
-            reader.say("This browser cannot use passkeys.", "Dieser Browser kann keine Passkeys verwenden."),
+            reader.say("This browser does not support passkeys.", "Dieser Browser kann keine Passkeys verwenden."),
         ),
     ];
     html! {

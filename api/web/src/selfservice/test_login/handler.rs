@@ -1,4 +1,4 @@
-//! `/auth`: pages that send a login as any client does, and tell nothing but the verdict.
+//! `/auth`: test pages that submit a login like any other client and reveal only the result.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use tessera_core::state::StateRead as _;
 use super::view::TestLogin;
 use crate::selfservice::layout::{PortalLayout, Viewer};
 
-/// LinOTP's pages. All but the first three ask for the PIN and pose a challenge.
+/// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
 pub(crate) const PATHS: [&str; 8] = [
     "/auth/",
     "/auth/index",
@@ -40,7 +40,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     }
     let (verdict, ending) = match posed {
         _ if !call.page_request.posts => (None, ReplyOutcome::Ok),
-        // The phone has answered. Asking again must not pay for guesses, as a success does.
+        // The phone has responded. Count this as a rejection, so that repeating it cannot offset failed guesses.
         Some(posed) if !posed.open => {
             (Some(Verdict { accepted: posed.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
         }
@@ -102,13 +102,13 @@ async fn check(call: &mut Call) -> Result<Verdict, Failure> {
     }
 }
 
-/// Stands for the PIN while a page waits for a phone, so that the PIN need not be in the page.
+/// Returns a ticket that replaces the PIN while polling, so that the PIN is not embedded in the page.
 fn ticket(call: &Call, transaction: &str) -> Option<String> {
     let print = call.shared.node.keyring().fingerprint(format!("test login {transaction}").as_bytes());
     Some(tessera_core::base64url::encode(&print.ok()?))
 }
 
-/// The challenge that the request has a ticket for.
+/// Returns the requested challenge if the request has a valid ticket for it.
 async fn own_challenge(call: &Call) -> Result<Option<Arc<tessera_core::record::ChallengeV1>>, Failure> {
     let (Some(id), Some(sent)) = (call.params.filled("transactionid"), call.params.filled("ticket")) else {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! `/selfservice/tokens/{serial}`: one way to log in.
+//! `/selfservice/tokens/{serial}`: manages one sign-in method.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -18,7 +18,6 @@ use crate::local_time;
 use crate::selfservice::context::{PortalContext, done, form_action, form_error};
 
 impl PortalContext {
-    /// A token in the words of the pages.
     pub(crate) fn way(&self, call: &Call, token: &OwnToken) -> TokenCard {
         let state = match token.obstacle {
             _ if !token.is_finished() => State::Unconnected,
@@ -50,14 +49,14 @@ impl PortalContext {
         }
     }
 
-    /// Some of the user's tokens. One that is being set up is none of them yet.
+    /// Returns the user's matching tokens, excluding pending enrollments.
     pub(crate) fn ways(&self, call: &Call, is_wanted: &dyn Fn(&OwnToken) -> bool) -> Vec<TokenCard> {
         let tokens = self.account.tokens.iter().filter(|token| !token.is_pending && is_wanted(token));
         tokens.map(|token| self.way(call, token)).collect()
     }
 }
 
-/// Enough of a number or an address for its owner to recognise it. Whoever has only the password sees it too.
+/// Masks a phone number or email address, because it is visible after the password step alone.
 fn partly_hidden(target: &str) -> String {
     match target.split_once('@') {
         Some((name, domain)) => format!("{}•••@{domain}", name.chars().take(1).collect::<String>()),

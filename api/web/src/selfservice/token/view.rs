@@ -1,4 +1,4 @@
-//! One way to log in, and what its owner can do with it.
+//! Renders a sign-in method and its actions.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -13,46 +13,36 @@ use crate::selfservice::second_factor::view::Question;
 /// A token as its owner sees it.
 #[derive(Clone, Debug)]
 pub(crate) struct TokenCard {
-    /// Serial number.
     pub(crate) serial: String,
-    /// Its description; may be empty.
     pub(crate) description: String,
-    /// The type that answers for it, as calls name it.
+    /// The API name of the token type that handles authentication.
     pub(crate) token_type: &'static str,
-    /// The number or address that codes are sent to, partly hidden.
+    /// The masked phone number or email address that receives codes.
     pub(crate) target: String,
-    /// Its state.
     pub(crate) state: State,
-    /// Its last login.
     pub(crate) used: Option<Timestamp>,
-    /// How many recovery codes are left.
     pub(crate) codes_left: Option<usize>,
-    /// Whether it can be tried out or finished.
+    /// Whether the token can be tested or its setup completed.
     pub(crate) may_try: bool,
 }
 
 impl TokenCard {
-    /// Its kind.
     pub(crate) fn kind(&self) -> TokenTypeLabel {
         TokenTypeLabel::of(self.token_type, &self.serial)
     }
 
-    /// What its owner calls it.
     pub(crate) fn name(&self, language: Language) -> &str {
         if self.description.trim().is_empty() { self.kind().name(language) } else { &self.description }
     }
 
-    /// Its page.
     pub(crate) fn address(&self) -> String {
         format!("/selfservice/tokens/{}", encoded(&self.serial))
     }
 
-    /// The page where it is tried out.
     pub(crate) fn trial_address(&self) -> String {
         format!("/selfservice/try/{}", encoded(&self.serial))
     }
 
-    /// The words of the button that chooses it.
     pub(crate) fn invitation(&self, reader: Viewer<'_>) -> String {
         let (language, name, target) = (reader.language, self.name(reader.language), &self.target);
         let words = match self.token_type {
@@ -68,7 +58,6 @@ impl TokenCard {
         if self.description.is_empty() { words.to_owned() } else { format!("{words} ({name})") }
     }
 
-    /// Its line in a list.
     pub(crate) fn line(&self, reader: Viewer<'_>, buttons: &Markup) -> Markup {
         let language = reader.language;
         html! {
@@ -90,18 +79,18 @@ impl TokenCard {
         }
     }
 
-    /// The page that tries it out, or finishes it without showing its seed again.
+    /// Renders the page that tests the token or completes its setup, without showing the seed again.
     pub(crate) fn trial(&self, reader: Viewer<'_>, question: &Question, may_renew: bool) -> PortalPage {
         let body = html! {
             div.card.door { (question.show(reader, "main")) }
             @if may_renew {
-                div.else { (reader.form(&self.trial_address(), "renew", "", &html! { button.plain.link { (reader.say("Begin again", "Von vorn beginnen")) } })) }
+                div.else { (reader.form(&self.trial_address(), "renew", "", &html! { button.plain.link { (reader.say("Start over", "Von vorn beginnen")) } })) }
             }
         };
         let title = if question.finishes {
             reader.say("Finish setting up", "Einrichtung abschließen")
         } else {
-            reader.say("Try it", "Ausprobieren")
+            reader.say("Test your sign-in method", "Methode testen")
         };
         PortalPage::new(
             Layout::Narrow,
@@ -112,25 +101,20 @@ impl TokenCard {
     }
 }
 
-/// The page of one way.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TokenPage<'a> {
-    /// The way.
     pub(crate) way: &'a TokenCard,
-    /// What can be done with it: `rename`, `reset`, `enable`, `disable`, `pin`, `unassign`, `delete`.
+    /// The allowed actions: `rename`, `reset`, `enable`, `disable`, `pin`, `unassign`, `delete`.
     pub(crate) may: &'a [&'a str],
-    /// Whether it can be switched on again after a pause.
+    /// Whether the user may re-enable the token after disabling it.
     pub(crate) may_resume: bool,
-    /// Whether no other one works.
+    /// Whether this is the user's only usable token.
     pub(crate) is_last: bool,
-    /// Whether another one can be added.
     pub(crate) may_add: bool,
-    /// Why the last change failed.
     pub(crate) error: Option<&'a FormError>,
 }
 
 impl TokenPage<'_> {
-    /// The page.
     pub(crate) fn show(&self, reader: Viewer<'_>) -> PortalPage {
         let (way, address) = (self.way, self.way.address());
         let may = |what: &str| self.may.contains(&what);
@@ -148,16 +132,16 @@ impl TokenPage<'_> {
                 }
                 @if may("pin") {
                     (reader.form(&address, "pin", "card door", &html! {
-                        (field("pin", reader.say("PIN of the app", "PIN der App"), "", None, &html! { input.input #pin type="password" name="pin" autocomplete="off" required; }))
-                        div.buttons { button.button { (reader.say("Set the PIN", "PIN setzen")) } }
+                        (field("pin", reader.say("App PIN", "PIN der App"), "", None, &html! { input.input #pin type="password" name="pin" autocomplete="off" required; }))
+                        div.buttons { button.button { (reader.say("Set PIN", "PIN setzen")) } }
                     }))
                 }
                 div.buttons {
                     @if may("reset") { (reader.button(&address, "reset", "", reader.say("Unlock", "Entsperren"))) }
-                    @if may("enable") { (reader.button(&address, "enable", "", reader.say("Switch on", "Einschalten"))) }
-                    @if self.is_last || !self.may_resume { (ask("disable", "", reader.say("Pause", "Pausieren"))) }
-                    @else if may("disable") { (reader.button(&address, "disable", "", reader.say("Pause", "Pausieren"))) }
-                    (ask("unassign", "", reader.say("Give back", "Zurückgeben")))
+                    @if may("enable") { (reader.button(&address, "enable", "", reader.say("Enable", "Aktivieren"))) }
+                    @if self.is_last || !self.may_resume { (ask("disable", "", reader.say("Disable", "Deaktivieren"))) }
+                    @else if may("disable") { (reader.button(&address, "disable", "", reader.say("Disable", "Deaktivieren"))) }
+                    (ask("unassign", "", reader.say("Unassign", "Zuweisung aufheben")))
                     (ask("delete", "stop", reader.say("Delete", "Löschen")))
                 }
             }
@@ -166,26 +150,26 @@ impl TokenPage<'_> {
         PortalPage::new(Layout::Task, way.name(reader.language), &lead, body)
     }
 
-    /// The question before `disable`, `unassign` or `delete`.
+    /// Renders the confirmation for `disable`, `unassign` or `delete`.
     pub(crate) fn ask(&self, reader: Viewer<'_>, what: &str) -> PortalPage {
         let (language, name) = (reader.language, self.way.name(reader.language));
         let (title, verb) = match what {
             "disable" => (
-                say!(language, "Pause “{name}”?", "„{name}“ pausieren?"),
-                reader.say("Pause it", "Pausieren"),
+                say!(language, "Disable “{name}”?", "„{name}“ deaktivieren?"),
+                reader.say("Disable", "Deaktivieren"),
             ),
             "unassign" => (
-                say!(language, "Give “{name}” back?", "„{name}“ zurückgeben?"),
-                reader.say("Give it back", "Zurückgeben"),
+                say!(language, "Unassign “{name}”?", "Zuweisung von „{name}“ aufheben?"),
+                reader.say("Unassign", "Zuweisung aufheben"),
             ),
             _ => {
-                (say!(language, "Delete “{name}”?", "„{name}“ löschen?"), reader.say("Delete it", "Löschen"))
+                (say!(language, "Delete “{name}”?", "„{name}“ löschen?"), reader.say("Delete", "Löschen"))
             }
         };
         let lead = match self.is_last {
             true => reader.say(
-                "It is your only way to log in. You cannot log in then.",
-                "Es ist Ihr einziger Anmeldeweg. Sie können sich dann nicht mehr anmelden.",
+                "This is your only sign-in method. Without it, you will not be able to sign in.",
+                "Das ist Ihre einzige Anmeldemethode. Ohne sie können Sie sich nicht mehr anmelden.",
             ),
             false => {
                 reader.say("You cannot undo this yourself.", "Das können Sie nicht selbst rückgängig machen.")
@@ -193,8 +177,8 @@ impl TokenPage<'_> {
         };
         let body = html! {
             div.block.buttons {
-                @if self.is_last && self.may_add { a.button.main href="/selfservice/new" { (reader.say("Add another first", "Erst einen weiteren hinzufügen")) } }
-                a.button href=(self.way.address()) { (reader.say("Keep it", "Behalten")) }
+                @if self.is_last && self.may_add { a.button.main href="/selfservice/new" { (reader.say("Add another first", "Erst eine weitere hinzufügen")) } }
+                a.button href=(self.way.address()) { (reader.say("Cancel", "Abbrechen")) }
                 (reader.button(&self.way.address(), what, "stop", verb))
             }
         };

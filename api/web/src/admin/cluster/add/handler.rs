@@ -1,4 +1,4 @@
-//! A new node: its token, the commands for it, and its progress.
+//! Issues the join token for a new node and tracks its progress.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
@@ -12,29 +12,29 @@ use crate::admin::cluster::nodes::view::JoiningNode;
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
-/// Longest name of a machine (RFC 1035, 2.3.4).
+/// Maximum length of a hostname (RFC 1035, 2.3.4).
 const HOST_MAX: usize = 253;
 
-/// `GET /manage/cluster/add`: asks for the new machine, or shows the progress of `node`.
+/// `GET /manage/cluster/add`: asks for the hostname, or shows the join progress of `node`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Cluster).await?;
     if let Some(node) = call.params.number("node")? {
         let cluster_view = ClusterView::of(&call.shared.node).await;
         let progress = Progress { node, stage: arrival(&call, &ctx, &cluster_view, node) };
-        let title = ctx.language.say("A new node", "Ein neuer Knoten");
+        let title = ctx.language.say("New node", "Neuer Knoten");
         return Ok(ctx.page(title, &progress.show(ctx.language, &ctx.csrf), None));
     }
     asked(&call, &ctx, None)
 }
 
-/// `POST /manage/cluster/token`: makes the token, and shows the commands with it, once.
+/// `POST /manage/cluster/token`: creates a join token and shows it once, with the setup commands.
 pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Cluster).await?;
     let host = call.params.text("host").unwrap_or_default().trim().to_owned();
     if !is_host(&host) {
         let problem = ctx.language.say(
-            "This is neither the name nor the address of a machine.",
-            "Das ist weder der Name noch die Adresse einer Maschine.",
+            "Enter a valid hostname or IP address.",
+            "Geben Sie einen gültigen Hostnamen oder eine IP-Adresse ein.",
         );
         return asked(&call, &ctx, Some(problem));
     }
@@ -48,7 +48,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     };
     let config = call.shared.node.config();
     let members = call.shared.node.store().status().members;
-    // They stand in a command, so what nodes say about themselves has to be an address as well.
+    // Peers report their own addresses, which end up in a shell command, so validate them too.
     let peers = members.into_values().map(|member| member.raft_addr).filter(|peer| is_host(peer));
     let advertised = config.cluster.advertise.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
     let new = NewNode {
@@ -89,7 +89,7 @@ fn arrival(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u6
     }
 }
 
-/// Whether a text is the name or address of a machine, perhaps with a port. Nothing in it means anything to a shell.
+/// Returns true if `text` is a hostname or IP address with an optional port, and so safe in a shell command.
 fn is_host(text: &str) -> bool {
     let is_part =
         |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '-' | ':' | '[' | ']');
@@ -124,7 +124,6 @@ mod tests {
         }
     }
 
-    /// What the page shows is read by the server as it is meant.
     #[test]
     fn the_configuration_of_a_new_node_is_complete() {
         let peers = ["otp1.example.com:7580".to_owned(), "otp2.example.com:7580".to_owned()];

@@ -1,4 +1,4 @@
-//! A new node: the question for its name, the commands that bring it into the cluster, and its progress.
+//! Renders the hostname form, setup commands and join progress for a new node.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -8,21 +8,15 @@ use crate::admin::cluster::nodes::view::{JoiningNode, Stage};
 use crate::admin::cluster::view::PAGE;
 use crate::components::{Form, Note, Timestamp, Tone, button, field, hidden};
 
-/// The question for the new machine.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Question<'a> {
-    /// What was typed before.
     pub(crate) host: &'a str,
-    /// The node whose place the new one takes.
     pub(crate) replaces: Option<u64>,
-    /// Why that was refused.
     pub(crate) problem: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Question<'_> {
-    /// The title of the page.
     pub(crate) fn title(&self, language: Language) -> String {
         match self.replaces {
             Some(old) => say!(language, "Replace node {old}", "Knoten {old} ersetzen"),
@@ -30,13 +24,12 @@ impl Question<'_> {
         }
     }
 
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         let label =
-            language.say("Name or address of the new machine", "Name oder Adresse der neuen Maschine");
+            language.say("Hostname or IP address", "Hostname oder IP-Adresse");
         let help = language.say(
-            "As the other nodes reach it, such as otp4.example.com",
-            "So wie die anderen Knoten sie erreichen, etwa otp4.example.com",
+            "The address at which the other nodes reach the new one, such as otp4.example.com",
+            "Die Adresse, unter der die anderen Knoten den neuen erreichen, etwa otp4.example.com",
         );
         let input = html! {
             input.input name="host" id="host" value=(self.host) required autofocus autocomplete="off" autocapitalize="none" spellcheck="false"
@@ -46,7 +39,7 @@ impl Question<'_> {
             @if let Some(old) = self.replaces { (hidden("replaces", &old.to_string())) }
             (field("host", label, help, self.problem, &input))
             div.buttons {
-                button.button.main { (language.say("Show the commands", "Befehle anzeigen")) }
+                button.button.main { (language.say("Show commands", "Befehle anzeigen")) }
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
             }
         };
@@ -55,11 +48,12 @@ impl Question<'_> {
                 header.head { h1 { (self.title(language)) } }
                 p.soft.measure {
                     @if let Some(old) = self.replaces {
-                        (say!(language, "A new node takes its place. Node {old} is removed when the new one has its data, and never comes back. ",
-                            "Ein neuer Knoten tritt an seine Stelle. Knoten {old} wird entfernt, wenn der neue seine Daten hat, und kommt nie wieder. "))
+                        (say!(language, "Node {old} is removed permanently once the new node is in sync. ",
+                            "Knoten {old} wird endgültig entfernt, sobald der neue Knoten synchron ist. "))
                     }
-                    (language.say("You get the commands to paste. Tessera has to be installed on the new machine, with an empty data folder.",
-                        "Sie bekommen die Befehle zum Einfügen. Auf der neuen Maschine muss Tessera installiert sein, mit leerem Datenordner."))
+                    (language.say("The next page shows the commands to run. Tessera must be installed on the new host, with an empty data directory.",
+                        "Die nächste Seite zeigt die nötigen Befehle. Auf dem neuen Host muss Tessera installiert \
+                         und das Datenverzeichnis leer sein."))
                 }
                 (Form { action: "/manage/cluster/token", csrf: self.csrf }.around("question narrow-form", &form))
             }
@@ -67,34 +61,27 @@ impl Question<'_> {
     }
 }
 
-/// What the commands for a new node are made of. All texts can stand in a shell command and in TOML as they are.
+/// Inputs for the setup commands. All strings must be safe to embed unescaped in shell commands and TOML.
 #[derive(Clone, Debug)]
 pub(crate) struct NewNode<'a> {
-    /// Its number.
     pub(crate) node: u64,
-    /// Its token, which is shown only now.
+    /// The join token, shown only once.
     pub(crate) token: &'a str,
-    /// Until when it can be used.
     pub(crate) until: Timestamp,
-    /// Its name or address.
     pub(crate) host: &'a str,
-    /// The id of the cluster.
     pub(crate) cluster: &'a str,
-    /// Where the members are reached by nodes.
+    /// Cluster addresses of the current members.
     pub(crate) peers: &'a [String],
-    /// The ports for nodes and for clients.
+    /// The cluster port and the HTTP port.
     pub(crate) ports: [u16; 2],
-    /// Whether nodes speak HTTPS with their clients.
     pub(crate) is_https: bool,
-    /// Whether browsers send session cookies over HTTPS only.
     pub(crate) has_secure_cookies: bool,
 }
 
-/// The ports that are not written down.
+/// Default ports, which the generated configuration omits.
 const USUAL_PORTS: [u16; 2] = [7580, 7480];
 
 impl NewNode<'_> {
-    /// The command that makes its certificate.
     pub(crate) fn certificate(&self) -> String {
         let Self { node, host, cluster, .. } = self;
         format!(
@@ -103,7 +90,6 @@ impl NewNode<'_> {
         )
     }
 
-    /// Its configuration.
     pub(crate) fn configuration(&self) -> String {
         let Self { node, host, cluster, ports: [for_nodes, for_clients], .. } = self;
         let host = if host.contains(':') { format!("[{host}]") } else { (*host).to_owned() };
@@ -132,7 +118,6 @@ impl NewNode<'_> {
         )
     }
 
-    /// The commands that start it and let it join.
     pub(crate) fn start(&self) -> String {
         format!(
             "chown tessera: /etc/tessera/* && chmod 600 /etc/tessera/*\nsystemctl enable --now tessera\n\
@@ -147,18 +132,19 @@ impl NewNode<'_> {
         format!("scp ca.pem cluster.key node.pem node-key.pem{certificate} root@{host}:/etc/tessera/")
     }
 
-    /// The page: its progress, and the commands.
     pub(crate) fn show(&self, language: Language, csrf: &str) -> Markup {
         let coming =
             JoiningNode { node: self.node, stage: Stage::Invited(self.until.clone()), may_change: true };
         let files = match self.is_https {
             true => language.say(
-                "cluster.key and ca.pem are those of the other nodes. https.pem is its certificate for clients, with https-key.pem.",
-                "cluster.key und ca.pem sind die der anderen Knoten. https.pem ist sein Zertifikat für Clients, mit https-key.pem.",
+                "Use the same cluster.key and ca.pem as on the other nodes. https.pem and https-key.pem are the new \
+                 node’s HTTPS certificate and key.",
+                "cluster.key und ca.pem sind dieselben wie auf den anderen Knoten. https.pem und https-key.pem sind \
+                 HTTPS-Zertifikat und Schlüssel des neuen Knotens.",
             ),
             false => language.say(
-                "cluster.key and ca.pem are those of the other nodes.",
-                "cluster.key und ca.pem sind die der anderen Knoten.",
+                "Use the same cluster.key and ca.pem as on the other nodes.",
+                "cluster.key und ca.pem sind dieselben wie auf den anderen Knoten.",
             ),
         };
         let step = |title: &str, text: &str, command: &str| {
@@ -176,20 +162,20 @@ impl NewNode<'_> {
                 (Progress { node: self.node, stage: Arrival::Comes(coming) }.part(language, csrf))
                 ol.steps {
                     (step(
-                        language.say("Where ca-key.pem is kept: make its certificate", "Wo ca-key.pem liegt: das Zertifikat erstellen"),
+                        language.say("On the host with ca-key.pem: create the node certificate", "Auf dem Host mit ca-key.pem: Zertifikat erstellen"),
                         "",
                         &self.certificate(),
                     ))
-                    (step(language.say("Copy the files to the new machine", "Die Dateien auf die neue Maschine kopieren"), files, &self.copy()))
+                    (step(language.say("Copy the files to the new host", "Dateien auf den neuen Host kopieren"), files, &self.copy()))
                     (step(
-                        language.say("On the new machine: its configuration", "Auf der neuen Maschine: die Konfiguration"),
-                        language.say("What else stands in node.toml of the other nodes belongs here as well.",
-                            "Was sonst in node.toml der anderen Knoten steht, gehört auch hierher."),
+                        language.say("On the new host: write the configuration", "Auf dem neuen Host: Konfiguration anlegen"),
+                        language.say("Add any other settings from node.toml on the existing nodes.",
+                            "Übernehmen Sie weitere Einstellungen aus der node.toml der anderen Knoten."),
                         &format!("cat > /etc/tessera/node.toml <<'END'\n{}END", self.configuration()),
                     ))
                     (step(
-                        language.say("On the new machine: start it and let it join", "Auf der neuen Maschine: starten und beitreten lassen"),
-                        language.say("The token works once and is shown only now.", "Das Token gilt einmal und wird nur jetzt angezeigt."),
+                        language.say("On the new host: start Tessera and join the cluster", "Auf dem neuen Host: Tessera starten und dem Cluster beitreten"),
+                        language.say("The join token is single-use and will not be shown again.", "Das Token gilt einmal und wird nur jetzt angezeigt."),
                         &self.start(),
                     ))
                 }
@@ -198,28 +184,22 @@ impl NewNode<'_> {
     }
 }
 
-/// The progress of a new node.
 #[derive(Clone, Debug)]
 pub(crate) struct Progress {
-    /// Its number.
     pub(crate) node: u64,
-    /// How far it is.
     pub(crate) stage: Arrival,
 }
 
-/// How far a new node is.
 #[derive(Clone, Debug)]
 pub(crate) enum Arrival {
-    /// It is on its way.
     Comes(JoiningNode),
-    /// It has a vote. So many nodes may fail now.
+    /// The node is a voter. Holds the number of failures the cluster now tolerates.
     Votes(usize),
-    /// It was called off, was removed, or its token has expired.
+    /// The join was cancelled, the node was removed, or the join token expired.
     Gone,
 }
 
 impl Progress {
-    /// The page.
     pub(crate) fn show(&self, language: Language, csrf: &str) -> Markup {
         html! {
             div.work.person {
@@ -229,10 +209,10 @@ impl Progress {
         }
     }
 
-    /// The part that a script keeps up to date until there is nothing to wait for.
+    /// Renders the fragment that a script polls until the join ends.
     fn part(&self, language: Language, csrf: &str) -> Markup {
         let node = self.node;
-        let back = || html! { (button("main", PAGE, None, language.say("To the cluster", "Zum Cluster"))) };
+        let back = || html! { (button("main", PAGE, None, language.say("Back to cluster", "Zum Cluster"))) };
         let address = format!("/manage/cluster/add?node={node}");
         let waits = matches!(self.stage, Arrival::Comes(_));
         html! {
@@ -241,19 +221,20 @@ impl Progress {
                     Arrival::Comes(coming) => (coming.card(language, csrf)),
                     Arrival::Votes(spare) => (Note {
                         tone: Tone::Good,
-                        title: &say!(language, "Node {node} has joined, and votes", "Knoten {node} ist dabei und stimmt ab"),
+                        title: &say!(language, "Node {node} has joined as a voter", "Knoten {node} ist dem Cluster beigetreten"),
                         text: &match spare {
-                            0 => language.say("No node may fail yet: three are needed for that.", "Noch darf kein Knoten ausfallen: Dafür braucht es drei.").to_owned(),
-                            1 => language.say("One node may fail now.", "Ein Knoten darf jetzt ausfallen.").to_owned(),
-                            _ => say!(language, "{spare} nodes may fail now.", "{spare} Knoten dürfen jetzt ausfallen."),
+                            0 => language.say("The cluster needs three nodes to tolerate a failure.", "Der Cluster braucht drei Knoten, um einen Ausfall zu verkraften.").to_owned(),
+                            1 => language.say("The cluster now tolerates 1 failure.", "Der Cluster verkraftet jetzt 1 Ausfall.").to_owned(),
+                            _ => say!(language, "The cluster now tolerates {spare} failures.", "Der Cluster verkraftet jetzt {spare} Ausfälle."),
                         },
                         buttons: Some(back()),
                     }.answer()),
                     Arrival::Gone => (Note {
                         tone: Tone::Plain,
-                        title: &say!(language, "Node {node} does not come", "Knoten {node} kommt nicht"),
-                        text: language.say("It was called off or removed, or its token has expired. Add a node again, and it gets a new number.",
-                            "Er wurde abgesagt oder entfernt, oder sein Token ist abgelaufen. Fügen Sie erneut einen Knoten hinzu, er bekommt eine neue Nummer."),
+                        title: &say!(language, "Node {node} did not join", "Knoten {node} ist nicht beigetreten"),
+                        text: language.say("The join was cancelled, the node was removed, or its join token expired. If you add the node again, it gets a new ID.",
+                            "Der Beitritt wurde abgebrochen, der Knoten entfernt oder sein Token ist abgelaufen. \
+                             Wenn Sie ihn erneut hinzufügen, erhält er eine neue ID."),
                         buttons: Some(back()),
                     }.answer()),
                 }

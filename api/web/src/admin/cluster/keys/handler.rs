@@ -1,4 +1,4 @@
-//! The cluster key, and another one in its place.
+//! Handles cluster key rotation.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     shown(&call, None).await
 }
 
-/// `POST /manage/cluster/keys/rotate`: makes a key that all nodes hold the one in use.
+/// `POST /manage/cluster/keys/rotate`: activates a key that all nodes already have.
 pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/keys/rotate");
     match rotate_key(&call).await {
@@ -45,7 +45,7 @@ async fn shown(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     Ok(ctx.answer(call, title, &content.show(ctx.language)))
 }
 
-/// The keys that a node holds or something needs.
+/// Lists the keys that are present on a node or still referenced.
 fn rows(status: &KeyStatus) -> Vec<Row> {
     let held =
         || status.nodes.iter().flat_map(|(node, keys)| keys.iter().flatten().map(move |key| (*node, key)));
@@ -65,7 +65,6 @@ fn rows(status: &KeyStatus) -> Vec<Row> {
     keys.into_iter().map(row).collect()
 }
 
-/// What is to be done next to change the key, or to finish a change.
 fn next(status: &KeyStatus) -> Next {
     let stale = status.stale();
     if stale > 0 {
@@ -103,7 +102,7 @@ mod tests {
 
     use super::*;
 
-    /// The next step if this key is in use, and the nodes hold these keys, or do not answer.
+    /// Returns the next step, given the active key and each node's keys (`None` if unreachable).
     fn step(current: u32, sealed: &[(u32, u64)], nodes: &[Option<&[(u32, &str)]>]) -> Next {
         let keys = |keys: &[(u32, &str)]| {
             keys.iter().map(|(key, check)| (KeyId(*key), (*check).to_owned())).collect()

@@ -1,4 +1,4 @@
-//! The cluster key, and how another one takes its place.
+//! Renders the cluster keys and the next rotation step.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -8,73 +8,59 @@ use tessera_api_ops::cluster::node_list;
 use crate::admin::cluster::view::PAGE;
 use crate::components::{Form, Note, Tone, hidden};
 
-/// What is to be done next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Next {
     /// Add a key to the key file.
     Add,
     /// Copy the key file to the nodes that lack the newest key.
     Copy {
-        /// The newest key.
         key: u32,
-        /// Nodes that lack it, or hold another one under its number.
+        /// Nodes that lack the key or have a different key with the same ID.
         without: Vec<u64>,
-        /// Nodes that do not answer.
         silent: Vec<u64>,
     },
-    /// Make the newest key, which all nodes hold, the one in use.
+    /// Activate the newest key, which all nodes have.
     Switch(u32),
-    /// Wait until so many secrets are sealed again.
+    /// Wait for this many secrets to be re-encrypted.
     Wait(u64),
-    /// Remove a former key from the key file.
+    /// Remove an old key from the key file.
     Remove(u32),
 }
 
-/// A key.
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
-    /// Its number.
     pub(crate) key: u32,
-    /// Tells it apart from others with this number.
+    /// Check value that distinguishes different keys with the same ID.
     pub(crate) check: String,
-    /// Secrets that are sealed under it.
     pub(crate) secrets: u64,
-    /// PINs that are hashed under it.
     pub(crate) pins: u64,
-    /// Nodes that hold it.
     pub(crate) holders: Vec<u64>,
 }
 
-/// What the page shows.
 #[derive(Clone, Debug)]
 pub(crate) struct Keys<'a> {
-    /// The key in use.
     pub(crate) current: u32,
-    /// What is to be done next.
     pub(crate) next: Next,
-    /// All keys.
     pub(crate) rows: &'a [Row],
-    /// Why the last step was refused.
     pub(crate) problem: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Keys<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.work.person {
                 header.head {
                     h1 { (language.say("Cluster key", "Cluster-Schlüssel")) }
-                    a.button href=(PAGE) { (language.say("To the cluster", "Zum Cluster")) }
+                    a.button href=(PAGE) { (language.say("Back to cluster", "Zum Cluster")) }
                 }
                 p.soft.measure {
                     (language.say(
-                        "All secrets are sealed under it. Change it when somebody who had the file leaves, or when a copy may be in the wrong \
-                         hands. Logins go on meanwhile.",
-                        "Unter ihm sind alle Geheimnisse versiegelt. Wechseln Sie ihn, wenn jemand geht, der die Datei hatte, oder wenn eine Kopie \
-                         in falsche Hände geraten sein kann. Anmeldungen gehen dabei weiter.",
+                        "This key encrypts all secrets. Rotate it when someone with access to the key file leaves, \
+                         or if it may have been compromised. Logins continue during rotation.",
+                        "Mit diesem Schlüssel sind alle geheimen Daten verschlüsselt. Wechseln Sie ihn, wenn jemand \
+                         mit Zugriff auf die Datei ausscheidet oder er kompromittiert sein könnte. Anmeldungen sind \
+                         währenddessen weiter möglich.",
                     ))
                 }
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
@@ -96,7 +82,7 @@ impl Keys<'_> {
         let buttons = match &self.next {
             Next::Switch(key) => Some(Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.around("", &html! {
                 (hidden("key", &key.to_string()))
-                button.button.main { (say!(language, "Use key {key} from now on", "Ab jetzt Schlüssel {key} verwenden")) }
+                button.button.main { (say!(language, "Activate key {key}", "Schlüssel {key} aktivieren")) }
             })),
             Next::Add | Next::Copy { .. } | Next::Wait(_) | Next::Remove(_) => command.map(|command| html! { pre.command tabindex="0" { code { (command) } } }),
         };
@@ -108,12 +94,12 @@ impl Keys<'_> {
         match &self.next {
             Next::Add => (
                 Tone::Good,
-                say!(language, "Key {current} is in use", "Schlüssel {current} ist in Gebrauch"),
+                say!(language, "Key {current} is active", "Schlüssel {current} ist aktiv"),
                 language.say(
-                    "To change it, add a key to the file on one machine, and copy the file to every node. The nodes read it by themselves, \
-                     and this page shows the next step.",
-                    "Um ihn zu wechseln, fügen Sie der Datei auf einer Maschine einen Schlüssel hinzu, und kopieren Sie die Datei auf jeden \
-                     Knoten. Die Knoten lesen sie von selbst, und diese Seite zeigt den nächsten Schritt.",
+                    "To rotate it, add a key to the key file on one host and copy the file to every node. The nodes \
+                     reload it automatically, and this page then shows the next step.",
+                    "Zum Wechseln fügen Sie der Datei auf einem Host einen Schlüssel hinzu und kopieren sie auf \
+                     jeden Knoten. Die Knoten laden sie automatisch, und diese Seite zeigt den nächsten Schritt.",
                 ).to_owned(),
             ),
             Next::Copy { key, without, silent } => {
@@ -136,22 +122,24 @@ impl Keys<'_> {
                 say!(language, "Every node has key {key}", "Jeder Knoten hat Schlüssel {key}"),
                 say!(
                     language,
-                    "Nothing is sealed under key {current} any more once you switch. What there is gets sealed again by itself.",
-                    "Sobald Sie wechseln, wird nichts mehr unter Schlüssel {current} versiegelt. Was da ist, wird von selbst neu versiegelt."
+                    "After you switch, key {current} is no longer used for encryption. Existing secrets are \
+                     re-encrypted automatically.",
+                    "Nach dem Wechsel wird nichts mehr mit Schlüssel {current} verschlüsselt. Vorhandene Secrets \
+                     werden automatisch neu verschlüsselt."
                 ),
             ),
             Next::Wait(left) => (
                 Tone::Plain,
-                say!(language, "{0} secrets are still to be sealed again", "{0} Geheimnisse sind noch neu zu versiegeln", language.number(*left)),
-                language.say("That goes on by itself. You can leave this page.", "Das geht von selbst weiter. Sie können diese Seite verlassen.").to_owned(),
+                say!(language, "{0} secrets left to re-encrypt", "Noch {0} Secrets neu zu verschlüsseln", language.number(*left)),
+                language.say("This runs in the background. You can leave this page.", "Der Vorgang läuft im Hintergrund. Sie können diese Seite verlassen.").to_owned(),
             ),
             Next::Remove(former) => (
                 Tone::Good,
-                say!(language, "Key {current} is in use", "Schlüssel {current} ist in Gebrauch"),
+                say!(language, "Key {current} is active", "Schlüssel {current} ist aktiv"),
                 say!(
                     language,
-                    "Key {former} is not needed any more. Remove it from the file, and copy the file to every node. Keep the key as long as you \
-                     keep backups from before.",
+                    "Key {former} is no longer needed. Remove it from the key file and copy the file to every node. \
+                     Keep a copy of the key for as long as you keep older backups.",
                     "Schlüssel {former} wird nicht mehr gebraucht. Entfernen Sie ihn aus der Datei, und kopieren Sie die Datei auf jeden Knoten. \
                      Bewahren Sie den Schlüssel auf, solange Sie Sicherungen von früher haben."
                 ),
@@ -165,9 +153,9 @@ impl Keys<'_> {
                 thead {
                     tr {
                         th { (language.say("Key", "Schlüssel")) }
-                        th { (language.say("Held by", "Vorhanden auf")) }
+                        th { (language.say("Present on", "Vorhanden auf")) }
                         th { (language.say("Check value", "Prüfwert")) }
-                        th.end { (language.say("Secrets", "Geheimnisse")) }
+                        th.end { (language.say("Secrets", "Secrets")) }
                         th.end { "PINs" }
                     }
                 }
@@ -176,7 +164,7 @@ impl Keys<'_> {
                         tr {
                             td {
                                 b { (say!(language, "Key {0}", "Schlüssel {0}", row.key)) }
-                                @if row.key == self.current { " " span.soft { (language.say("in use", "in Gebrauch")) } }
+                                @if row.key == self.current { " " span.soft { (language.say("active", "aktiv")) } }
                             }
                             td { @if row.holders.is_empty() { "–" } @else { (node_list(language, &row.holders)) } }
                             td.soft { code { (row.check) } }

@@ -1,4 +1,4 @@
-//! The members as this node sees them, in the words of the pages.
+//! Converts this node's view of the membership into page data.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,17 +14,15 @@ use crate::admin::cluster::view::{PAGE, Votes};
 use crate::admin::cluster::warning::Warning;
 use crate::admin::context::AdminContext;
 
-/// A node that lacks fewer changes is in step: while people log in, there is always one on its way.
+/// A node with less lag counts as in sync, because under load some entries are always in flight.
 const IN_STEP: u64 = 100;
 
-/// The members, and what is recorded about them.
 pub(crate) struct ClusterView {
     pub(crate) members: Members,
     pub(crate) local: LocalStatus,
     pub(crate) record: Arc<NodesV1>,
 }
 
-/// What the administrator may do with nodes now.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rights {
     pub(crate) members: bool,
@@ -32,13 +30,12 @@ pub(crate) struct Rights {
 }
 
 impl ClusterView {
-    /// Asks all members, which takes a second if one does not answer.
+    /// Queries all members. Takes a second if one is unreachable.
     pub(crate) async fn of(node: &Node) -> Self {
         let members = node.members().await;
         Self { members, local: node.store().status(), record: nodes(&*node.store().view()) }
     }
 
-    /// The members with a vote that do not answer.
     fn silent(&self) -> Vec<u64> {
         let silent = self.members.nodes.iter().filter(|(node, _)| node.voter && !node.is_live());
         silent.map(|(node, _)| node.id).collect()
@@ -55,7 +52,7 @@ impl ClusterView {
             if self.local.leader.is_none() || !self.local.quorum {
                 warnings.push(Warning::NoLeader);
             }
-            // Without a majority the first sentence of the page names them.
+            // Without a quorum, the page's summary already lists the unreachable nodes.
             let silent = self.members.nodes.iter().filter(|(node, _)| !node.is_live());
             warnings.extend(
                 silent.map(|(node, _)| Warning::Silent { node: node.id, may_replace: rights.members }),
@@ -119,7 +116,6 @@ impl ClusterView {
         }
     }
 
-    /// Nodes that are on their way into the cluster.
     pub(crate) fn coming(&self, call: &Call, ctx: &AdminContext, rights: Rights) -> Vec<JoiningNode> {
         let stage = |(node, entry): (&u64, &NodeEntry)| {
             let stage = self.stage(call, ctx, *node, entry)?;
@@ -146,7 +142,7 @@ impl ClusterView {
         }
     }
 
-    /// This page on another node, for whoever removes the one that it comes from.
+    /// Returns this page's URL on another node, if `node` is the local node.
     pub(crate) fn page_elsewhere(&self, node: u64) -> Option<String> {
         let others = self.members.nodes.iter().map(|(status, _)| status);
         let mut others = others.filter(|other| other.id != node && other.reachable);

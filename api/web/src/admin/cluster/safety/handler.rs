@@ -1,4 +1,4 @@
-//! What keeps the data safe, by what this node knows.
+//! Collects backup, consistency and audit log status from local state.
 
 use std::time::{Duration, Instant};
 
@@ -11,9 +11,8 @@ use super::view::{AuditIntegrity, Safety, StateComparison};
 use crate::admin::cluster::nodes::handler::ClusterView;
 use crate::admin::context::AdminContext;
 
-/// Rows of the audit trail that are checked at a time, …
+/// Audit log entries verified per batch.
 const ROWS: usize = 20_000;
-/// … and for how long somebody waits for it.
 const PATIENCE: Duration = Duration::from_secs(4);
 
 pub(crate) async fn found(
@@ -46,13 +45,13 @@ fn same(call: &Call, cluster_view: &ClusterView) -> StateComparison {
     }
 }
 
-/// Looks at every row from this one on, for as long as somebody may wait.
+/// Verifies entries starting at `from`, until the end of the log or the timeout.
 async fn checked(call: &Call, mut from: u64) -> Result<AuditIntegrity, Failure> {
     let begun = Instant::now();
     loop {
         let check = call.shared.node.verify_audit(from.max(1), ROWS).await;
         let check =
-            check.map_err(|error| Refusal::Other(format!("the audit trail cannot be read: {error}")))?;
+            check.map_err(|error| Refusal::Other(format!("failed to read the audit log: {error}")))?;
         let faults = [check.chain.fault.map(|fault| fault.row()), check.fault.map(|fault| fault.row())];
         if let Some(first) = faults.into_iter().flatten().min() {
             return Ok(AuditIntegrity::Broken(first));

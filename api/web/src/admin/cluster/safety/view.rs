@@ -1,4 +1,4 @@
-//! What keeps the data safe, and how busy the node is that made the page.
+//! Renders the data integrity panel and the local node's load.
 
 use std::time::Duration;
 
@@ -11,45 +11,35 @@ use crate::admin::cluster::view::ClusterPermissions;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Timestamp};
 
-/// Whether all nodes hold the same data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StateComparison {
-    /// There is only one.
     Alone,
-    /// They have not been compared since they were started.
+    /// No comparison has run since startup.
     Unknown,
-    /// They do; they compare by themselves in this interval.
+    /// The nodes match and are compared automatically at this interval.
     Yes(Duration),
-    /// Two of them differ.
     No,
 }
 
-/// The audit trail of this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum AuditIntegrity {
-    /// No row is missing up to this one.
+    /// No entries are missing up to this one.
     Complete(u64),
-    /// All rows up to this one were checked now. There may be more.
+    /// All entries up to `row` were just verified.
     Checked {
-        /// The last one checked.
         row: u64,
-        /// Whether it is the newest.
         is_newest: bool,
     },
-    /// This row is missing or was changed.
+    /// This entry is missing or was modified.
     Broken(u64),
 }
 
-/// What keeps the data safe.
 #[derive(Clone, Debug)]
 pub(crate) struct Safety {
-    /// Whether all nodes hold the same data.
     pub(crate) same: StateComparison,
-    /// The last backup; `None` if the audit trail has none.
+    /// Time of the last backup recorded in the audit log.
     pub(crate) backup: Option<Timestamp>,
-    /// The number of the cluster key in use.
     pub(crate) key: Option<u32>,
-    /// The audit trail.
     pub(crate) trail: AuditIntegrity,
 }
 
@@ -57,9 +47,9 @@ impl Safety {
     pub(crate) fn show(&self, language: Language, may: ClusterPermissions, csrf: &str) -> Markup {
         html! {
             section {
-                div.head { h2 { (language.say("Safety", "Sicherheit")) } }
+                div.head { h2 { (language.say("Data integrity", "Integrität")) } }
                 dl.facts {
-                    dt { (language.say("Same data everywhere", "Überall dieselben Daten")) }
+                    dt { (language.say("Data consistent", "Daten konsistent")) }
                     dd {
                         (self.same.show(language))
                         @if may.compare && self.same != StateComparison::Alone {
@@ -71,15 +61,15 @@ impl Safety {
                     dd {
                         @match &self.backup {
                             Some(when) => (when.long(language)),
-                            None => (StatusStyle::Warn.state(&language.say("none that is known", "keine bekannt"))),
+                            None => (StatusStyle::Warn.state(&language.say("none recorded", "keine bekannt"))),
                         }
                     }
                     dt { (language.say("Cluster key", "Cluster-Schlüssel")) }
                     dd {
-                        @if let Some(key) = self.key { (say!(language, "number {key}", "Nummer {key}")) }
-                        @if may.keys { a.act href="/manage/cluster/keys" { (language.say("Change the key…", "Schlüssel wechseln…")) } }
+                        @if let Some(key) = self.key { (say!(language, "key {key}", "Nummer {key}")) }
+                        @if may.keys { a.act href="/manage/cluster/keys" { (language.say("Rotate key…", "Schlüssel wechseln…")) } }
                     }
-                    dt { (language.say("Audit trail", "Protokoll")) }
+                    dt { (language.say("Audit log", "Audit-Log")) }
                     dd { (self.trail.show(language)) }
                 }
             }
@@ -113,37 +103,33 @@ impl AuditIntegrity {
             |from: u64, text: &str| html! { a.act href={ "/manage/cluster?check=" (from) } { (text) } };
         match self {
             Self::Complete(last) => html! {
-                (say!(language, "complete up to row {0}", "vollständig bis Zeile {0}", row(*last)))
-                (check(1, language.say("Check every row", "Jede Zeile prüfen")))
+                (say!(language, "complete up to entry {0}", "vollständig bis Eintrag {0}", row(*last)))
+                (check(1, language.say("Verify all entries", "Alle Einträge prüfen")))
             },
             Self::Checked { row: last, is_newest } => html! {
-                (say!(language, "checked, unbroken up to row {0}", "geprüft, lückenlos bis Zeile {0}", row(*last)))
-                @if !is_newest { (check(last.saturating_add(1), language.say("Go on", "Weiter"))) }
+                (say!(language, "verified up to entry {0}", "geprüft bis Eintrag {0}", row(*last)))
+                @if !is_newest { (check(last.saturating_add(1), language.say("Continue", "Weiter"))) }
             },
             Self::Broken(first) => StatusStyle::Stop.state(&say!(
                 language,
-                "row {0} was changed or is missing",
-                "Zeile {0} wurde geändert oder fehlt",
+                "entry {0} was modified or is missing",
+                "Eintrag {0} wurde verändert oder fehlt",
                 row(*first)
             )),
         }
     }
 }
 
-/// How busy the node is that made the page.
 #[derive(Clone, Debug)]
 pub(crate) struct Load {
-    /// The node.
     pub(crate) node: u64,
-    /// The time that is counted; `None` for all since it was started.
+    /// The measurement window; `None` means since startup.
     pub(crate) lately: Option<Duration>,
-    /// Logins a minute.
     pub(crate) per_minute: u64,
-    /// Half of them were answered within this time; `None` if there were none.
+    /// Median login latency; `None` if there were no logins.
     pub(crate) half: Option<Duration>,
-    /// As `half`, for 99 of 100.
     pub(crate) most: Option<Duration>,
-    /// Messages of the cluster that wait to be sent.
+    /// Messages waiting in the cluster's outbox.
     pub(crate) waiting: u64,
 }
 
@@ -155,9 +141,9 @@ impl Load {
                 div.head { h2 { (language.say("Load", "Last")) } }
                 dl.facts {
                     dt { (language.say("Logins", "Anmeldungen")) } dd { (self.logins(language)) }
-                    dt { (language.say("Half of them within", "Die Hälfte davon in")) } dd { (time(self.half)) }
-                    dt { (language.say("99 of 100 within", "99 von 100 in")) } dd { (time(self.most)) }
-                    dt { (language.say("Waiting messages", "Wartende Nachrichten")) }
+                    dt { (language.say("Latency (p50)", "Latenz (p50)")) } dd { (time(self.half)) }
+                    dt { (language.say("Latency (p99)", "Latenz (p99)")) } dd { (time(self.most)) }
+                    dt { (language.say("Queued messages", "Wartende Nachrichten")) }
                     dd { @if self.waiting == 0 { (language.say("none", "keine")) } @else { (language.number(self.waiting)) } }
                 }
                 p.soft.small { (self.scope(language)) }
@@ -167,29 +153,28 @@ impl Load {
 
     fn logins(&self, language: Language) -> String {
         match self.per_minute {
-            0 => language.say("less than one a minute", "weniger als eine pro Minute").to_owned(),
-            few @ 1..=119 => say!(language, "{few} a minute", "{few} pro Minute"),
-            many => say!(language, "{0} a second", "{0} pro Sekunde", language.number(many / 60)),
+            0 => language.say("less than 1 per minute", "weniger als eine pro Minute").to_owned(),
+            few @ 1..=119 => say!(language, "{few} per minute", "{few} pro Minute"),
+            many => say!(language, "{0} per second", "{0} pro Sekunde", language.number(many / 60)),
         }
     }
 
-    /// What is counted.
     fn scope(&self, language: Language) -> String {
         let node = self.node;
         match self.lately.map(|time| time.as_secs()) {
             None => say!(
                 language,
-                "Logins at node {node} only, since it was started.",
+                "Logins on node {node} only, since startup.",
                 "Anmeldungen nur an Knoten {node}, seit er gestartet wurde."
             ),
             Some(seconds @ ..=119) => say!(
                 language,
-                "Logins at node {node} only, in the last {seconds} seconds.",
+                "Logins on node {node} only, in the last {seconds} seconds.",
                 "Anmeldungen nur an Knoten {node}, in den letzten {seconds} Sekunden."
             ),
             Some(seconds) => say!(
                 language,
-                "Logins at node {node} only, in the last {0} minutes.",
+                "Logins on node {node} only, in the last {0} minutes.",
                 "Anmeldungen nur an Knoten {node}, in den letzten {0} Minuten.",
                 language.number(seconds / 60)
             ),
@@ -197,7 +182,7 @@ impl Load {
     }
 }
 
-/// A short time: "0.5 ms", "20 ms", "1 s".
+/// Formats a duration as "0.5 ms", "20 ms" or "1 s".
 fn brief(language: Language, time: Duration) -> String {
     let micros = time.as_micros();
     match (micros / 1_000_000, micros / 1000, micros % 1000 / 100) {

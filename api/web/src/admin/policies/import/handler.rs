@@ -48,7 +48,6 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     Ok(answer(&call, &ctx, ctx.language.say("Import policies", "Richtlinien importieren"), &content, None))
 }
 
-/// The text of the file that was chosen.
 fn file(call: &Call) -> Result<String, Refusal> {
     let bytes = call.params.file("file").filter(|bytes| !bytes.is_empty());
     let bytes = bytes.ok_or_else(|| invalid("file", "choose a file with policies"))?;
@@ -79,13 +78,13 @@ async fn preview(call: &Call, found: &Found, file: Result<String, Refusal>) -> R
     })
 }
 
-/// Imports the file and tells how many policies it changed. An import may replace the policies of administrators as a whole, but
-/// not leave nobody who can change them.
+/// Imports the file and returns the number of policies changed. Fails if no administrator would be left who can edit
+/// policies.
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true };
     let would = call.run_as("system/importPolicy", request.clone()).await?;
     if would.writers.is_some_and(|writers| writers.is_nobody()) {
-        return Err(Refusal::Other("nobody could change policies any more".to_owned()).into());
+        return Err(Refusal::Other("no administrator would be able to change policies".to_owned()).into());
     }
     let imported = call.run_as("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;
     Ok(imported.created.len() + imported.changed.len())

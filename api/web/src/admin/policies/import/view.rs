@@ -1,4 +1,4 @@
-//! Importing a file of policies: first what it would change, then the change.
+//! Renders the policy import form and its preview.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -9,43 +9,32 @@ use crate::admin::policies::dry_run::writers_note;
 use crate::admin::policies::view::{ADDRESS, IMPORT, Policy};
 use crate::components::{Form, button, hidden};
 
-/// What the import does to a policy.
 #[derive(Clone, Debug)]
 pub(crate) struct Change {
-    /// The policy as the file has it.
     pub(crate) policy: Policy,
-    /// The texts that change: their names, the stored one, and the one in the file. Empty for new policies.
+    /// Name, stored value and imported value of each changed field. Empty for new policies.
     pub(crate) texts: Vec<(&'static str, String, String)>,
 }
 
-/// What a file would do.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preview {
-    /// New policies.
     pub(crate) created: Vec<Change>,
-    /// Policies that change.
     pub(crate) changed: Vec<Change>,
-    /// How many are here already.
     pub(crate) unchanged: usize,
-    /// Who could change policies then.
+    /// The administrators who could edit policies after the import.
     pub(crate) writers: Option<Writers>,
-    /// The file, with its secrets sealed.
+    /// The file, with its secrets encrypted.
     pub(crate) file: String,
 }
 
-/// The page.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Import<'a> {
-    /// What a chosen file would do.
     pub(crate) preview: Option<&'a Preview>,
-    /// Why it cannot be imported.
     pub(crate) problem: Option<&'a str>,
-    /// The session's secret for forms.
     pub(crate) csrf: &'a str,
 }
 
 impl Import<'_> {
-    /// The page.
     pub(crate) fn show(&self, language: Language) -> Markup {
         html! {
             div.rule {
@@ -58,14 +47,15 @@ impl Import<'_> {
 
     fn choose(&self, language: Language) -> Markup {
         html! {
-            p { (language.say("A file as LinOTP and Tessera export it. You see first what changes.",
-                "Eine Datei, wie LinOTP und Tessera sie exportieren. Sie sehen zuerst, was sich ändert.")) }
+            p { (language.say("Choose a policy file exported from LinOTP or Tessera. You can review the changes before importing.",
+                "Wählen Sie eine aus LinOTP oder Tessera exportierte Datei. Sie können die Änderungen vor dem \
+                 Import prüfen.")) }
             form.question method="post" action=(IMPORT) enctype="multipart/form-data" {
                 (hidden("csrf_token", self.csrf))
                 input.input type="file" name="file" required aria-label=(language.say("File", "Datei"));
                 div.buttons {
-                    button.button.main name="action" value="preview" { (language.say("Show what it changes",
-                        "Zeigen, was sie ändert")) }
+                    button.button.main name="action" value="preview" { (language.say("Preview changes",
+                        "Vorschau anzeigen")) }
                     (button("", ADDRESS, None, language.say("Cancel", "Abbrechen")))
                 }
             }
@@ -84,14 +74,14 @@ impl Import<'_> {
             }
         };
         html! {
-            p { (say!(language, "{0} new · {1} changed · {unchanged} are here already, unchanged",
-                "{0} neu · {1} geändert · {unchanged} sind schon da, unverändert", created.len(), changed.len())) }
+            p { (say!(language, "{0} new · {1} changed · {unchanged} unchanged",
+                "{0} neu · {1} geändert · {unchanged} unverändert", created.len(), changed.len())) }
             (list(language, language.say("New", "Neu"), created))
             (list(language, language.say("Changed", "Geändert"), changed))
             @if let Some(writers) = writers.as_ref().filter(|writers| !writers.caller) { (writers_note(language, writers)) }
             div.buttons {
                 @if count > 0 && !writers.as_ref().is_some_and(Writers::is_nobody) { (form.around("", &send)) }
-                (button("", IMPORT, None, language.say("Another file", "Andere Datei")))
+                (button("", IMPORT, None, language.say("Choose another file", "Andere Datei wählen")))
             }
         }
     }

@@ -1,12 +1,13 @@
-//! What user stores say when they do not answer, sorted by what helps. Their texts come from `connectors`, databases, and the
-//! operating system; what is not known here is shown as it is.
+//! Classifies resolver errors by their fix.
+//!
+//! The messages come from `connectors`, databases and the operating system. Unrecognized ones are shown verbatim.
 
 use tessera_core::decision::Refusal;
 
 use super::view::ResolverProblem;
 use crate::admin::resolvers::test_result::TestResult;
 
-/// Parts of texts, and what they mean. The first that fits counts.
+/// Error message fragments and their causes. The first match wins.
 static KNOWN: [(&str, ResolverProblem); 34] = [
     ("refuses the anonymous bind", ResolverProblem::Anonymous),
     ("refuses the bind of the service account", ResolverProblem::Account),
@@ -44,7 +45,6 @@ static KNOWN: [(&str, ResolverProblem); 34] = [
     ("no usable line", ResolverProblem::Lines),
 ];
 
-/// Explains what a user store said.
 pub(crate) fn explained(text: &str) -> TestResult {
     let words = essence(text);
     let trouble = match words.split_once("certificate not valid for name") {
@@ -57,7 +57,6 @@ pub(crate) fn explained(text: &str) -> TestResult {
     TestResult::Fails { trouble, words: words.to_owned() }
 }
 
-/// Explains why a definition was refused.
 pub(crate) fn refused(refusal: &Refusal) -> TestResult {
     if matches!(refusal, Refusal::MissingParameter("BINDPW" | "Password")) {
         return TestResult::Fails { trouble: ResolverProblem::PasswordAgain, words: String::new() };
@@ -65,13 +64,13 @@ pub(crate) fn refused(refusal: &Refusal) -> TestResult {
     explained(&refusal.to_string())
 }
 
-/// A text without the frames around it, which name the resolver.
+/// Strips the prefix that names the resolver.
 fn essence(text: &str) -> &str {
     let frames = ["is unavailable: ", "is misconfigured: "];
     frames.iter().find_map(|frame| text.split_once(frame)).map_or(text, |(_, rest)| rest)
 }
 
-/// The names in a certificate, from `…; certificate is only valid for DnsName("a.example") or DnsName("b.example")`.
+/// Extracts the hostnames from `certificate is only valid for DnsName("a.example") or DnsName("b.example")`.
 fn presented(text: &str) -> Vec<String> {
     let Some((_, names)) = text.split_once("valid for ") else { return Vec::new() };
     let named = |part: &str| Some(part.split_once("(\"")?.1.split_once('"')?.0.to_owned());

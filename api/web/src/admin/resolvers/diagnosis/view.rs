@@ -1,59 +1,43 @@
-//! What is wrong with a user store, and what helps.
+//! Titles and troubleshooting advice for resolver errors.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-/// Why a user store does not give its people.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ResolverProblem {
-    /// Account or password are refused.
     Account,
-    /// It wants an account.
     Anonymous,
-    /// The stored password would go to another server or account.
+    /// The server or account changed, so the stored password must not be reused.
     PasswordAgain,
-    /// The certificate is from an authority that the nodes do not know.
     Authority,
-    /// The certificate is for these names.
+    /// The certificate is only valid for these names.
     OtherName(Vec<String>),
-    /// The certificate is too old, or too new.
+    /// The certificate has expired or is not yet valid.
     Expired,
-    /// The certificate is not accepted for another reason.
     Certificate,
-    /// It cannot encrypt.
     Encryption,
-    /// There is no such name.
     UnknownHost,
-    /// Nobody listens there.
     Refused,
-    /// No answer comes.
     Silent,
-    /// There is no such place in the directory.
     Base,
-    /// There is no such database.
     Database,
-    /// There is no such table, or it lacks columns.
+    /// The table or one of its columns is missing.
     Table,
-    /// There is no such file.
     File,
-    /// The file may not be read.
     Unreadable,
-    /// The file has no line in the format.
     Lines,
-    /// Something else.
     Other,
 }
 
 impl ResolverProblem {
-    /// What is wrong, and what helps.
     pub(crate) fn words(&self, language: Language) -> (&'static str, String) {
         let Advice { title, help } = match self {
             Self::OtherName(names) if !names.is_empty() => {
                 let names = names.join(", ");
                 let help = say!(
                     language,
-                    "Use a name that it has as the address of the server: {names}",
-                    "Verwenden Sie einen Namen, den es hat, als Adresse des Servers: {names}"
+                    "Connect using one of the hostnames in the certificate: {names}",
+                    "Verwenden Sie einen der Hostnamen aus dem Zertifikat: {names}"
                 );
                 return (language.say(NAMELESS.title[0], NAMELESS.title[1]), help);
             }
@@ -80,135 +64,137 @@ impl ResolverProblem {
     }
 }
 
-/// What is wrong, and what helps, in English and German.
 struct Advice {
     title: [&'static str; 2],
     help: [&'static str; 2],
 }
 
 const ACCOUNT: Advice = Advice {
-    title: ["Account or password is not right", "Konto oder Passwort stimmen nicht"],
+    title: ["Invalid credentials", "Ungültige Zugangsdaten"],
     help: [
-        "Type both again. The account may also be locked or expired.",
-        "Geben Sie beide noch einmal ein. Das Konto kann auch gesperrt oder abgelaufen sein.",
+        "Check the account and password. The account may also be locked or expired.",
+        "Prüfen Sie Konto und Passwort. Das Konto kann auch gesperrt oder abgelaufen sein.",
     ],
 };
 const ANONYMOUS: Advice = Advice {
-    title: ["It answers nobody without an account", "Ohne Konto antwortet es niemandem"],
+    title: ["Anonymous bind is not allowed", "Anonymer Bind ist nicht erlaubt"],
     help: [
-        "Name an account that may read there, and its password.",
-        "Nennen Sie ein Konto, das dort lesen darf, und sein Passwort.",
+        "Enter the bind DN and password of an account with read access.",
+        "Geben Sie Bind-DN und Passwort eines Kontos mit Lesezugriff ein.",
     ],
 };
 const PASSWORD_AGAIN: Advice = Advice {
-    title: ["The password is needed again", "Das Passwort wird noch einmal gebraucht"],
+    title: ["Enter the password again", "Passwort erneut eingeben"],
     help: [
-        "It would go to another server or account than before. Type it below “Account”.",
-        "Es ginge an einen anderen Server oder ein anderes Konto als bisher. Geben Sie es unter „Konto“ ein.",
+        "The server or account has changed, so the stored password is not reused. Enter it under “Service account”.",
+        "Server oder Konto wurden geändert, daher wird das gespeicherte Passwort nicht verwendet. Geben Sie es \
+         unter „Dienstkonto“ ein.",
     ],
 };
 const AUTHORITY: Advice = Advice {
     title: [
-        "Nobody here knows who issued its certificate",
-        "Niemand hier kennt den Aussteller des Zertifikats",
+        "The certificate was issued by an unknown CA",
+        "Das Zertifikat stammt von einer unbekannten CA",
     ],
     help: [
-        "Open “Encryption” and paste the certificate of that authority.",
-        "Öffnen Sie „Verschlüsselung“ und fügen Sie das Zertifikat dieser Stelle ein.",
+        "Open “Encryption” and paste the CA certificate.",
+        "Öffnen Sie „Verschlüsselung“ und fügen Sie das CA-Zertifikat ein.",
     ],
 };
 const EXPIRED: Advice = Advice {
-    title: ["The certificate is not valid today", "Das Zertifikat gilt heute nicht"],
+    title: ["The certificate has expired or is not yet valid", "Das Zertifikat ist abgelaufen oder noch nicht gültig"],
     help: [
-        "The server needs a new one. If it has one, compare the clocks.",
-        "Der Server braucht ein neues. Falls er eines hat, vergleichen Sie die Uhren.",
+        "Renew the server’s certificate. If it is current, check the system clocks.",
+        "Erneuern Sie das Zertifikat des Servers. Ist es aktuell, prüfen Sie die Systemzeit.",
     ],
 };
 const CERTIFICATE: Advice = Advice {
-    title: ["The certificate is not accepted", "Das Zertifikat wird nicht angenommen"],
+    title: ["Invalid certificate", "Ungültiges Zertifikat"],
     help: [
-        "The server needs one that is issued to it and is no authority itself.",
-        "Der Server braucht eines, das auf ihn ausgestellt und selbst keine Zertifizierungsstelle ist.",
+        "The server needs its own server certificate, not a CA certificate.",
+        "Der Server braucht ein eigenes Server-Zertifikat, kein CA-Zertifikat.",
     ],
 };
 const ENCRYPTION: Advice = Advice {
-    title: ["It cannot encrypt the connection", "Es kann die Verbindung nicht verschlüsseln"],
+    title: ["TLS connection failed", "TLS-Fehler"],
     help: [
-        "Try ldaps:// in front of its name. Without encryption, passwords can be read on the way.",
-        "Versuchen Sie ldaps:// vor dem Namen. Ohne Verschlüsselung lassen sich Passwörter unterwegs mitlesen.",
+        "Try prefixing the hostname with ldaps://. Without TLS, passwords are sent in plain text.",
+        "Versuchen Sie ldaps:// vor dem Hostnamen. Ohne TLS werden Passwörter im Klartext übertragen.",
     ],
 };
 const UNKNOWN_HOST: Advice = Advice {
-    title: ["There is no server of this name", "Einen Server dieses Namens gibt es nicht"],
+    title: ["Host not found", "Host nicht gefunden"],
     help: [
-        "Compare the name. The nodes may also ask another name server than you.",
-        "Vergleichen Sie den Namen. Vielleicht fragen die Knoten auch einen anderen Nameserver als Sie.",
+        "Check the hostname. The nodes may use a different DNS server than your computer.",
+        "Prüfen Sie den Hostnamen. Die Knoten nutzen möglicherweise einen anderen DNS-Server als Ihr Computer.",
     ],
 };
 const REFUSED: Advice = Advice {
-    title: ["Nobody listens at this address", "An dieser Adresse hört niemand zu"],
+    title: ["Connection refused", "Verbindung abgelehnt"],
     help: [
-        "Compare server and port, and look whether the service runs.",
-        "Vergleichen Sie Server und Port und sehen Sie nach, ob der Dienst läuft.",
+        "Check the hostname and port, and that the service is running.",
+        "Prüfen Sie Hostname und Port und ob der Dienst läuft.",
     ],
 };
 const SILENT: Advice = Advice {
-    title: ["No answer comes", "Es kommt keine Antwort"],
+    title: ["Connection timed out", "Timeout der Verbindung"],
     help: [
-        "Most often there is a firewall between the nodes and the server.",
-        "Meist steht eine Firewall zwischen den Knoten und dem Server.",
+        "A firewall may be blocking traffic between the nodes and the server.",
+        "Möglicherweise blockiert eine Firewall die Verbindung zwischen den Knoten und dem Server.",
     ],
 };
 const BASE: Advice = Advice {
-    title: ["There is no such place in the directory", "Diese Stelle gibt es im Verzeichnis nicht"],
+    title: ["Base DN not found", "Basis-DN nicht gefunden"],
     help: [
-        "Correct where in it the people are, such as dc=corp,dc=example.",
-        "Berichtigen Sie, wo darin die Personen sind, zum Beispiel dc=corp,dc=example.",
+        "Check the base DN. It should look like dc=corp,dc=example.",
+        "Prüfen Sie den Basis-DN, zum Beispiel dc=corp,dc=example.",
     ],
 };
 const DATABASE: Advice = Advice {
-    title: ["There is no such database", "Diese Datenbank gibt es nicht"],
+    title: ["Database not found", "Datenbank nicht gefunden"],
     help: [
-        "Compare its name. The account may also lack the right to open it.",
-        "Vergleichen Sie den Namen. Vielleicht darf das Konto sie auch nicht öffnen.",
+        "Check the database name, and that the account has access to it.",
+        "Prüfen Sie den Namen der Datenbank und ob das Konto darauf zugreifen darf.",
     ],
 };
 const TABLE: Advice = Advice {
-    title: ["The table does not fit", "Die Tabelle passt nicht"],
+    title: ["Table or column not found", "Tabelle oder Spalte nicht gefunden"],
     help: [
-        "Compare the name of the table, and the columns under “Columns and limits”.",
-        "Vergleichen Sie den Namen der Tabelle und die Spalten unter „Spalten und Grenzen“.",
+        "Check the table name and the column mapping under “Columns and limits”.",
+        "Prüfen Sie den Namen der Tabelle und die Zuordnung unter „Spalten und Limits“.",
     ],
 };
 const FILE: Advice = Advice {
-    title: ["There is no such file on this node", "Diese Datei gibt es auf diesem Knoten nicht"],
+    title: ["File not found on this node", "Datei auf diesem Knoten nicht gefunden"],
     help: [
-        "It has to be on every node under this name. Or import the people, then no node needs it.",
-        "Sie muss auf jedem Knoten unter diesem Namen liegen. Oder importieren Sie die Personen, dann braucht sie kein Knoten.",
+        "The file must exist at this path on every node. Alternatively, import the users.",
+        "Die Datei muss auf jedem Knoten unter diesem Pfad liegen. Alternativ können Sie die Benutzer importieren.",
     ],
 };
 const UNREADABLE: Advice = Advice {
-    title: ["The service may not read this file", "Der Dienst darf diese Datei nicht lesen"],
+    title: ["No permission to read the file", "Kein Lesezugriff auf die Datei"],
     help: [
-        "Give the account that Tessera runs as the right to read it.",
-        "Geben Sie dem Konto, unter dem Tessera läuft, das Recht dazu.",
+        "Grant read access to the account that runs Tessera.",
+        "Geben Sie dem Konto, unter dem Tessera läuft, Lesezugriff.",
     ],
 };
 const LINES: Advice = Advice {
-    title: ["There is nobody in this file", "In dieser Datei ist niemand"],
+    title: ["The file contains no users", "Die Datei enthält keine Benutzer"],
     help: [
-        "Its lines have to look like those of /etc/passwd: login:hash:id:…",
-        "Ihre Zeilen müssen aussehen wie die von /etc/passwd: login:hash:id:…",
+        "Each line must use the /etc/passwd format: login:hash:id:…",
+        "Jede Zeile muss dem Format von /etc/passwd folgen: login:hash:id:…",
     ],
 };
 const NAMELESS: Advice = Advice {
-    title: ["The certificate is for another name", "Das Zertifikat gilt für einen anderen Namen"],
+    title: ["The certificate does not match the hostname", "Das Zertifikat passt nicht zum Hostnamen"],
     help: [
-        "It names no server at all. Give the server a certificate with its name among the alternative names.",
-        "Es nennt gar keinen Server. Geben Sie dem Server ein Zertifikat mit seinem Namen unter den alternativen Namen.",
+        "The certificate contains no hostnames. Issue one with the server’s hostname as a subject alternative name \
+         (SAN).",
+        "Das Zertifikat enthält keinen Hostnamen. Stellen Sie eines mit dem Hostnamen als Subject Alternative Name \
+         (SAN) aus.",
     ],
 };
 const OTHER: Advice = Advice {
-    title: ["That did not work", "Das ging nicht"],
-    help: ["Below is what was said about it.", "Darunter steht, was dazu gesagt wurde."],
+    title: ["The action failed", "Aktion fehlgeschlagen"],
+    help: ["See the error message below.", "Details stehen in der folgenden Meldung."],
 };

@@ -1,4 +1,4 @@
-//! `/manage/stores/new` and `/manage/stores/{name}`: a store is tried before it is saved.
+//! `/manage/stores/new` and `/manage/stores/{name}`: tests and saves a resolver.
 
 use std::sync::Arc;
 
@@ -27,17 +27,15 @@ use crate::admin::resolvers::{self, diagnosis, fields, import, placement};
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
 
-/// A store in the making, or one that is changed.
 struct EditPage {
     kind: ResolverType,
-    /// Its name so far.
+    /// The current name; `None` for a new resolver.
     stored: Option<String>,
     has_realm: bool,
     is_fixed: bool,
-    /// What the fields hold before anybody types.
+    /// The initial field values.
     values: Values,
     has_password: bool,
-    /// Where the form is sent.
     address: String,
 }
 
@@ -53,7 +51,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     };
     let kind =
         from.as_ref().map(fields::kind).or_else(|| call.params.text("kind").and_then(ResolverType::of));
-    let title = ctx.language.say("New store", "Neue Quelle");
+    let title = ctx.language.say("New resolver", "Neuer Resolver");
     let (kind, address) = match kind {
         None | Some(ResolverType::Administrators) => {
             return Ok(ctx.page(title, &choose(ctx.language, &resolvers::handler::kinds(&ctx)), None));
@@ -132,7 +130,7 @@ pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
     Ok(told(&call, &ctx, &name, &content))
 }
 
-/// Other stores, for those who may move tokens there.
+/// Returns the resolvers to which the administrator may move tokens.
 fn targets(ctx: &AdminContext, all: &Everything, view: &ResolverView) -> Vec<String> {
     match ctx.may("tools/migrate_resolver") {
         true => resolvers::handler::others(all, &[view.name.as_str()]),
@@ -140,7 +138,7 @@ fn targets(ctx: &AdminContext, all: &Everything, view: &ResolverView) -> Vec<Str
     }
 }
 
-/// The number of people in a store that has them itself. The others would have to be asked for all of them.
+/// Counts imported users. Other resolver types are skipped because counting would require a full query.
 async fn count(call: &Call, view: &ResolverView) -> Result<Option<u64>, Failure> {
     if fields::kind(view) != ResolverType::People {
         return Ok(None);
@@ -164,7 +162,6 @@ async fn migrate(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
     Ok(Some(Flash { what: "move", about: &to.name, count: tokens }.back_to(&page)))
 }
 
-/// The page, with what the last form did.
 fn told(call: &Call, ctx: &AdminContext, name: &str, content: &Markup) -> Reply {
     if call.params.text("did") != Some("move") {
         return ctx.answer(call, name, content);
@@ -176,22 +173,19 @@ fn told(call: &Call, ctx: &AdminContext, name: &str, content: &Markup) -> Reply 
         0 => say!(
             ctx.language,
             "{count} of {of} tokens moved to {to}.",
-            "{count} von {of} Token nach {to} umgezogen."
+            "{count} von {of} Token nach {to} verschoben."
         ),
         left => say!(
             ctx.language,
-            "{count} of {of} tokens moved to {to}. The owners of {left} are not there.",
-            "{count} von {of} Token nach {to} umgezogen. Die Besitzer von {left} sind dort nicht."
+            "{count} of {of} tokens moved to {to}. For the remaining {left}, the owner was not found there.",
+            "{count} von {of} Token nach {to} verschoben. Bei {left} wurde der Besitzer dort nicht gefunden."
         ),
     };
     ctx.page(name, content, Some(Notice { tone: Tone::Good, text: &text, undo: None }))
 }
 
-/// What a form came to.
 pub(crate) enum Answer {
-    /// It is done, and leads on.
     Done(Reply),
-    /// The form, perhaps with what was found.
     Form(Markup),
 }
 
@@ -242,7 +236,6 @@ impl EditPage {
         Ok(Answer::Form(form.show(ctx.language)))
     }
 
-    /// The definition as the form describes it.
     fn definition(&self, params: &Params) -> Result<SetResolver, Refusal> {
         Ok(SetResolver {
             name: params.owned("name").map(|name| name.trim().to_owned()),
@@ -289,26 +282,25 @@ impl EditPage {
     }
 }
 
-/// The store is saved, but a realm cannot take it: mostly because another store in it does not work.
+/// Reports that the resolver was saved but not added to the realm, usually because another of its resolvers is down.
 pub(crate) fn half_done(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
     let TestResult::Fails { trouble, words } = diagnosis::handler::refused(refusal) else {
         return Reply::unavailable();
     };
     let title = say!(
         ctx.language,
-        "{name} is saved, but in no realm",
+        "{name} was saved but not added to a realm",
         "{name} ist gespeichert, aber in keinem Realm"
     );
     ctx.page(&title, &detail::half_done(ctx.language, name, &failure(ctx.language, &trouble, &words)), None)
 }
 
-/// Whether passwords would go to the directory without encryption.
+/// Returns true if passwords would be sent to the directory unencrypted.
 fn is_open(definition: &SetResolver) -> bool {
     let text = |name: &str| definition.parameters.get(name).map_or("", String::as_str);
     text("EnforceTLS") == "False" && text("LDAPURI").split(',').any(|uri| uri.trim().starts_with("ldap://"))
 }
 
-/// Somebody as the store has them.
 fn person(entry: &Arc<UserEntry>) -> SampleUser {
     let text = |name: &str| entry.attributes.get(name).map_or("", String::as_str);
     let phone = if text("mobile").is_empty() { text("phone") } else { text("mobile") };

@@ -1,4 +1,4 @@
-//! People from a file: who comes, changes and goes is shown first.
+//! Previews and runs a user import.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -19,12 +19,9 @@ use crate::admin::resolvers::test_result::SampleUser;
 use crate::admin::resolvers::view::{ResolverType, resolver_address};
 use crate::admin::resolvers::{detail, placement};
 
-/// People to show before an import.
 const SHOWN: usize = 5;
-/// Fields of a line of `/etc/passwd`.
 const PASSWD_FIELDS: usize = 7;
 
-/// The people of a file.
 struct File {
     users: Vec<ManagedUser>,
     form: FileForm,
@@ -41,7 +38,7 @@ pub(crate) async fn new(call: Call, ctx: &AdminContext, address: &str) -> Result
     }
 }
 
-/// The form of a store that has people already.
+/// Handles an import into an existing resolver.
 pub(crate) async fn change(call: &Call, ctx: &AdminContext, view: &ResolverView) -> Result<Answer, Failure> {
     answer(call, ctx, Some(&view.name), &resolver_address(&view.name)).await
 }
@@ -114,7 +111,7 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
     Ok(Flash { what: "people", about: name, count: 1 }.back_to(&page))
 }
 
-/// The people of the file that was sent, with hashed passwords.
+/// Parses the uploaded users and hashes any plain-text passwords.
 async fn people(call: &Call, name: &str, dry_run: bool) -> Result<Vec<ManagedUser>, Failure> {
     let said = |problem: String| Failure::from(Refusal::Other(problem));
     let is_plain = call.params.is_set("passwords_in_plaintext");
@@ -139,7 +136,7 @@ fn read(call: &Call) -> Result<File, Refusal> {
     Ok(File { users, form })
 }
 
-/// Whether the lines are those of `/etc/passwd`: the first mark in a table is another one than a colon.
+/// Detects the `/etc/passwd` format, where the first separator is a colon.
 fn is_passwd(text: &str) -> bool {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty() && !line.starts_with('#'));
     lines.next().is_some_and(|line| {

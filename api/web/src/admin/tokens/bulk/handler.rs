@@ -1,4 +1,4 @@
-//! What is done to several tokens at once: to those that were ticked, or to all that a search finds.
+//! Applies an action to the selected tokens or to all search results.
 
 use std::sync::Arc;
 
@@ -19,14 +19,12 @@ use crate::admin::tokens::actions;
 use crate::admin::tokens::handler::Search;
 use crate::layout::Section;
 
-/// How many are changed at a time. The cluster packs them into one entry of its log.
+/// Number of concurrent changes. The cluster batches them into one log entry.
 const TOGETHER: usize = 32;
-/// The most that one click changes. Wild cards on the command line have no limit.
+/// Maximum number of tokens per bulk action. CLI wildcards have no such limit.
 const TOKENS_MAX: u64 = 10_000;
-/// The most that one look into the list returns.
 const LOOK: u64 = 1000;
 
-/// Does what a button below the list says.
 pub(crate) async fn answer(call: Call, action: &str) -> Result<Reply, Failure> {
     let back = call.params.text("back").and_then(own_page).unwrap_or("/manage/tokens").to_owned();
     let all = call.params.is_set("all");
@@ -51,7 +49,7 @@ pub(crate) async fn answer(call: Call, action: &str) -> Result<Reply, Failure> {
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
     let what = Arc::clone(&action);
-    // On its own task it goes on if somebody leaves the page.
+    // Run in a separate task so that the action continues if the client disconnects.
     let running = async move {
         let each = |serial: String| {
             let (call, action) = (Arc::clone(&call), Arc::clone(&action));
@@ -65,14 +63,13 @@ pub(crate) async fn answer(call: Call, action: &str) -> Result<Reply, Failure> {
     Ok(Flash { what: &what, about: "", count }.back_to(&back))
 }
 
-/// The serials of all tokens that the search of the form finds.
 async fn found(call: &Call) -> Result<Vec<String>, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let mut serials = Vec::new();
     for page in 1.. {
         let found = Search::run(call, &ctx, (page, LOOK)).await?.page;
         if found.tokens > TOKENS_MAX {
-            let problem = format!("more than {TOKENS_MAX} tokens fit; narrow the search");
+            let problem = format!("more than {TOKENS_MAX} tokens match; narrow the search");
             return Err(Refusal::Other(problem).into());
         }
         serials.extend(found.rows.iter().map(|row| row.serial.to_string()));
