@@ -1,4 +1,4 @@
-//! Whether this node is alive, and whether it can serve.
+//! Liveness and readiness endpoints.
 
 use bytes::Bytes;
 use http::StatusCode;
@@ -14,14 +14,14 @@ use tessera_api_http::reply::{Reply, ReplyOutcome, VERSION_NUMBER};
 #[derive(Serialize, JsonSchema)]
 struct Status {
     status: &'static str,
-    /// Seconds since the API was started, to a tenth.
+    /// Uptime in seconds, to one decimal place.
     uptime: serde_json::Number,
     version: &'static str,
 }
 
-pub(crate) const STATUS: Doc = Doc::new("Tells that the node is alive, as LinOTP does.", &[bare::<Status>()]);
+pub(crate) const STATUS: Doc = Doc::new("LinOTP-compatible liveness check.", &[bare::<Status>()]);
 
-/// `GET /healthcheck/status`: alive, without touching the store.
+/// `GET /healthcheck/status`: does not touch the store.
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let tenths = call.shared.started.elapsed().as_millis() / 100;
     let text = format!("{}.{}", tenths / 10, tenths % 10);
@@ -29,20 +29,19 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     Ok(Reply::bare_json(&Status { status: "alive", uptime, version: VERSION_NUMBER }))
 }
 
-pub(crate) const ALIVE: Doc = Doc::new("Tells that the node is alive.", &[Content::Other("text/plain")]);
+pub(crate) const ALIVE: Doc = Doc::new("Tells that the node is alive.", &[Content::Other("Liveness check.")]);
 
-/// `GET /healthz`: the process runs.
+/// `GET /healthz`: succeeds while the process is running.
 pub(crate) async fn alive(_: Call) -> Result<Reply, Failure> {
     Ok(plain("alive\n"))
 }
 
 pub(crate) const READY: Doc =
-    Doc::new("Tells whether the node can serve requests.", &[Content::Other("text/plain")])
-        .takes(&[&[optional("verbose", Text, "adds a line for what needs attention soon")]])
-        .statuses(&[(503, "It cannot; the text says why.")]);
+    Doc::new("Checks whether the node can serve requests.", &[Content::Other("text/plain")])
+        .takes(&[&[optional("verbose", Text, "also list warnings, one per line")]])
+        .statuses(&[(503, "The node is not ready. The body gives the reason.")]);
 
-/// `GET /readyz`: this node can serve requests. If not, the body of the 503 says why. With `verbose`, a node whose disk or
-/// clock needs attention says so after the first line.
+/// `GET /readyz`: returns 503 with a reason if the node is not ready. `verbose` appends disk and clock warnings.
 pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
     Ok(match call.shared.node.readiness() {
         Ok(()) if call.params.has("verbose") => {

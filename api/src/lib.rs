@@ -1,10 +1,10 @@
-//! The front ends of a Tessera node, assembled: the API, the web UI, RADIUS, health checks and metrics.
+//! Assembles a node's front ends: the API, the web UI, RADIUS, health checks and metrics.
 //!
 //! | crate | contents |
 //! |---|---|
 //! | `api/http` | server, request pipeline, parameters, replies, sessions, limits |
 //! | `api/ops` | operations that `calls` and `web` share |
-//! | `api/calls` | the endpoints for programs |
+//! | `api/calls` | API endpoints |
 //! | `api/web` | the admin UI and the self-service portal |
 //! | `api/radius` | the RADIUS server |
 
@@ -25,16 +25,15 @@ pub use tessera_api_http::settings::{ApiSettings, BODY_BYTES_MAX};
 pub use tessera_api_http::uploads::FILE_BYTES_MAX;
 pub use tessera_api_radius::Radius;
 
-/// The parts of the web API.
+/// The inputs for building the HTTP API.
 #[derive(Debug)]
 pub struct Api {
     /// The node that runs the requests.
     pub node: tessera_node::Node,
-    /// How the API behaves.
     pub settings: ApiSettings,
 }
 
-/// The web API as a service. Serve its connections with [`serve`], which tells it the client's address.
+/// Builds the HTTP API. Run it with [`serve`], which supplies the client's address.
 ///
 /// # Errors
 /// If two metrics have the same name, which a test rules out.
@@ -42,10 +41,7 @@ pub fn router(api: Api) -> Result<Routes, prometheus::Error> {
     services(api).map(|(router, _)| router)
 }
 
-/// As [`router`], with the RADIUS server beside it.
-///
-/// # Errors
-/// As [`router`].
+/// Like [`router`], but also returns the RADIUS server.
 pub fn services(api: Api) -> Result<(Routes, Radius), prometheus::Error> {
     let shared = Arc::new(Shared::new(api.node, api.settings, tessera_api_web::ERROR_PAGES)?);
     Ok((routes::routes(&shared), Radius::new(shared)))

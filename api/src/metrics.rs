@@ -14,21 +14,20 @@ use tessera_api_http::reply::Reply;
 use self::redact::Blur;
 
 pub(crate) const METRICS: Doc =
-    Doc::new("Metrics in the text format of Prometheus.", &[Content::Other("text/plain")])
+    Doc::new("Metrics in the text format of Prometheus.", &[Content::Other("Returns metrics in the Prometheus text format.")])
         .notes(
-            "For addresses that the node's configuration names in `http.metrics_clients`, and for API keys with the scope \
-             `monitoring`, which see more.",
+            "Available to addresses in the node's `http.metrics_clients`. API keys with the `monitoring` scope get \
+             additional detail.",
         )
-        .statuses(&[(401, "The API key is not valid."), (403, "The caller may not read them.")]);
+        .statuses(&[(401, "The API key is not valid."), (403, "The caller is not allowed to read metrics.")]);
 
-/// `GET /metrics`: the Prometheus text format. Contains no name of a user or token; callers without a key see nothing that
-/// reveals a single login either.
+/// Never includes user or token names. Without an API key, also redacts anything that could reveal an individual login.
 pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
     let mut families = call.shared.metrics.registry.gather();
     families.extend(call.shared.node.metrics().registry().gather());
     let mut text = String::new();
     if let Err(error) = TextEncoder::new().encode_utf8(&families, &mut text) {
-        tracing::warn!(%error, "metrics cannot be written");
+        tracing::warn!(%error, "failed to encode metrics");
     }
     store::write(&mut text, &call);
     let named = call.caller.administrator.is_some();

@@ -1,4 +1,4 @@
-//! `GET /openapi.json`: the description of the whole interface (`OpenAPI` 3.1), made from the route table.
+//! `GET /openapi.json`: the `OpenAPI` 3.1 document, generated from the route table.
 
 use std::collections::BTreeSet;
 
@@ -13,19 +13,19 @@ use tessera_api_http::rate_limit;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_http::router::RouteSpec;
 
-pub(crate) const OPENAPI: Doc = Doc::new("This description.", &[bare::<Map<String, Value>>()]);
+pub(crate) const OPENAPI: Doc = Doc::new("Returns this OpenAPI document.", &[bare::<Map<String, Value>>()]);
 
-const INTRODUCTION: &str = "The web interface of a Tessera node. Every node of a cluster answers every call.\n\n\
-    Parameters are sent in the query string, as a form or as a JSON object. These are understood by every call: \
-    `httperror`, a real HTTP status for refusals (they have status 200 otherwise); `client`, the address of the end \
-    user's client, from callers named in the setting `mayOverwriteClient`; `csrf_token`, in the place of the header \
+const INTRODUCTION: &str = "The HTTP API of a Tessera node. Any node in a cluster can serve any call.\n\n\
+    Parameters are sent in the query string, as a form or as a JSON object. Every call accepts: \
+    `httperror`, the HTTP status to use for errors (200 by default); `client`, the address of the end \
+    user's client, from callers listed in the `mayOverwriteClient` setting; `csrf_token`, instead of the header \
     `X-CSRF-TOKEN`; `session`, which only `/userservice` reads.\n\n\
-    503 means that the cluster cannot decide at the moment, never \"no\".";
+    503 means that the cluster is unavailable and the outcome is unknown. It is never a rejection.";
 
 /// The document, which is set once the route table is complete.
 pub(crate) type Document = std::sync::OnceLock<Value>;
 
-/// The document about these endpoints.
+/// Builds the document for these routes.
 pub(crate) fn document(lines: &[RouteSpec]) -> Value {
     let mut generator = SchemaSettings::draft2020_12()
         .for_serialize()
@@ -45,7 +45,7 @@ pub(crate) fn document(lines: &[RouteSpec]) -> Value {
                 "session": { "type": "apiKey", "in": "cookie", "name": "access_token_cookie",
                     "description": "Set by `/admin/login`." },
                 "user": { "type": "apiKey", "in": "cookie", "name": "user_selfservice",
-                    "description": "Set by `/userservice/login`; the parameter `session` has to repeat it." },
+                    "description": "Set by `/userservice/login`. Also pass its value as `session`." },
                 "key": { "type": "http", "scheme": "bearer", "description": "An API key (`/admins/keys/create`)." },
                 "csrf": { "type": "apiKey", "in": "header", "name": "X-CSRF-TOKEN",
                     "description": "The value of the cookie `csrf_access_token`; not needed for GET." },
@@ -57,7 +57,7 @@ pub(crate) fn document(lines: &[RouteSpec]) -> Value {
 /// The schema of an error.
 const FAILURE: &str = "#/components/schemas/Failure";
 
-/// `GET /openapi.json`. Open to everybody: it only describes what is public anyway.
+/// Needs no authentication, because the API description is public.
 pub(crate) async fn openapi(call: Call) -> Result<Reply, Failure> {
     let document = call.shared.extension::<Document>();
     Ok(match document.get() {
@@ -88,7 +88,7 @@ fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -
         "parameters": parameters(route, method),
         "responses": responses(route, generator),
     });
-    let needed = route.access.right().map(|right| format!("Needs the right `{right}`."));
+    let needed = route.access.right().map(|right| format!("Requires the `{right}` permission."));
     let description: Vec<&str> =
         [route.doc.notes].into_iter().filter(|notes| !notes.is_empty()).chain(needed.as_deref()).collect();
     if !description.is_empty() {
@@ -129,7 +129,7 @@ fn parameters(route: &RouteSpec, method: &str) -> Vec<Value> {
     }
     if route.doc.repeatable {
         all.push(json!({ "name": "Idempotency-Key", "in": "header", "required": false,
-                "description": "a request repeated under the same key gets the first answer again, for a minute",
+                "description": "retries with the same key get the original reply for one minute",
                 "schema": { "type": "string", "pattern": "^[!-~]{1,128}$" } }));
     }
     all
@@ -165,11 +165,11 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     let mut responses = Map::new();
     let page = |about: &str| json!({ "description": about, "content": { "text/html": { "schema": { "type": "string" } } } });
     let mut add = |status: u16, response: Value| responses.insert(status.to_string(), response);
-    add(400, page("The request cannot be read."));
+    add(400, page("The request is malformed."));
     add(413, page("The request is too large."));
-    add(503, json!({ "description": "The cluster or this node cannot decide now; the body is empty." }));
+    add(503, json!({ "description": "The cluster or this node is unavailable. The body is empty." }));
     let content = content(route, generator);
-    add(200, json!({ "description": "The answer, or a refusal.", "content": content }));
+    add(200, json!({ "description": "The result or an error.", "content": content }));
     let failed = json!({ "application/json": { "schema": { "$ref": FAILURE } } });
     if route.access.needs_session() {
         add(401, json!({ "description": "There is no valid session.", "content": failed }));
@@ -177,13 +177,13 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     if route.access.is_administrative() {
         add(
             403,
-            json!({ "description": "The API key is not for this, or (`/api/v2`) a right is missing.", "content": failed }),
+            json!({ "description": "The API key lacks the scope, or (`/api/v2`) a permission is missing.", "content": failed }),
         );
     }
     let may_change_without_credential =
         matches!(route.access, Access::Open | Access::User) && route.methods != Methods::Get;
     if rate_limit::guards(route.path) || may_change_without_credential {
-        add(429, page("Too many refusals or changes; `Retry-After` says how many seconds to wait."));
+        add(429, page("Rate limit exceeded. `Retry-After` gives the number of seconds to wait."));
     }
     if route.doc.repeatable {
         add(422, page("The Idempotency-Key was used for another request."));
@@ -196,7 +196,7 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     responses
 }
 
-/// The forms of the reply by media type.
+/// Returns the reply schemas by media type.
 fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Value> {
     let mut json_forms = Vec::new();
     let mut content = Map::new();
@@ -241,7 +241,7 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
     content
 }
 
-/// The controller.
+/// Returns the path's controller, which is used as the tag.
 fn tag(path: &str) -> &str {
     let path = path.trim_start_matches('/');
     if path.starts_with("api/v2/") {
@@ -251,7 +251,7 @@ fn tag(path: &str) -> &str {
     }
 }
 
-/// The names under which a parameter is sent, with their schemas.
+/// Returns the names under which a parameter is sent, with their schemas.
 fn schemas(param: &Param) -> Vec<(String, Value)> {
     let text = json!({ "type": "string" });
     let schema = match param.kind {
@@ -269,14 +269,13 @@ fn schemas(param: &Param) -> Vec<(String, Value)> {
     vec![(param.name.to_owned(), schema)]
 }
 
-/// Adds a member to an object.
 fn insert(object: &mut Value, name: &str, member: Value) {
     if let Some(object) = object.as_object_mut() {
         object.insert(name.to_owned(), member);
     }
 }
 
-/// An object with exactly these members, all required except the optional ones.
+/// Builds the schema of a closed object. Properties are required unless listed in `optional`.
 fn object(properties: &Value, optional: &[&str]) -> Value {
     let required: Vec<&String> = properties
         .as_object()
@@ -352,6 +351,6 @@ mod tests {
         assert!(admin["get"]["responses"]["401"].is_object() && admin["get"]["responses"]["403"].is_object());
         assert!(admin["get"].get("description").is_none());
         let order = described(Access::Admin(Right::To(&cluster::KEYS)), "/x/{name}");
-        assert_eq!(order["post"]["description"], "Needs the right `cluster/keys`.");
+        assert_eq!(order["post"]["description"], "Requires the `cluster/keys` permission.");
     }
 }

@@ -32,16 +32,16 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
     table.finish()
 }
 
-const ROOT: Doc = Doc::new("Leads to the web pages.", &[Content::Other("text/html")])
-    .statuses(&[(302, "There they are."), (404, "There are none.")]);
+const ROOT: Doc = Doc::new("Redirects to the web UI.", &[Content::Other("text/html")])
+    .statuses(&[(302, "Redirect to the web UI."), (404, "The web UI is disabled.")]);
 
-/// `GET /`: redirects to the configured page, or to the pages of administrators.
+/// `GET /`: redirects to the configured page, or to the admin UI.
 async fn root(call: Call) -> Result<Reply, Failure> {
     let settings = &call.shared.settings;
     let pages = if settings.is_disabled("/manage/") { "" } else { "/manage/" };
     let target = if settings.root_redirect.is_empty() { pages } else { settings.root_redirect.as_str() };
     Ok(match HeaderValue::from_str(target).ok().filter(|location| !location.is_empty()) {
         Some(location) => Reply::empty(StatusCode::FOUND, ReplyOutcome::Ok).header(LOCATION, location),
-        None => plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL."),
+        None => plain_page(StatusCode::NOT_FOUND, "The requested URL was not found."),
     })
 }

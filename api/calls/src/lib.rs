@@ -1,7 +1,7 @@
-//! The endpoints for programs: LinOTP's API, privacyIDEA's API and Tessera's own.
+//! API endpoints: the LinOTP API, the privacyIDEA API and Tessera's own.
 //!
-//! A handler parses parameters, runs a request on the node and renders the result; it decides nothing about tokens or users.
-//! Each API lists its endpoints in its `routes` module.
+//! A handler parses parameters, runs a request on the node and renders the result; it decides nothing about tokens or
+//! users. Each API lists its endpoints in its `routes` module.
 
 mod linotp;
 mod privacyidea;

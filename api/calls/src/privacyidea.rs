@@ -1,7 +1,7 @@
-//! `/privacyidea`: what the plug-ins made for privacyIDEA call.
+//! `/privacyidea`: endpoints for privacyIDEA plugins.
 //!
-//! It needs a prefix. These plug-ins want a `detail` in every reply, while LinOTP's clients take any `detail` for a challenge.
-//! Several of them stumble over `null`, so no member ever is.
+//! They need their own prefix: the plugins expect a `detail` in every reply, whereas LinOTP clients treat any `detail`
+//! as a challenge. Several plugins cannot handle `null`, so no field is ever null.
 
 mod challenge;
 mod check;
@@ -15,13 +15,13 @@ use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Anything, Content, bare};
 use tessera_api_http::reply::{Reply, ReplyOutcome};
 
-/// The version of privacyIDEA whose interface this is. Plug-ins offer more if they read a later one.
+/// The emulated privacyIDEA version. Plugins enable more features if they see a later one.
 const VERSION: &str = "3.11";
 
 /// privacyIDEA's envelope.
 const ENVELOPE: &[Content] = &[bare::<Anything>()];
 
-/// Wraps `result` and whatever stands beside it.
+/// Wraps `result` and its sibling fields in the envelope.
 fn envelope(call: &Call, members: Value) -> Reply {
     let mut whole = json!({
         "id": 1,
@@ -43,7 +43,7 @@ fn result(value: impl Into<Value>, authentication: &str) -> Value {
     json!({ "status": true, "value": value.into(), "authentication": authentication })
 }
 
-/// An error whose number plug-ins look at. All others have the same shape in both products.
+/// Renders an error whose code plugins check. All other errors have the same format in both products.
 fn error(call: &Call, code: u16, message: &str) -> Reply {
     let error = json!({ "code": code, "message": format!("ERR{code}: {message}") });
     envelope(call, json!({ "result": { "status": false, "error": error } })).ending(ReplyOutcome::Refused)
@@ -56,14 +56,14 @@ fn merge(object: &mut Value, more: Value) {
     }
 }
 
-/// Whether the caller is one of these plug-ins, by its own word.
+/// Returns true if the `User-Agent` names one of these plugins.
 fn is_one_of(call: &Call, plugins: &[&str]) -> bool {
     let agent = call.headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let name = agent.split(['/', ' ']).next().unwrap_or_default();
     plugins.iter().any(|plugin| plugin.eq_ignore_ascii_case(name))
 }
 
-/// The call under its name in the audit trail, and with its parameters as they are meant: some plug-ins encode them twice.
+/// Sets the audit action and undoes the double encoding that some plugins apply to parameters.
 fn understood(mut call: Call, action: &str) -> Call {
     if is_one_of(&call, &["FreeRADIUS", "privacyIDEA-Keycloak", "privacyIDEA-Shibboleth"]) {
         call.params.decode_again();
@@ -71,7 +71,7 @@ fn understood(mut call: Call, action: &str) -> Call {
     call.audited_as(action)
 }
 
-/// Token types that the two products name differently: ours, theirs.
+/// Token types whose names differ, as (Tessera, privacyIDEA).
 const TYPES: [(&str, &str); 2] = [("hmac", "hotp"), ("fido2", "webauthn")];
 
 fn their_type(ours: &str) -> String {
@@ -82,7 +82,7 @@ fn their_type(ours: &str) -> String {
         .to_lowercase()
 }
 
-/// The parameter `type`.
+/// Translates the `type` parameter to Tessera's name.
 fn wanted_type(call: &Call) -> Option<String> {
     let theirs = call.params.filled("type")?.to_lowercase().replace("passkey", "webauthn");
     Some(

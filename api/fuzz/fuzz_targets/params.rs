@@ -1,4 +1,4 @@
-//! Arbitrary bytes as the parameters of a request: no panic, and nothing found that was not sent.
+//! Fuzzes parameter decoding. It must not panic or return parameters that were not sent.
 //!
 //! The input is a content type, a query string and a body, separated by the first two zero bytes.
 #![no_main]

@@ -1,4 +1,4 @@
-//! Arbitrary bytes at the beginning of a proxy's connection: no panic, and an address only where a header stands.
+//! Fuzzes the PROXY protocol parser. It must not panic or return an address without a header.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

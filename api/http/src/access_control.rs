@@ -1,4 +1,4 @@
-//! Admits administrators by the session in their cookies or by an API key.
+//! Authenticates administrators by session cookie or API key.
 
 use http::header::{AUTHORIZATION, HeaderMap, SET_COOKIE};
 use http::request::Parts;
@@ -19,38 +19,35 @@ use crate::paths::PRIVACYIDEA;
 use crate::reply::{Reply, plain_page};
 use crate::state::Shared;
 
-/// The message of every 401 on administrative calls; clients compare it.
+/// The message of every 401 from an admin endpoint. Clients match on it.
 const NOT_AUTHENTICATED: &str = "Not authenticated";
 
-/// What to do about a 403 on `/metrics`.
-const METRICS_FORBIDDEN: &str = "Metrics are for the addresses in http.metrics_clients of the node's configuration, and for API \
-    keys with the scope monitoring.";
+const METRICS_FORBIDDEN: &str = "Metrics require an address listed in http.metrics_clients of the node's \
+ configuration, or an API key with the monitoring scope.";
 
-/// Why an administrator's call does not reach its handler.
+/// The reason access to an endpoint was denied.
 pub enum Denied {
-    /// Neither a session nor a key.
+    /// No valid session or API key.
     NotAuthenticated,
-    /// The scopes of the key with this name do not cover the call.
+    /// The named API key lacks the required scope.
     OutOfScope(String),
-    /// Neither a key nor an address that may monitor the node.
+    /// No API key, and the address is not allowed to read metrics.
     NoWatcher,
     /// The check itself failed.
     Run(tessera_node::RunError),
 }
 
-/// The API key a request presents.
 fn bearer(headers: &HeaderMap) -> Option<&str> {
     let (scheme, key) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| key.trim())
 }
 
-/// What `/privacyidea/auth` has handed out; it comes without a scheme.
+/// Returns the token issued by `/privacyidea/auth`, which is sent without a scheme.
 fn plugin_token(headers: &HeaderMap) -> Option<&str> {
     headers.get("pi-authorization").or_else(|| headers.get(AUTHORIZATION))?.to_str().ok()
 }
 
-/// The part of the interface a path belongs to, as scopes of API keys name it. No scope covers managing administrators and
-/// keys, so only people can do that.
+/// Returns the API key scope for a path. No scope covers managing administrators or keys, so that requires a session.
 pub(crate) fn part(path: &str) -> &str {
     if path.starts_with(PRIVACYIDEA) {
         return "admin";
@@ -65,7 +62,7 @@ pub(crate) fn part(path: &str) -> &str {
     }
 }
 
-/// Lets in those whom the route table names.
+/// Enforces the endpoint's access rule.
 pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
     match endpoint.access {
         Access::Open => Ok(()),
@@ -82,7 +79,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         Access::Admin(_) => node.store().barrier().await.map_err(|error| Denied::Run(error.into()))?,
         Access::AdminLocal(_) | Access::Open | Access::User | Access::Monitoring => node.store().view(),
     };
-    // Pages are for people: a page can do more than any single scope of a key allows.
+    // Pages reject API keys, because a page can do more than any single scope allows.
     if let Some(key) = bearer(&parts.headers).filter(|_| !endpoint.is_page) {
         return admit_key(call, endpoint, &*state, key);
     }
@@ -113,7 +110,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         call.shared.settings.lifetime(),
     )
     .map_err(|_| Denied::NotAuthenticated)?;
-    // Without a majority, nothing but this node's own condition can be changed or read.
+    // Endpoints that work without quorum expose only this node's own status, so they skip the resolver check.
     if matches!(endpoint.access, Access::Admin(_)) {
         let presented = session.claims.clone();
         if !call.shared.watch.allows(node, &mut session.claims).await {
@@ -129,13 +126,13 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     Ok(())
 }
 
-/// Refuses administrators without the right in the route table, if that right does not depend on realms. The state is that of
-/// the authentication or newer.
+/// Checks the route's permission if it is realm-independent, against a state at least as new as the one used for
+/// authentication.
 pub(crate) async fn permit(call: &Call, access: Access) -> Result<(), Failure> {
     let (Access::Admin(Right::To(action)) | Access::AdminLocal(Right::To(action))) = access else {
         return Ok(());
     };
-    // On the heap, so that logins do not carry room for it.
+    // Boxed to keep the future small for logins.
     Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unread)
 }
 
@@ -148,7 +145,7 @@ fn admit_key(call: &mut Call, endpoint: &Endpoint, state: &dyn StateRead, key: &
     if allowed { Ok(()) } else { Err(Denied::OutOfScope(name)) }
 }
 
-/// Checks whether the caller may monitor this node, by what it knows: monitoring matters most without a majority.
+/// Checks monitoring access against the local state, because monitoring matters most when quorum is lost.
 fn admit_monitoring(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), Denied> {
     if let Some(key) = bearer(&parts.headers) {
         let state = call.shared.node.store().view();
@@ -156,7 +153,7 @@ fn admit_monitoring(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Resu
     }
     let client =
         guard::client_address(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);
-    // With these headers from an untrusted sender, the address is that of a proxy, and anybody may be behind it.
+    // Forwarding headers from an untrusted peer mean that the address is a proxy's and the real client is unknown.
     let forwarded = parts.headers.contains_key("x-forwarded-for") || parts.headers.contains_key("forwarded");
     let is_known = !forwarded || client != call.peer.to_canonical();
     let clients = &call.shared.settings.metrics_clients;
@@ -164,20 +161,20 @@ fn admit_monitoring(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Resu
     if allowed { Ok(()) } else { Err(Denied::NoWatcher) }
 }
 
-/// Whether this node knows the request to come from an administrator. This only allows a larger body: the request is still
-/// authenticated.
+/// Returns true if the local state recognises the caller as an administrator. This only raises the body size limit; the
+/// request is still authenticated later.
 pub(crate) fn is_known(shared: &Shared, parts: &Parts) -> bool {
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     if let Some(key) = bearer(&parts.headers) {
         return Holder::of(&*state, key, now).is_some();
     }
-    // A form's CSRF value is not known yet, so check as for a GET.
+    // A form's CSRF token is not known yet, so check as for a GET.
     let presented =
         Presented { method: &Method::GET, headers: &parts.headers, form_csrf: None, legacy: None };
     session::resume(&*state, &shared.node.keyring(), presented, now, shared.settings.lifetime()).is_ok()
 }
 
-/// The reply to callers who are not admitted. The call is written to the audit trail like any other.
+/// Audits a denied request and builds its reply.
 pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) -> Reply {
     let (refusal, status) = match denied {
         Denied::Run(error) => return error::run_error(&error),
@@ -200,10 +197,10 @@ pub(crate) async fn deny(call: &Call, denied: Denied, errors: HttpErrors<'_>) ->
     }
 }
 
-/// Renews a session near its end. Replies that set cookies themselves are left alone.
+/// Renews a session that is about to expire, unless the reply already sets cookies.
 ///
-/// A session that has just learnt its credential is written at once, or it would learn it anew on every call and survive a new
-/// password.
+/// A session that has just acquired its credential fingerprint is reissued immediately. Otherwise it would acquire a
+/// new one on every call and survive a password change.
 pub(crate) fn refresh(shared: &Shared, session: Option<&Session>, reply: Reply) -> Reply {
     let Some(session) = session else { return reply };
     let (lifetime, now) = (shared.settings.lifetime(), shared.node.store().now());

@@ -1,4 +1,4 @@
-//! Who calls: the administrator behind a session cookie, and the client's address.
+//! Administrator sessions: cookies, tokens, lifetimes and revalidation.
 
 pub mod cookie;
 pub mod jwt;

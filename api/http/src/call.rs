@@ -1,4 +1,4 @@
-//! [`Call`]: a request as its handler sees it, free of cookies, statuses and metrics.
+//! [`Call`]: the request context passed to handlers.
 
 mod selfservice;
 
@@ -26,12 +26,11 @@ use crate::state::Shared;
 use crate::timeout::RequestTimeout;
 use crate::user_session::UserCookie;
 
-/// How long a part of a change of very many tokens is retried; a change of the leader takes about a second.
+/// How long to retry each batch of a bulk token change. A leader change takes about a second.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
-/// The pause between two attempts.
 const BATCH_RETRY_DELAY: Duration = Duration::from_millis(200);
 
-/// A request on its way through a handler.
+/// The request context passed to a handler.
 pub struct Call {
     pub shared: Arc<Shared>,
     pub params: Params,
@@ -39,24 +38,24 @@ pub struct Call {
     /// The other end of the connection, which may be a proxy.
     pub peer: IpAddr,
     pub caller: Caller,
-    /// The session, on calls of administrators.
+    /// Set on admin endpoints.
     pub session: Option<Session>,
-    /// The cookie, on calls of the self-service.
+    /// Set on self-service endpoints.
     pub user_cookie: Option<UserCookie>,
     pub access: Access,
-    /// The path elements named by the route.
+    /// Path parameters.
     pub path: Vec<(String, String)>,
-    /// `Idempotency-Key`: the client may repeat the request.
+    /// The `Idempotency-Key` header, which makes retries safe.
     pub idempotency_key: Option<String>,
-    /// Whom the request turns out to be about.
+    /// Rate limit state collected while the request runs.
     pub(crate) limit_state: Arc<LimitState>,
-    /// Who looks at the reply, if it is a page.
+    /// Browser context, if the reply is a page.
     pub page_request: PageRequest,
     pub timeout: Arc<RequestTimeout>,
 }
 
 impl Call {
-    /// The request is about to wait for a person for so long, which does not count against its time limit.
+    /// Extends the request timeout by the time that it may spend waiting for a user.
     pub fn extend_timeout(&self, longest: Duration) {
         self.timeout.grant(longest);
     }
@@ -65,18 +64,18 @@ impl Call {
     pub fn run<R: context::Request>(&self, request: R) -> impl Future<Output = Result<R::Reply, Failure>> {
         debug_assert!(
             self.page_request.address.is_empty() || !self.caller.action.starts_with("manage/"),
-            "a page has to name what it does"
+            "pages must set an audit action"
         );
         self.run_by(&self.caller, request)
     }
 
-    /// The same under the name of the call that does only this. Pages do several things under one address, and the audit trail
-    /// has to tell them apart.
+    /// Runs a request under the given audit action. A page performs several actions at one URL, and the audit log must
+    /// distinguish them.
     pub async fn run_as<R: context::Request>(&self, action: &str, request: R) -> Result<R::Reply, Failure> {
         self.run_by(&Caller { action: action.to_owned(), ..self.caller.clone() }, request).await
     }
 
-    /// The same for code that pages share with a call.
+    /// Sets the audit action for all later requests of this call.
     pub fn audited_as(mut self, action: &str) -> Self {
         action.clone_into(&mut self.caller.action);
         self
@@ -85,7 +84,7 @@ impl Call {
     async fn run_by<R: context::Request>(&self, caller: &Caller, request: R) -> Result<R::Reply, Failure> {
         debug_assert!(
             self.access.covers(R::RIGHT),
-            "the route table names another right: {}",
+            "the route table declares a different permission: {}",
             self.caller.action
         );
         let reply =
@@ -93,7 +92,7 @@ impl Call {
         reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })
     }
 
-    /// Changes the tokens that the parameters select. Very many are changed in successive transactions, which go on even if the
+    /// Changes the selected tokens. Large selections are split into several transactions, which continue even if the
     /// client disconnects.
     pub async fn run_selected<R>(
         self,
@@ -120,7 +119,7 @@ impl Call {
         ended.unwrap_or(Err(Failure::Run(RunError::Unavailable)))
     }
 
-    /// Retries what a busy cluster has not carried out. All these changes can be repeated.
+    /// Runs one batch, retrying while the cluster is unavailable. All bulk changes are idempotent.
     async fn run_part<R: context::Request>(
         &self,
         request: impl Fn() -> R + Send + Sync,
@@ -138,11 +137,11 @@ impl Call {
         }
     }
 
-    /// Runs a request for a list whose remainder is built while it is sent.
+    /// Runs a list request whose remaining rows are built while the reply is streamed.
     pub async fn run_list<R: context::Request>(&self, request: R) -> Result<(R::Reply, Pinned), Failure> {
         debug_assert!(
             self.access.covers(R::RIGHT),
-            "the route table names another right: {}",
+            "the route table declares a different permission: {}",
             self.caller.action
         );
         debug_assert!(self.access.is_administrative(), "this path has no limit on writes");
@@ -151,23 +150,24 @@ impl Call {
         Ok((reply.map_err(|refusal| Failure::Refused { refusal, id: 1 })?, pinned))
     }
 
-    /// The decoded path element that the route calls `{name}`.
+    /// Returns the decoded path parameter `{name}`.
     pub fn at(&self, name: &str) -> &str {
-        debug_assert!(self.params.is_described(name), "{name} is read from the path and not described");
+        debug_assert!(self.params.is_described(name), "path parameter {name} is not documented");
         self.path.iter().find(|(known, _)| known == name).map_or("", |(_, text)| text)
     }
 
-    /// The user the request names.
+    /// Returns the user selected by the parameters.
     pub fn user(&self) -> UserParams {
         user_params(&self.params)
     }
 
-    /// The user in the row of a request that is refused unread. Users must not write into the history of others.
+    /// Returns the user to audit for a request that is rejected early. Empty for self-service, so that users cannot
+    /// write to each other's history.
     pub(crate) fn audited_user(&self) -> UserParams {
         if matches!(self.access, Access::User) { UserParams::default() } else { self.user() }
     }
 
-    /// The tokens the request names.
+    /// Returns the token selection from the parameters.
     pub fn selection(&self) -> Selection {
         Selection { serial: self.params.owned("serial"), user: self.user(), ..Selection::default() }
     }

@@ -1,4 +1,4 @@
-//! The client's address: the socket's, unless a trusted proxy says otherwise.
+//! Determines the client's address from the socket or from a trusted proxy's headers.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::str::FromStr;
@@ -14,9 +14,8 @@ static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Network(IpNet);
 
-/// Text that is neither an address nor a network.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is neither an address nor a network in CIDR form")]
+#[error("'{0}' is neither an address nor a network in CIDR notation")]
 pub struct InvalidNetwork(String);
 
 impl FromStr for Network {
@@ -33,8 +32,8 @@ impl FromStr for Network {
 }
 
 impl Network {
-    /// The networks of the proxies trusted at these addresses. A local proxy that connects to `localhost` comes from 127.0.0.1
-    /// or `::1`, depending on its system, so trusting the first trusts the second.
+    /// Adds `::1` to a list of trusted proxies that includes 127.0.0.1, because a local proxy that connects to
+    /// `localhost` may use either.
     #[must_use]
     pub fn of_proxies(mut trusted: Vec<Self>) -> Vec<Self> {
         if trusted.iter().any(|network| network.contains(Ipv4Addr::LOCALHOST.into())) {
@@ -43,30 +42,28 @@ impl Network {
         trusted
     }
 
-    /// Whether an address lies in the network. IPv4 addresses mapped into IPv6 count as IPv4.
+    /// Returns true if the network contains `address`. IPv4-mapped IPv6 addresses are treated as IPv4.
     #[must_use]
     pub fn contains(&self, address: IpAddr) -> bool {
         self.0.contains(&address.to_canonical())
     }
 }
 
-/// The evidence for the client's address.
+/// The inputs used to determine the client's address.
 #[derive(Clone, Copy, Debug)]
 pub struct AddressSources<'a> {
     /// The other end of the connection.
     pub peer: IpAddr,
-    /// The request's headers.
     pub headers: &'a HeaderMap,
-    /// Parameter `client`, if the node honours it.
+    /// The `client` parameter, if the node honours it.
     pub parameter: Option<&'a str>,
     /// The node's trusted proxies.
     pub trusted: &'a [Network],
-    /// The system configuration.
     pub settings: &'a Settings,
 }
 
 impl<'a> AddressSources<'a> {
-    /// The client's address. Anything that is not an address is skipped.
+    /// Returns the client's address. Anything that is not an address is skipped.
     pub fn address(self) -> IpAddr {
         let mut address = self.peer.to_canonical();
         if self.trusted.iter().any(|network| network.contains(address)) {
@@ -93,18 +90,17 @@ impl<'a> AddressSources<'a> {
         standard.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
     }
 
-    /// All lines of a header.
     fn lines(self, name: &HeaderName) -> Vec<&'a str> {
         self.headers.get_all(name).iter().filter_map(|line| line.to_str().ok()).collect()
     }
 
-    /// The client in `X-Forwarded-For`.
+    /// Returns the client in `X-Forwarded-For`.
     fn forwarded_for(self, proxies: &[Network]) -> Option<IpAddr> {
         let lines = self.lines(&X_FORWARDED_FOR);
         client_of(lines.iter().flat_map(|line| line.split(',')).map(parse_address).collect(), proxies)
     }
 
-    /// The client in the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
+    /// Returns the client in the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
     fn forwarded(self, proxies: &[Network]) -> Option<IpAddr> {
         let lines = self.lines(&FORWARDED);
         let pairs = lines.iter().flat_map(|line| line.split([',', ';'])).filter_map(|pair| {
@@ -122,7 +118,7 @@ impl<'a> AddressSources<'a> {
     }
 }
 
-/// An address as `Display` writes it, which takes a thousand instructions for four numbers.
+/// Formats an address like `Display`, which needs about a thousand instructions for IPv4.
 pub(crate) fn format_address(address: IpAddr) -> String {
     let IpAddr::V4(address) = address else { return address.to_string() };
     let mut text = String::with_capacity(16);
@@ -136,7 +132,7 @@ pub(crate) fn format_address(address: IpAddr) -> String {
     text
 }
 
-/// An address with or without port, quotes and brackets.
+/// Parses an address with an optional port, quotes and brackets.
 fn parse_address(text: &str) -> Option<IpAddr> {
     let text = text.trim().trim_matches('"');
     let bare = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
@@ -144,10 +140,10 @@ fn parse_address(text: &str) -> Option<IpAddr> {
     Some(IpAddr::to_canonical(&address))
 }
 
-/// The client in a chain of hops, to which each proxy appended the one it saw: the last hop that is not a trusted proxy.
+/// Returns the last hop in a proxy chain that is not a trusted proxy.
 ///
-/// The client may have forged anything before it. If all hops are trusted it is the first one; `None` if that hop is not an
-/// address.
+/// The client may have forged any earlier hop. If all hops are trusted, returns the first. Returns `None` if the hop is
+/// not an address.
 fn client_of(hops: Vec<Option<IpAddr>>, proxies: &[Network]) -> Option<IpAddr> {
     let is_proxy = |hop: &IpAddr| proxies.iter().any(|network| network.contains(*hop));
     let first = hops.first().copied().flatten();
@@ -221,7 +217,7 @@ mod tests {
         check(&Case { peer: "11.0.0.1", headers, trusted, settings, ..Case::default() }, "11.0.0.1");
     }
 
-    /// What a client writes into the header itself is to the left of what proxies append.
+    /// Values that the client sends appear to the left of those that proxies append.
     #[test]
     fn a_client_cannot_choose_its_address() {
         let trusted: &[_] = &["10.0.0.0/24"];

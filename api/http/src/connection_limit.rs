@@ -1,7 +1,7 @@
-//! Limits how many connections the web API serves at once, and decides who makes room when there are more.
+//! Limits concurrent HTTP connections and evicts idle ones when the limit is reached.
 //!
-//! Each connection is an open file, and the log, the snapshots and the other nodes need files too: a node that cannot open a
-//! snapshot falls behind, and one that cannot open its log stops. So clients get what the process's limit leaves.
+//! Each connection uses a file descriptor, as do the log, snapshots and peer connections. A node that cannot open a
+//! snapshot falls behind, and one that cannot open its log stops, so some descriptors are reserved.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,25 +10,24 @@ use std::time::{Duration, Instant};
 use rustix::process::{Resource, getrlimit};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
-/// Connections served when files are plentiful.
+/// The upper bound, regardless of the file descriptor limit.
 const CONNECTIONS_MAX: u64 = 16_384;
-/// Files reserved for everything but clients.
+/// File descriptors reserved for everything except clients.
 const RESERVE: u64 = 256;
-/// How long a connection that has never sent a request may stay silent in a crowd.
+/// Idle timeout at the connection limit for a connection that has never sent a request.
 const UNUSED: Duration = Duration::from_secs(2);
-/// The same for one that has; load balancers keep such connections.
+/// Idle timeout at the connection limit for a used connection. Load balancers keep these open.
 const UNUSED_AGAIN: Duration = Duration::from_secs(30);
 
-/// The places for connections.
 #[derive(Clone, Debug)]
 pub struct ConnectionLimit {
     places: Arc<Semaphore>,
-    /// Whether somebody is waiting for a place.
+    /// Whether a connection is waiting for a permit.
     full: watch::Sender<bool>,
 }
 
 impl ConnectionLimit {
-    /// As many places as this process can spare files for.
+    /// Derives the limit from the process's file descriptor limit.
     pub(crate) fn of_this_process() -> Self {
         Self::new(places_of(getrlimit(Resource::Nofile).current))
     }
@@ -37,10 +36,9 @@ impl ConnectionLimit {
         Self { places: Arc::new(Semaphore::new(places)), full: watch::Sender::new(false) }
     }
 
-    /// Waits for a place.
     pub async fn place(&self) -> Option<OwnedSemaphorePermit> {
         if let Some(place) = self.free_place() {
-            // Whoever was waiting before may have given up.
+            // An earlier waiter may have been cancelled.
             self.full.send_if_modified(|full| std::mem::replace(full, false));
             return Some(place);
         }
@@ -51,12 +49,11 @@ impl ConnectionLimit {
         place
     }
 
-    /// A place, if one is free.
     pub(crate) fn free_place(&self) -> Option<OwnedSemaphorePermit> {
         self.places.clone().try_acquire_owned().ok()
     }
 
-    /// Completes when others are waiting for a place and this connection has been silent for long.
+    /// Completes when another connection is waiting for a permit and this one has been idle too long.
     pub(crate) async fn wants_place_of(&self, connection: &Activity) {
         let mut full = self.full.subscribe();
         // The sender lives as long as `self`.
@@ -74,11 +71,11 @@ fn places_of(files: Option<u64>) -> usize {
     usize::try_from(places.min(CONNECTIONS_MAX)).unwrap_or(usize::MAX)
 }
 
-/// How a connection has been used.
+/// Tracks a connection's request count and idle time.
 #[derive(Debug)]
 pub struct Activity {
     requests: AtomicU64,
-    /// Since when it has been silent; `None` during a request.
+    /// `None` during a request.
     silent_since: Mutex<Option<Instant>>,
 }
 
@@ -96,7 +93,7 @@ impl Activity {
         self.set(Some(Instant::now()));
     }
 
-    /// Whether a request was ever read.
+    /// Returns true if a request was ever read.
     pub(crate) fn was_used(&self) -> bool {
         self.requests.load(Ordering::Relaxed) > 0
     }
@@ -105,7 +102,7 @@ impl Activity {
         *self.silent_since.lock().unwrap_or_else(PoisonError::into_inner) = since;
     }
 
-    /// Completes when no request has been under way for so long.
+    /// Completes once the connection has been idle for `limit`.
     pub(crate) async fn silent_for(&self, limit: Duration) {
         loop {
             match self.left_of(limit) {
@@ -115,7 +112,7 @@ impl Activity {
         }
     }
 
-    /// How much longer it may stay silent in a crowd; `None` during a request.
+    /// Returns the time until the connection may be evicted, or `None` during a request.
     fn timeout(&self) -> Option<Duration> {
         self.left_of(if self.was_used() { UNUSED_AGAIN } else { UNUSED })
     }
@@ -148,7 +145,7 @@ mod tests {
         let soon = Duration::from_millis(20);
         assert!(
             tokio::time::timeout(soon, connections.wants_place_of(&unused)).await.is_err(),
-            "nobody waits"
+            "no connection is waiting"
         );
 
         let waiting = tokio::spawn({
@@ -158,13 +155,13 @@ mod tests {
         connections.wants_place_of(&unused).await;
         assert!(
             tokio::time::timeout(soon, connections.wants_place_of(&busy)).await.is_err(),
-            "it is at work"
+            "a request is in progress"
         );
         drop(first);
         assert!(waiting.await.unwrap());
         assert!(
             tokio::time::timeout(soon, connections.wants_place_of(&unused)).await.is_err(),
-            "nobody waits"
+            "no connection is waiting"
         );
     }
 }

@@ -1,9 +1,8 @@
-//! Describes endpoints for `/openapi.json`. The description stands next to the handler, and the route table asks for it, so no
-//! endpoint lacks one:
+//! Endpoint descriptions for `/openapi.json`. Each is defined next to its handler and required by the route table:
 //!
 //! ```ignore
-//! pub(crate) const TOTP_LOOKUP: Doc = Doc::new("Finds when a TOTP token shows an OTP.", &[value::<bool>()])
-//!     .takes(&[&[must("serial", Text, "the token"), may("window", Text, "how far to look, `24h`")]]);
+//! pub(crate) const TOTP_LOOKUP: Doc = Doc::new("Looks up a TOTP code.", &[value::<bool>()])
+//!     .takes(&[&[required("serial", Text, "the token"), optional("window", Text, "search window")]]);
 //! ```
 //!
 //! The shape of a reply is derived from the type that is serialized (`#[derive(Serialize, JsonSchema)]`). A debug build
@@ -11,29 +10,27 @@
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
-/// Makes the schema of a type.
 pub type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 
-/// What an endpoint does, takes and returns.
+/// An endpoint's summary, parameters and replies.
 #[derive(Clone, Copy, Debug)]
 pub struct Doc {
     /// One sentence.
     pub summary: &'static str,
     /// Further notes; may be empty.
     pub notes: &'static str,
-    /// Its parameters, in groups.
+    /// Parameter groups.
     pub params: &'static [&'static [Param]],
-    /// What parameters of any other name mean, if anything.
+    /// The description of free-form parameters, if the endpoint accepts them.
     pub others: Option<&'static str>,
-    /// The forms of the reply with status 200 and with those of `statuses`.
+    /// Reply formats for status 200 and for `statuses`.
     pub replies: &'static [Content],
-    /// Further statuses, besides those that every endpoint can return.
+    /// Statuses in addition to those that every endpoint can return.
     pub statuses: &'static [(u16, &'static str)],
-    /// Whether a client may repeat the request under an `Idempotency-Key`.
+    /// Whether the endpoint supports `Idempotency-Key`.
     pub repeatable: bool,
 }
 
-/// A parameter.
 #[derive(Clone, Copy, Debug)]
 pub struct Param {
     pub name: &'static str,
@@ -43,60 +40,55 @@ pub struct Param {
     pub about: &'static str,
 }
 
-/// Where a parameter stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ParamLocation {
     /// In the query string, the form or the JSON object.
     Sent,
-    /// In the path.
     Path,
 }
 
-/// What a parameter's value is.
 #[derive(Clone, Copy, Debug)]
 pub enum ParamType {
-    /// Any text.
     Text,
-    /// A password, a PIN, a seed, an OTP.
+    /// A password, PIN, seed or OTP.
     Secret,
-    /// A whole number from 0.
+    /// A non-negative integer.
     Number,
     /// `true` or `false` (also `1`, `yes`, `0`, `no`).
     Flag,
-    /// One of these words.
+    /// One of these values.
     OneOf(&'static [&'static str]),
-    /// One text, or several as `name[]`.
+    /// One string, or several as `name[]`.
     List,
     /// An uploaded file.
     File,
 }
 
-/// A form of the reply.
+/// A reply format.
 #[derive(Clone, Copy, Debug)]
 pub enum Content {
     /// LinOTP's envelope.
     Envelope {
         /// `result.value`.
         value: SchemaOf,
-        /// `detail`, where there can be one.
+        /// `detail`, if the reply can have one.
         detail: Option<SchemaOf>,
     },
     /// The envelope with `status` and `value` both false.
     Neither,
-    /// A streamed list of these.
+    /// A streamed list of items with this schema.
     Streamed(SchemaOf),
-    /// The envelope with an error, from a call that everybody may make. All others can answer so anyway.
+    /// The error envelope. Only needed for public endpoints; it is implied for all others.
     Failure,
-    /// JSON without envelope.
+    /// JSON without the envelope.
     Bare(SchemaOf),
-    /// The same under another media type.
+    /// JSON without the envelope, with a custom media type.
     BareAs(&'static str, SchemaOf),
-    /// Something else, of this media type.
+    /// Any other content, by media type.
     Other(&'static str),
 }
 
 impl Doc {
-    /// A description: a sentence, and the forms of the reply.
     pub const fn new(summary: &'static str, replies: &'static [Content]) -> Self {
         Self { summary, notes: "", params: &[], others: None, replies, statuses: &[], repeatable: false }
     }
@@ -122,7 +114,7 @@ impl Doc {
         self
     }
 
-    /// Adds statuses of its own: number, and when it is sent.
+    /// Adds endpoint-specific statuses as (code, description).
     #[must_use]
     pub const fn statuses(mut self, statuses: &'static [(u16, &'static str)]) -> Self {
         self.statuses = statuses;
@@ -140,33 +132,31 @@ impl Doc {
         self.params.iter().copied().flatten()
     }
 
-    /// Whether the description names a parameter, ignoring case.
+    /// Returns true if the parameter is documented. Case-insensitive.
     pub fn names(&self, name: &str) -> bool {
         self.others.is_some() || self.all().any(|param| param.name.eq_ignore_ascii_case(name))
     }
 }
 
-/// A parameter that must be sent.
 pub const fn required(name: &'static str, kind: ParamType, about: &'static str) -> Param {
     Param { name, kind, place: ParamLocation::Sent, required: true, about }
 }
 
-/// A parameter that may be sent.
 pub const fn optional(name: &'static str, kind: ParamType, about: &'static str) -> Param {
     Param { name, kind, place: ParamLocation::Sent, required: false, about }
 }
 
-/// An element of the path, `{name}` in the route.
+/// Describes the path parameter `{name}`.
 pub const fn at(name: &'static str, about: &'static str) -> Param {
     Param { name, kind: ParamType::Text, place: ParamLocation::Path, required: true, about }
 }
 
-/// The envelope with this as `result.value`.
+/// Describes an envelope with `T` as `result.value`.
 pub const fn value<T: JsonSchema>() -> Content {
     Content::Envelope { value: SchemaGenerator::subschema_for::<T>, detail: None }
 }
 
-/// The envelope with `result.value` and, at times, a `detail`.
+/// Describes an envelope with `result.value` and an optional `detail`.
 pub const fn value_with<T: JsonSchema, D: JsonSchema>() -> Content {
     Content::Envelope {
         value: SchemaGenerator::subschema_for::<T>,
@@ -174,54 +164,54 @@ pub const fn value_with<T: JsonSchema, D: JsonSchema>() -> Content {
     }
 }
 
-/// A streamed list.
+/// Describes a streamed list.
 pub const fn streamed<T: JsonSchema>() -> Content {
     Content::Streamed(SchemaGenerator::subschema_for::<T>)
 }
 
-/// JSON without envelope.
+/// Describes JSON without the envelope.
 pub const fn bare<T: JsonSchema>() -> Content {
     Content::Bare(SchemaGenerator::subschema_for::<T>)
 }
 
-/// JSON of another media type.
+/// Describes JSON with a custom media type.
 pub const fn bare_as<T: JsonSchema>(media: &'static str) -> Content {
     Content::BareAs(media, SchemaGenerator::subschema_for::<T>)
 }
 
 /// Selects a user.
 pub const USER: &[Param] = &[
-    optional("user", ParamType::Text, "login name; `name@realm` is split unless `realm` is given"),
-    optional("realm", ParamType::Text, "realm of the user; the default realm if there is none"),
+    optional("user", ParamType::Text, "username; `name@realm` is split unless `realm` is given"),
+    optional("realm", ParamType::Text, "the user's realm; the default realm if omitted"),
     optional("resConf", ParamType::Text, "only this resolver of the realm"),
 ];
 
 /// Selects tokens together with [`USER`].
 pub const SERIAL: &[Param] =
-    &[optional("serial", ParamType::Text, "serial number of a token; `*` stands for any characters")];
+    &[optional("serial", ParamType::Text, "serial number of a token; `*` is a wildcard")];
 
 /// Selects one token.
 pub const ONE_SERIAL: &[Param] = &[required("serial", ParamType::Text, "serial number of the token")];
 
-/// Names a challenge.
+/// Selects a challenge.
 pub const TRANSACTION: &[Param] = &[
-    optional("transactionid", ParamType::Text, "transaction of the challenge"),
-    optional("state", ParamType::Text, "the same; it wins when both are given"),
-    optional("transaction_id", ParamType::Text, "the same, if neither is given"),
+    optional("transactionid", ParamType::Text, "transaction ID of the challenge"),
+    optional("state", ParamType::Text, "alias of `transactionid`; takes precedence"),
+    optional("transaction_id", ParamType::Text, "alias of `transactionid`; lowest precedence"),
 ];
 
-/// The page of a streamed list.
+/// Pagination for streamed lists.
 pub const PAGE: &[Param] = &[
-    optional("page", ParamType::Number, "page of the list, from 0; everything without it"),
-    optional("rp", ParamType::Number, "records per page, 16 if not given"),
+    optional("page", ParamType::Number, "page number, starting at 0; omit for all records"),
+    optional("rp", ParamType::Number, "records per page (default: 16)"),
 ];
 
-/// Asks for a code as an image.
+/// Requests the reply as a QR code.
 pub const QR: &[Param] = &[
-    optional("qr", ParamType::Text, "`png` for an image, `html`, `img` or `embed` for HTML with one"),
+    optional("qr", ParamType::Text, "`png` for an image; `html`, `img` or `embed` for HTML that contains it"),
     optional("width", ParamType::Number, "width of the image in HTML"),
     optional("alt", ParamType::Text, "alternative text of the image in HTML"),
 ];
 
-/// For what has no fixed shape.
+/// A value without a fixed schema.
 pub type Anything = serde_json::Value;

@@ -13,7 +13,7 @@ use tower::ServiceExt as _;
 
 use crate::pipeline::{Route, serve};
 
-/// The web API, ready to answer. Clones are cheap.
+/// The assembled router. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Routes(Router);
 
@@ -24,7 +24,7 @@ impl From<Router> for Routes {
 }
 
 impl Routes {
-    /// Answers a request that came over a connection with this other end.
+    /// Handles a request from `peer`.
     pub fn answer(
         &self,
         peer: SocketAddr,
@@ -35,7 +35,7 @@ impl Routes {
     }
 }
 
-/// Serves a request that the router has found the route for.
+/// Serves a request on its matched route.
 pub(crate) async fn routed(route: Arc<Route>, request: Request<Body>) -> Response {
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     serve(route, peer.map_or(Ipv4Addr::UNSPECIFIED.into(), |peer| peer.ip()), request).await

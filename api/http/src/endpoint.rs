@@ -1,4 +1,4 @@
-//! What the route table says of an endpoint: its methods, who may call it, how much it takes.
+//! Route metadata: methods, access rules and request limits.
 
 use std::time::Duration;
 
@@ -10,17 +10,16 @@ use tessera_core::policy::catalogue::access::SystemRight;
 use crate::describe::Doc;
 use crate::metrics::EndpointMetrics;
 
-/// The time limit of a request with a file.
+/// The timeout for uploads.
 const FILE_TIME_MAX: Duration = Duration::from_secs(3600);
-/// The time limit of requests that get long lists from user stores; longer than the node gives those.
+/// The timeout for requests that list a resolver's users. Longer than the node's own timeout for them.
 const LISTING_TIME_MAX: Duration = Duration::from_secs(70);
 
-/// Which methods an endpoint answers.
+/// The HTTP methods that an endpoint accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Methods {
     /// GET and HEAD.
     Get,
-    /// POST.
     Post,
     /// GET, HEAD and POST.
     Any,
@@ -44,34 +43,33 @@ impl Methods {
     }
 }
 
-/// Who may call an endpoint. Admitting administrators always requires naming the right they need.
+/// An endpoint's access rule. Admin endpoints must always declare a permission.
 #[derive(Clone, Copy, Debug)]
 pub enum Access {
-    /// Everybody.
+    /// No authentication.
     Open,
-    /// Administrators with a right. The state is brought up to date first, so logouts on other nodes are known.
+    /// Administrators with a permission. The node catches up first, so it sees logouts on other nodes.
     Admin(Right),
-    /// Administrators with a right, even while the cluster cannot decide anything: session and right are checked by what this
-    /// node knows.
+    /// Like `Admin`, but checked against the local state, so it works without quorum.
     AdminLocal(Right),
-    /// Users with a session of the self-service. What they may do is decided with the errand.
+    /// Users with a self-service session. Each action checks its own permissions.
     User,
     /// Monitoring: API keys, and the addresses in `metrics_clients`.
     Monitoring,
 }
 
 impl Access {
-    /// Whether only administrators are admitted.
+    /// Returns true if only administrators are admitted.
     pub const fn is_administrative(self) -> bool {
         matches!(self, Self::Admin(_) | Self::AdminLocal(_))
     }
 
-    /// Whether a session is needed.
+    /// Returns true if a session is needed.
     pub const fn needs_session(self) -> bool {
         self.is_administrative() || matches!(self, Self::User)
     }
 
-    /// The right that does not depend on realms, as `scope/action`.
+    /// Returns the realm-independent permission as `scope/action`.
     pub fn right(self) -> Option<String> {
         match self {
             Self::Admin(Right::To(action)) | Self::AdminLocal(Right::To(action)) => {
@@ -81,7 +79,7 @@ impl Access {
         }
     }
 
-    /// Whether the route table names the right that the handler's request needs.
+    /// Returns true if the route declares the permission that the handler's request needs.
     pub(crate) fn covers(self, needed: Option<SystemRight>) -> bool {
         match self {
             Self::Open | Self::User | Self::Monitoring => needed.is_none(),
@@ -90,29 +88,29 @@ impl Access {
     }
 }
 
-/// One line of the route table.
+/// An entry in the route table.
 pub struct Endpoint {
     pub methods: Methods,
     pub access: Access,
     pub takes: RequestClass,
     pub doc: &'static Doc,
-    /// Whether clients and users refused too often have to wait.
+    /// Whether repeated failures are rate limited.
     pub guarded: bool,
-    /// Whether people see the reply: failures are pages as well, and forms always carry the CSRF value.
+    /// Whether the endpoint serves HTML pages. Errors are then pages too, and forms always carry the CSRF token.
     pub is_page: bool,
-    /// Whether the path has elements such as `{serial}`.
+    /// Whether the path has parameters such as `{serial}`.
     pub(crate) has_pattern: bool,
     pub metrics: EndpointMetrics,
 }
 
-/// How much a client may send to an endpoint, and how long it may take.
+/// Determines an endpoint's body size limit and timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestClass {
     /// An ordinary request.
     Form,
-    /// A file, from clients with a session.
+    /// A file upload from an authenticated client.
     File,
-    /// An ordinary request that may make user stores list all their users.
+    /// An ordinary request that may make resolvers list all their users.
     Listing,
 }
 
@@ -126,18 +124,18 @@ impl RequestClass {
     }
 }
 
-/// Administrators, whatever their rights.
+/// Any administrator, regardless of permissions.
 pub const SESSION: Access = Access::Admin(Right::Session);
-/// Administrators whose rights the handler's request checks: because they depend on the realms concerned, or because refusals
-/// have a form of their own.
+/// Administrators whose permissions the handler checks, because they depend on the realms involved or because denials
+/// need a special format.
 pub const DECIDED: Access = Access::Admin(Right::Decided);
 
-/// Administrators with a right that does not depend on realms.
+/// Requires a realm-independent permission.
 pub const fn to(action: &'static Action<bool>) -> Access {
     Access::Admin(Right::To(action))
 }
 
-/// The same for calls that are also answered without the cluster.
+/// Requires a realm-independent permission, checked without quorum.
 pub const fn local(action: &'static Action<bool>) -> Access {
     Access::AdminLocal(Right::To(action))
 }

@@ -1,4 +1,4 @@
-//! Maps refusals to what clients see: the one table of LinOTP's error numbers, and the replies to failed requests.
+//! Maps refusals to LinOTP's error codes and builds error replies.
 
 use http::StatusCode;
 use tessera_core::decision::Refusal;
@@ -7,10 +7,10 @@ use tessera_node::RunError;
 use crate::params::Malformed;
 use crate::reply::{self, Reply, ReplyOutcome, error_page, plain_page};
 
-/// The number of every failure without a number of its own.
+/// The code for errors that have no specific one.
 pub const UNNUMBERED: i32 = -311;
 
-/// The error number of a refusal.
+/// Returns LinOTP's error code for a refusal.
 #[must_use]
 pub const fn code(refusal: &Refusal) -> i32 {
     match refusal {
@@ -41,7 +41,7 @@ pub const fn code(refusal: &Refusal) -> i32 {
     }
 }
 
-/// The message of a refusal: numbered ones carry their number.
+/// Formats a refusal, prefixed with its error code unless that is the generic one.
 #[must_use]
 pub fn message(refusal: &Refusal) -> String {
     match code(refusal) {
@@ -50,26 +50,23 @@ pub fn message(refusal: &Refusal) -> String {
     }
 }
 
-/// Why a handler produced no reply.
+/// A handler error.
 #[derive(Debug)]
 pub enum Failure {
-    /// The parameters were refused before anything was decided; not audited yet.
+    /// Rejected before reaching the node, and not audited yet.
     Unread(Refusal),
-    /// The request was decided, and refused.
+    /// Rejected by the node.
     Refused {
-        /// Why.
         refusal: Refusal,
         /// The `id` of the reply.
         id: u64,
     },
-    /// The request was decided, and refused with an HTTP status of its own (`/api/v2`).
+    /// Rejected by the node, with a specific HTTP status (`/api/v2`).
     Status {
-        /// Why.
         refusal: Refusal,
-        /// The status.
         status: StatusCode,
     },
-    /// The node could not carry the request out.
+    /// The node failed to run the request.
     Run(RunError),
 }
 
@@ -86,7 +83,7 @@ impl From<RunError> for Failure {
 }
 
 impl Failure {
-    /// The same refusal with its own HTTP status, whatever the client asked for.
+    /// Sets an HTTP status that overrides the client's `httperror`.
     pub fn with_status(self, status: StatusCode) -> Self {
         match self {
             Self::Refused { refusal, .. } => Self::Status { refusal, status },
@@ -94,7 +91,7 @@ impl Failure {
         }
     }
 
-    /// The same failure with `id` 0, as a few calls return it.
+    /// Sets the reply `id` to 0, as a few LinOTP endpoints do.
     pub fn with_id_0(self) -> Self {
         match self {
             Self::Refused { refusal, .. } => Self::Refused { refusal, id: 0 },
@@ -103,7 +100,7 @@ impl Failure {
     }
 }
 
-/// The reply to a request that was not carried out. Never a "no": the body of a 503 is empty.
+/// Renders a failure to run the request. The body is empty, so it cannot be mistaken for a rejection.
 pub fn run_error(error: &RunError) -> Reply {
     match error {
         RunError::Busy => Reply::busy(),
@@ -112,7 +109,7 @@ pub fn run_error(error: &RunError) -> Reply {
     }
 }
 
-/// The page for a request whose parameters cannot be read.
+/// Renders the error page for unparsable parameters.
 pub(crate) fn malformed(problem: Malformed) -> Reply {
     let status = match problem {
         Malformed::Json | Malformed::Multipart => StatusCode::BAD_REQUEST,
@@ -121,12 +118,12 @@ pub(crate) fn malformed(problem: Malformed) -> Reply {
     plain_page(status, &problem.to_string())
 }
 
-/// What the request and the configuration say about HTTP statuses of errors.
+/// Selects the HTTP status of error replies.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct HttpErrors<'a> {
-    /// Parameter `httperror`.
+    /// The `httperror` parameter.
     pub wanted: Option<&'a str>,
-    /// Configuration key `errors`: the codes it is limited to.
+    /// The `errors` setting, which restricts `httperror` to these codes.
     pub(crate) limited_to: Option<&'a str>,
 }
 
@@ -146,8 +143,8 @@ impl HttpErrors<'_> {
         Some(status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR))
     }
 
-    /// The reply to an error: the envelope, or the page the client asked for. A status forced by the endpoint overrides the
-    /// requested one.
+    /// Renders an error as the envelope, or as a page if the client requested one. `forced` overrides the requested
+    /// status.
     pub fn reply(self, code: i32, message: &str, id: u64, forced: Option<StatusCode>) -> Reply {
         match self.status(code) {
             Some(shown) => error_page(forced.unwrap_or(shown), shown, code, message),
@@ -160,7 +157,6 @@ impl HttpErrors<'_> {
 mod tests {
     use super::*;
 
-    /// LinOTP's error numbers.
     #[test]
     fn refusals_have_linotps_numbers() {
         let text = String::new;

@@ -1,5 +1,5 @@
-//! Applies the limits to a request: first by what it says, before it is decided, and again once deciding it has shown whom it is
-//! about and what it writes ([`guarded`]).
+//! Applies rate limits twice: before a request runs, based on its parameters, and again once its subject and writes are
+//! known ([`guarded`]).
 
 pub mod guarded;
 
@@ -24,35 +24,34 @@ use crate::rate_limit::{self, LimitKey, writes};
 use crate::reply::{Reply, ReplyOutcome};
 use crate::state::Shared;
 
-/// The least time that a refused login takes where passwords are checked.
+/// The minimum duration of a failed login when resolvers check passwords.
 const REFUSAL_TIME: Duration = Duration::from_millis(100);
-/// What each byte of the password adds to that: the cost of the SHA-2 schemes of `crypt(3)` grows with the length.
+/// Extra delay per password byte, because the cost of the SHA-2 `crypt(3)` schemes grows with the length.
 const REFUSAL_TIME_PER_BYTE: Duration = Duration::from_micros(400);
 /// Longer passwords are not checked.
 const PASSWORD_BYTES_MAX: u32 = 512;
 
-/// Whom the limits count a request against, and what deciding it has shown.
+/// Per-request rate limit state.
 #[derive(Debug)]
 pub struct LimitState {
     /// The client's address and networks; empty if it is trusted.
     client: Vec<LimitKey>,
-    /// Whether the request allows guessing and its client is not trusted.
+    /// Whether the request could be a credential guess from an untrusted client.
     is_guarded: bool,
     found: Mutex<Observed>,
 }
 
 #[derive(Debug, Default)]
 struct Observed {
-    /// The users and tokens that it was about.
+    /// The users and tokens that the request concerned.
     about: Vec<LimitKey>,
-    /// Whose credential was verified.
+    /// The subject whose credential was verified.
     verified: Option<LimitKey>,
     has_issued_challenge: bool,
-    /// Why it was not decided.
     stopped: Option<Stopped>,
 }
 
-/// A limit that has stopped a decision, and the time to wait.
+/// The limit that blocked a request, and the time to wait.
 #[derive(Clone, Copy, Debug)]
 enum Stopped {
     Refusals(LimitKey, Duration),
@@ -69,7 +68,8 @@ impl LimitState {
     }
 }
 
-/// Begins the findings of a request, and says whose refusals it may add to: none unless it allows guessing.
+/// Creates the request's limit state and returns the keys that a failure counts against. There are none unless the
+/// request could be a guess.
 pub(crate) fn begin(
     shared: &Shared,
     configuration: &Configuration,
@@ -80,7 +80,7 @@ pub(crate) fn begin(
 ) -> (LimitState, Vec<LimitKey>) {
     let mut networks = shared.refusals.client(&caller.client);
     if networks.is_empty() && params.control().client.is_some() {
-        // An address named in a parameter exempts nobody from the limits.
+        // An address passed as a parameter never exempts the client from the limits.
         networks =
             shared.refusals.client(&client_address(shared, configuration, (peer, parts), None).to_string());
     }
@@ -98,14 +98,14 @@ pub(crate) fn begin(
     (LimitState::new(networks, &concerned), concerned)
 }
 
-/// The reply if any of these was refused too often.
+/// Returns a 429 reply if any of these keys is over its limit.
 pub fn rate_limited(shared: &Shared, all: &[LimitKey]) -> Option<Reply> {
     let (who, time) = shared.refusals.waiting(all)?;
     shared.metrics.rate_limited(who.into());
     Some(rate_limit::wait(who, time))
 }
 
-/// The same for an administrator whose call allows guessing: it concerns their own password.
+/// Applies the limit to an administrator whose call could be a guess at their own password.
 pub(crate) fn caller_rate_limited(
     shared: &Shared,
     caller: &Caller,
@@ -119,10 +119,11 @@ pub(crate) fn caller_rate_limited(
     rate_limited(shared, &[own])
 }
 
-/// Counts how a request ended; returns the reply that takes the place of its own if it was not decided.
+/// Records a request's outcome. Returns a replacement reply if the request was throttled.
 ///
-/// If it was not decided, the first time counts as the client's refusal; from then on the name is known, and stopped before any
-/// look-up. So a server is not held up by those who guess at one of its users, but clients that keep inventing spellings are.
+/// The first throttled request counts as a failure for the client. After that, the name is recognised and blocked
+/// before any lookup. A server is therefore not throttled because one of its users is under attack, but a client that
+/// keeps trying new spellings is.
 pub fn settle(
     shared: &Shared,
     mut concerned: Vec<LimitKey>,
@@ -156,7 +157,7 @@ pub fn settle(
         // An empty form, a poll or a login that a policy waives proves nothing.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
-            // The PIN was right. A login server that polls for the answer never sends a credential that would take this back.
+            // The PIN was correct. A login server that polls for the result never sends a credential to earn a refund.
             if found.has_issued_challenge && !subjects.is_empty() {
                 concerned.retain(|who| !matches!(who, LimitKey::Client(..)));
             }
@@ -167,15 +168,15 @@ pub fn settle(
     None
 }
 
-/// Gives refused logins the same duration whether or not a resolver has checked a password, which it does only for users who
-/// exist. The self-service has a delay of its own.
+/// Pads failed logins to a constant duration, because resolvers check passwords only for users who exist. Self-service
+/// has its own delay.
 pub struct RejectionDelay {
     earliest: Instant,
     is_administrator: bool,
 }
 
 impl RejectionDelay {
-    /// For a login of a user that begins now.
+    /// Starts the timer for a user login.
     pub fn of_user(password_bytes: usize) -> Self {
         let bytes = u32::try_from(password_bytes).unwrap_or(u32::MAX).min(PASSWORD_BYTES_MAX);
         Self {
@@ -184,7 +185,7 @@ impl RejectionDelay {
         }
     }
 
-    /// For a request that begins now; `None` if it is no login.
+    /// Starts the timer for a request. Returns `None` if it is not a login.
     pub fn of(endpoint: &Endpoint, params: &Params) -> Option<Self> {
         let path = endpoint.metrics.path;
         if !endpoint.guarded || rate_limit::is_guessed_by_users(path) {
@@ -212,14 +213,14 @@ impl RejectionDelay {
             false => configuration.policies.checks_passwords(),
         };
         if checks_passwords {
-            // On the heap, so that other logins do not carry room for a timer.
+            // Boxed to keep the future small for other logins.
             Box::pin(tokio::time::sleep_until(self.earliest)).await;
         }
     }
 }
 
-/// The address a request comes from. Callers who may name another one in a parameter do so for a user of theirs; where the
-/// address itself grants access, the parameter is ignored.
+/// Returns the client's address. Trusted callers may pass their user's address in `parameter`; pass `None` wherever the
+/// address itself grants access.
 pub(crate) fn client_address(
     shared: &Shared,
     configuration: &Configuration,

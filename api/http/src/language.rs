@@ -1,21 +1,16 @@
-//! The languages of the pages. Both versions of a text stand where it is used: a missing one does not compile, and whoever
-//! changes one sees the other.
+//! UI languages. Translations are written inline, so a missing one does not compile and both are edited together.
 
-/// A language.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Language {
-    /// English.
     #[default]
     English,
-    /// German.
     German,
 }
 
 impl Language {
-    /// All languages.
     pub const ALL: [Self; 2] = [Self::English, Self::German];
 
-    /// The text in this language.
+    /// Selects the string for this language.
     #[must_use]
     pub const fn say<'t>(self, english: &'t str, german: &'t str) -> &'t str {
         match self {
@@ -24,25 +19,24 @@ impl Language {
         }
     }
 
-    /// The code in `lang` attributes, cookies and `Accept-Language`.
+    /// Returns the code in `lang` attributes, cookies and `Accept-Language`.
     #[must_use]
     pub const fn code(self) -> &'static str {
         self.say("en", "de")
     }
 
-    /// Its own name.
+    /// Returns the language's native name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         self.say("English", "Deutsch")
     }
 
-    /// The language with this code.
     #[must_use]
     pub fn of(code: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|language| language.code() == code)
     }
 
-    /// The first language of a header `Accept-Language` that we speak.
+    /// Returns the first supported language in an `Accept-Language` header.
     #[must_use]
     pub fn accepted(header: &str) -> Option<Self> {
         header.split(',').find_map(|range| {
@@ -51,7 +45,7 @@ impl Language {
         })
     }
 
-    /// A number with its groups of digits separated.
+    /// Formats a number with thousands separators.
     #[must_use]
     pub fn number(self, number: u64) -> String {
         let digits = number.to_string();
@@ -66,7 +60,7 @@ impl Language {
     }
 }
 
-/// A text with values in it, as [`format!`] takes them: `say!(language, "{n} tokens", "{n} Token")`.
+/// A localised [`format!`]: `say!(language, "{n} tokens", "{n} Token")`.
 #[macro_export]
 macro_rules! say {
     ($language:expr, $english:literal, $german:literal $(, $value:expr)* $(,)?) => {

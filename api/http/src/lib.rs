@@ -1,8 +1,9 @@
-//! The HTTP layer that all endpoints share: server, request pipeline, parameters, replies, sessions, limits and metrics.
+//! The HTTP layer that all endpoints share: server, request pipeline, parameters, replies, sessions, limits and
+//! metrics.
 //!
 //! This crate has no handlers; other crates add them to a [`router::RouteTable`]. A request passes through [`server`],
-//! [`dispatch`] and [`pipeline`], and reaches its handler as a [`call::Call`]. LinOTP's conventions are confined to [`params`],
-//! [`reply`] and [`error`].
+//! [`dispatch`] and [`pipeline`], and reaches its handler as a [`call::Call`]. LinOTP's conventions are confined to
+//! [`params`], [`reply`] and [`error`].
 
 #![allow(
     missing_debug_implementations,

@@ -1,4 +1,4 @@
-//! The metrics of the front ends: requests, their duration, limits and dropped RADIUS packets.
+//! HTTP and RADIUS metrics: request counts, latency, rate limits and dropped packets.
 
 pub mod drop_reason;
 mod load;
@@ -19,7 +19,6 @@ use crate::reply::ReplyOutcome;
 const BUCKETS: [f64; 14] =
     [0.000_5, 0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
 
-/// The metrics of the API.
 pub struct Metrics {
     pub registry: Registry,
     requests: IntCounterVec,
@@ -30,20 +29,20 @@ pub struct Metrics {
     pub drops: Drops,
 }
 
-/// Which limit turned a request away. A closed set.
+/// The limit that a request exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// Refusals of the client's address.
+    /// Failures per client address.
     Client,
-    /// Refusals of the user.
+    /// Failures per user.
     User,
-    /// Size of the request.
+    /// Request size.
     Size,
-    /// Time to answer.
+    /// Request timeout.
     Time,
-    /// Changes of the state without a verified credential.
+    /// State changes without a verified credential.
     Writes,
-    /// Audit rows of such requests. The request was answered, and its row left out.
+    /// Audit rows without a verified credential. The request was served but not audited.
     Audit,
 }
 
@@ -56,7 +55,7 @@ impl From<LimitKey> for Limit {
     }
 }
 
-/// A request that is being answered.
+/// Decrements the in-flight gauge on drop.
 pub struct InFlight(IntGauge);
 
 impl Drop for InFlight {
@@ -67,7 +66,6 @@ impl Drop for InFlight {
 
 /// The metrics of one endpoint, looked up once.
 pub struct EndpointMetrics {
-    /// The endpoint's path.
     pub path: &'static str,
     ok: IntCounter,
     rejected: IntCounter,
@@ -77,19 +75,16 @@ pub struct EndpointMetrics {
 }
 
 impl Metrics {
-    /// New metrics, registered in a registry of their own.
-    ///
-    /// # Errors
-    /// When two metrics have the same name.
+    /// Creates the metrics in a new registry.
     pub fn new() -> Result<Self, prometheus::Error> {
         let requests = IntCounterVec::new(
-            Opts::new("tessera_api_requests_total", "Requests answered, by endpoint and result."),
+            Opts::new("tessera_api_requests_total", "Requests served, by endpoint and result."),
             &["endpoint", "result"],
         )?;
         let duration = HistogramVec::new(
             HistogramOpts::new(
                 "tessera_api_request_duration_seconds",
-                "Time to answer a request, by endpoint.",
+                "Request duration, by endpoint.",
             )
             .buckets(BUCKETS.to_vec()),
             &["endpoint"],
@@ -97,10 +92,10 @@ impl Metrics {
         let registry = Registry::new();
         registry.register(Box::new(requests.clone()))?;
         registry.register(Box::new(duration.clone()))?;
-        let in_flight = IntGauge::new("tessera_api_requests_in_flight", "Requests being answered now.")?;
+        let in_flight = IntGauge::new("tessera_api_requests_in_flight", "Requests currently in flight.")?;
         registry.register(Box::new(in_flight.clone()))?;
         let rate_limited = IntCounterVec::new(
-            Opts::new("tessera_api_turned_away_total", "Requests beyond a limit, by limit."),
+            Opts::new("tessera_api_turned_away_total", "Requests that exceeded a limit, by limit."),
             &["limit"],
         )?;
         registry.register(Box::new(rate_limited.clone()))?;
@@ -117,7 +112,7 @@ impl Metrics {
         })
     }
 
-    /// Counts a request as being answered until the result is dropped.
+    /// Counts a request as in flight until the guard is dropped.
     pub fn open(&self) -> InFlight {
         self.in_flight.inc();
         InFlight(self.in_flight.clone())

@@ -1,4 +1,4 @@
-//! What a browser's request says beyond its parameters: language, origin and the address to return to.
+//! Browser context of a page request: language, origin and return URL.
 
 use axum::body::Body;
 use http::header::{ACCEPT_ENCODING, ACCEPT_LANGUAGE, REFERER};
@@ -17,7 +17,7 @@ pub(crate) const PORTAL: &str = "/selfservice/";
 /// The cookie with the chosen language.
 pub const LANGUAGE_COOKIE: &str = "tessera_language";
 
-/// Renders the failures of pages. The web UI supplies the functions, because this crate has no templates.
+/// Renders error pages. The web UI supplies the functions, because this crate has no templates.
 pub struct ErrorPages {
     /// Renders a refusal.
     pub refused: fn(&PageRequest, &Refusal) -> Reply,
@@ -29,20 +29,19 @@ pub struct ErrorPages {
 #[derive(Clone, Debug, Default)]
 pub struct PageRequest {
     pub language: Language,
-    /// The page that was asked for, or the one that a form is on: path and query.
+    /// Path and query of the requested page, or of the page that submitted the form.
     pub address: String,
-    /// Finds the request in the logs.
+    /// The request ID, for finding the request in the logs.
     pub request: String,
-    /// Whether the browser says that a form on another site sent the request.
+    /// Whether the browser reports a cross-site form submission.
     pub(crate) is_cross_site: bool,
     pub accepts_gzip: bool,
     /// Whether the browser has signed in before.
     pub was_signed_in: bool,
-    /// Whether a script asks for a part of the page, as it does while somebody types.
+    /// Whether a script is fetching a page fragment, for example for live search.
     pub is_part: bool,
-    /// Whether a form was sent.
     pub posts: bool,
-    /// Whether the page is one for users.
+    /// Whether the page belongs to the self-service portal.
     pub is_in_portal: bool,
 }
 
@@ -65,22 +64,22 @@ impl PageRequest {
         }
     }
 
-    /// Sends the browser to the sign-in, which leads back.
+    /// Redirects to the sign-in page, which returns here afterwards.
     pub fn to_login(&self) -> Reply {
         self.redirect_via("login")
     }
 
-    /// Where this part of the site begins.
+    /// Returns the home page of the portal or the admin UI.
     pub const fn home(&self) -> &'static str {
         if self.is_in_portal { PORTAL } else { "/manage/" }
     }
 
-    /// An address to go on to if it is in this part of the site, else its home.
+    /// Returns `address` if it is within this UI, otherwise the home page.
     pub fn own_or_home<'a>(&self, address: &'a str) -> &'a str {
         below(self.home(), address).unwrap_or(self.home())
     }
 
-    /// Sends the browser to a page that leads back.
+    /// Redirects to `page`, which returns here afterwards.
     pub fn redirect_via(&self, page: &str) -> Reply {
         let next = utf8_percent_encode(&self.address, NON_ALPHANUMERIC);
         see_other(&format!("{}{page}?next={next}", self.home()))
@@ -96,7 +95,7 @@ fn page_of_form(headers: &HeaderMap) -> String {
     referrer.and_then(|text| text.parse().ok()).map(|uri| path_and_query(&uri)).unwrap_or_default()
 }
 
-/// An address to go on to, if it is a page of this server: anything else could be a trap that looks like us.
+/// Returns `address` if it is an admin UI page. Prevents open redirects.
 pub fn own_page(address: &str) -> Option<&str> {
     below("/manage/", address)
 }
@@ -106,7 +105,7 @@ fn below<'a>(home: &str, address: &'a str) -> Option<&'a str> {
     (is_own && !address.contains('\\')).then_some(address)
 }
 
-/// A text as a part of an address.
+/// Percent-encodes a URL component.
 #[must_use]
 pub fn encoded(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());

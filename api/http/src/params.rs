@@ -1,8 +1,8 @@
-//! Request parameters: where they come from and how they are read.
+//! Request parameters.
 //!
-//! Query string and form are merged, and the query string wins; a JSON body stands alone; `name[]` is a list. Control
-//! parameters that every endpoint understands are kept apart from the endpoint's own. Values may be passwords, so nothing here
-//! is ever printed: `Debug` shows only names.
+//! The query string and form are merged, and the query string wins. A JSON body replaces both. `name[]` is a list.
+//! Control parameters, which apply to every endpoint, are stored separately. Values may be passwords, so `Debug` prints
+//! only names.
 
 mod convert;
 mod decode;
@@ -22,26 +22,25 @@ use crate::describe::Doc;
 pub(crate) use self::convert::parse_bool;
 pub use self::decode::{BodyKind, Malformed, decode};
 
-/// The most parameters a request may have; a request with more is refused as too large.
+/// Requests with more parameters than this are rejected as too large.
 pub const MAX_PARAMETERS: usize = 1000;
 
-/// A parameter's value.
 #[derive(Clone, PartialEq, Eq)]
 enum Value {
     Text(String),
     List(Vec<String>),
 }
 
-/// Parameters that every endpoint understands and no endpoint sees as its own.
+/// Parameters that the pipeline handles for every endpoint.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Control {
     /// The HTTP status that the client wants on errors.
     pub httperror: Option<String>,
     /// The client's address according to a trusted caller.
     pub client: Option<String>,
-    /// The CSRF value of a form that cannot set headers.
+    /// The CSRF token of a form that cannot set headers.
     pub csrf_token: Option<String>,
-    /// What clients of `/userservice` and `/admin/getsession` repeat of their cookie; other clients send anything.
+    /// The cookie value echoed by `/userservice` and `/admin/getsession` clients. Other clients send arbitrary values.
     pub session: Option<String>,
 }
 
@@ -60,9 +59,9 @@ pub struct Params {
     control: Control,
     /// Whether any text was not UTF-8.
     latin1: bool,
-    /// Whether any text has a letter that a program before us could not read.
+    /// Whether any text contains U+FFFD, left by an upstream program that failed to decode it.
     garbled: bool,
-    /// The endpoint's description of what it takes.
+    /// The endpoint's description, used to catch undocumented parameters.
     doc: Option<&'static Doc>,
 }
 
@@ -73,26 +72,25 @@ impl fmt::Debug for Params {
 }
 
 impl Params {
-    /// The control parameters.
     #[must_use]
     pub const fn control(&self) -> &Control {
         &self.control
     }
 
-    /// Whether a value was not valid UTF-8, here or at its source. Such a value may be compared with what is stored, but not
+    /// Returns true if a value was not valid UTF-8, here or upstream. Such a value may be compared but must not be
     /// stored.
     #[must_use]
     pub const fn has_invalid_utf8(&self) -> bool {
         self.latin1 || self.garbled
     }
 
-    /// Whether a text was not UTF-8, and was read as Latin-1.
+    /// Returns true if any value was decoded as Latin-1.
     #[must_use]
     pub const fn is_latin1(&self) -> bool {
         self.latin1
     }
 
-    /// Makes names case-insensitive by lower-casing them; of two that become equal, the first counts.
+    /// Lowercases all names. If two collide, the first wins.
     #[must_use]
     pub fn lowercased(mut self) -> Self {
         let mut seen: BTreeSet<String> = BTreeSet::new();
@@ -103,7 +101,7 @@ impl Params {
         self
     }
 
-    /// Undoes a second percent-encoding. A value that would not be text then had none.
+    /// Undoes a second layer of percent-encoding. Leaves values that would not decode to UTF-8 unchanged.
     pub fn decode_again(&mut self) {
         for (_, value) in &mut self.entries {
             if let Value::Text(text) = value
@@ -114,8 +112,8 @@ impl Params {
         }
     }
 
-    /// From now on, only parameters that the endpoint describes may be read; a debug build panics at any other, so that the
-    /// description cannot fall behind.
+    /// Attaches the endpoint's description. Debug builds then panic when an undocumented parameter is read, which keeps
+    /// the description current.
     pub const fn describe(&mut self, doc: &'static Doc) {
         self.doc = Some(doc);
     }
@@ -125,15 +123,15 @@ impl Params {
     }
 
     fn value(&self, name: &str) -> Option<&Value> {
-        debug_assert!(self.is_described(name), "parameter '{name}' is read and not described");
+        debug_assert!(self.is_described(name), "parameter '{name}' is not documented");
         self.entries.iter().find(|(known, _)| known == name).map(|(_, value)| value)
     }
 
-    /// A parameter as text, possibly empty; of a list, the first element.
+    /// Returns a parameter, which may be empty. For a list, returns the first element.
     #[must_use]
     pub fn text(&self, name: &str) -> Option<&str> {
         let sent = self.value(name);
-        // Every call also reads it as the client's address, so it is kept apart.
+        // `client` is stored separately because the pipeline also reads it as the client's address.
         if name == "client"
             && let Some(client) = &self.control.client
         {
@@ -145,39 +143,36 @@ impl Params {
         }
     }
 
-    /// A parameter as text; an empty one counts as absent.
+    /// Returns a parameter unless it is missing or empty.
     #[must_use]
     pub fn filled(&self, name: &str) -> Option<&str> {
         self.text(name).filter(|text| !text.is_empty())
     }
 
-    /// Owned form of [`Self::filled`].
+    /// Returns an owned copy of a parameter unless it is missing or empty.
     #[must_use]
     pub fn owned(&self, name: &str) -> Option<String> {
         self.filled(name).map(str::to_owned)
     }
 
-    /// The transaction that is answered or asked about. privacyIDEA's clients use a third name for it.
+    /// Returns the transaction ID under any of its three names. The last is privacyIDEA's.
     pub fn transaction(&self) -> Option<&str> {
         ["state", "transactionid", "transaction_id"].into_iter().find_map(|name| self.filled(name))
     }
 
-    /// The content of a file uploaded under this field name.
+    /// Returns the content of a file uploaded under this field name.
     #[must_use]
     pub fn file(&self, name: &str) -> Option<&[u8]> {
         self.files.iter().find(|(known, _, _)| known == name).map(|(_, _, content)| content.as_slice())
     }
 
-    /// Whether the parameter was sent at all.
+    /// Returns true if the parameter was sent at all.
     #[must_use]
     pub fn has(&self, name: &str) -> bool {
         self.value(name).is_some()
     }
 
-    /// A required parameter; it may be empty.
-    ///
-    /// # Errors
-    /// [`Refusal::MissingParameter`].
+    /// Returns a required parameter, which may be empty.
     pub fn required(&self, name: &'static str) -> Result<&str, Refusal> {
         self.text(name).ok_or(Refusal::MissingParameter(name))
     }
@@ -198,7 +193,7 @@ impl Params {
         Some((name, content))
     }
 
-    /// All elements of a list; a plain parameter is a list of one, an empty one a list of none.
+    /// Returns a list parameter. A plain value yields one element, or none if it is empty.
     #[must_use]
     pub fn list(&self, name: &str) -> Vec<String> {
         match self.value(name) {
@@ -208,31 +203,25 @@ impl Params {
         }
     }
 
-    /// A boolean; anything else is an error, and an empty parameter counts as absent.
-    ///
-    /// # Errors
-    /// [`Refusal::InvalidParameter`].
+    /// Parses a boolean. An empty parameter is treated as absent.
     pub fn flag(&self, name: &str) -> Result<Option<bool>, Refusal> {
         let Some(text) = self.filled(name) else { return Ok(None) };
-        parse_bool(text).map(Some).ok_or_else(|| invalid(name, "a boolean is needed: true or false"))
+        parse_bool(text).map(Some).ok_or_else(|| invalid(name, "expected true or false"))
     }
 
-    /// A boolean; anything else means false.
+    /// Parses a boolean, treating a missing or invalid value as false.
     #[must_use]
     pub fn is_set(&self, name: &str) -> bool {
         self.text(name).and_then(parse_bool).unwrap_or(false)
     }
 
-    /// A number; an empty parameter counts as absent.
-    ///
-    /// # Errors
-    /// [`Refusal::InvalidParameter`].
+    /// Parses a number. An empty parameter is treated as absent.
     pub fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Refusal> {
         let Some(text) = self.filled(name) else { return Ok(None) };
-        text.trim().parse().map(Some).map_err(|_| invalid(name, "a whole number is needed"))
+        text.trim().parse().map(Some).map_err(|_| invalid(name, "expected a whole number"))
     }
 
-    /// All plain parameters in the order they were sent; of a list, the first element.
+    /// Iterates over the parameters in request order. Lists yield their first element.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.entries.iter().map(|(name, value)| {
             let text = match value {
@@ -243,19 +232,19 @@ impl Params {
         })
     }
 
-    /// Whether no parameter of the endpoint's own was sent.
+    /// Returns true if there are no parameters apart from control parameters.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 }
 
-/// Refuses a parameter's value. The value itself is never repeated, as it may be a secret.
+/// Builds an invalid-parameter error. Never echoes the value, which may be a secret.
 pub fn invalid(name: &str, problem: &str) -> Refusal {
     Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() }
 }
 
-/// The user parameters, also of requests with lower-cased names.
+/// Reads the user selection, accepting lowercased names too.
 pub(crate) fn user_params(params: &Params) -> UserParams {
     UserParams {
         user: params.text("user").unwrap_or_default().to_owned(),

@@ -1,4 +1,4 @@
 //! Path prefixes that change how a request is authenticated and limited.
 
-/// How the paths for privacyIDEA's plug-ins begin.
+/// The prefix of the privacyIDEA API.
 pub(crate) const PRIVACYIDEA: &str = "/privacyidea/";

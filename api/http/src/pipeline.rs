@@ -36,7 +36,7 @@ use crate::state::Shared;
 use crate::timeout::RequestTimeout;
 use crate::user_session::UserCookie;
 
-/// The target of the request log, which operators name in filters. The span of a request has the same target.
+/// The log target for requests and their spans. Operators refer to it in filters.
 const LOG_TARGET: &str = "tessera_api::call";
 
 static IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
@@ -46,11 +46,10 @@ const IDEMPOTENCY_KEY_MAX: usize = 128;
 
 const INVALID_IDEMPOTENCY_KEY: &str = "The Idempotency-Key header must be 1 to 128 visible ASCII characters.";
 
-/// What an endpoint does with a call.
 pub type Handler =
     Box<dyn Fn(Call) -> Pin<Box<dyn Future<Output = Result<Reply, Failure>> + Send>> + Send + Sync>;
 
-/// All that it takes to serve an endpoint.
+/// An endpoint with its handler and shared state.
 pub struct Route {
     pub shared: Arc<Shared>,
     pub endpoint: Endpoint,
@@ -80,7 +79,7 @@ async fn answer_in_time(route: &Route, peer: IpAddr, request: Request<Body>, id:
     let arrived = (request, peer, id, page_request.clone().unwrap_or_default());
     let answered = pin!(answer(route, arrived, &timeout));
     let reply = timeout.wait(begin.into(), limit, answered).await.unwrap_or_else(|limit| {
-        tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "the request took too long");
+        tracing::warn!(target: LOG_TARGET, limit_ms = limit.as_millis(), "request timeout exceeded");
         shared.metrics.rate_limited(Limit::Time);
         Reply::unavailable()
     });
@@ -99,7 +98,7 @@ async fn answer_in_time(route: &Route, peer: IpAddr, request: Request<Body>, id:
     reply
 }
 
-/// The reply to a method the endpoint does not support.
+/// Returns the reply to a method the endpoint does not support.
 fn other_method(methods: Methods, method: &Method) -> Reply {
     let reply = if *method == Method::OPTIONS {
         Reply::empty(StatusCode::OK, ReplyOutcome::Ok)
@@ -116,7 +115,7 @@ async fn answer(
 ) -> Reply {
     let access = endpoint.access;
     if page_request.is_cross_site {
-        return plain_page(StatusCode::FORBIDDEN, "The form was sent by another site.");
+        return plain_page(StatusCode::FORBIDDEN, "Cross-site form submissions are not allowed.");
     }
     let (mut parts, body) = request.into_parts();
     let (path, params, _room) = match read(shared, endpoint, &mut parts, body).await {
@@ -151,7 +150,7 @@ async fn answer(
         timeout: Arc::clone(timeout),
     };
     let admitted = access_control::admit(&mut call, endpoint, &parts).await;
-    // Again after the barrier, so that a change made on another node counts.
+    // Reload after the barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
     let errors =
         HttpErrors { wanted: httperror.as_deref(), limited_to: configuration.settings.text("errors") };
@@ -183,17 +182,17 @@ async fn answer(
     access_control::refresh(shared, session.as_ref(), reply)
 }
 
-/// Makes a call ready for its handler, if the caller may use that.
+/// Authorizes the call and prepares it for the handler.
 async fn permit(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
     access_control::permit(call, call.access).await?;
     if call.access.needs_session() && call.params.has_invalid_utf8() {
-        return Err(Failure::Unread(invalid("request", "its text is not valid UTF-8")));
+        return Err(Failure::Unread(invalid("request", "not valid UTF-8")));
     }
     call.params.describe(endpoint.doc);
     Ok(())
 }
 
-/// The client's `Idempotency-Key`, if any; an error if it is unusable.
+/// Returns the `Idempotency-Key`, if any, or an error if it is invalid.
 fn idempotency_key(parts: &Parts) -> Result<Option<String>, ()> {
     let Some(value) = parts.headers.get(&IDEMPOTENCY_KEY) else { return Ok(None) };
     let key = value.to_str().map_err(drop)?;

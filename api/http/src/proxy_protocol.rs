@@ -1,8 +1,7 @@
-//! The header in which a forwarding proxy names the client: versions 1 and 2 of the specification "The PROXY protocol" by the
-//! authors of `HAProxy`.
+//! Parses versions 1 and 2 of the `HAProxy` PROXY protocol header, which carries the client's address.
 //!
-//! Only connections of trusted proxies are read this way, and they must start with it: a client that could omit it would pass
-//! for its proxy, and one that could send it would pass for anybody.
+//! The header is read only from trusted proxies, and is mandatory for them. A client that could omit it would
+//! impersonate the proxy, and one that could send it could impersonate anyone.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -11,21 +10,20 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 /// Section 2.2: the twelve bytes that start version 2.
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
-/// Section 2.1: the longest line of version 1, with its line end.
+/// Section 2.1: the maximum length of a version 1 line, including CRLF.
 const LINE_BYTES_MAX: usize = 107;
-/// Version 2 may append more than addresses; we use none of it.
+/// Version 2 may append extensions to the addresses. They are ignored.
 const EXTENSIONS_BYTES_MAX: u16 = 4096;
 
-/// Who is at the other end, according to the header.
+/// The source of a connection, according to the header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// This client.
     Client(SocketAddr),
     /// The proxy itself, for example for a health check.
     Proxy,
 }
 
-/// Reads the header from the start of a connection, and not a byte more.
+/// Reads the header without consuming any bytes after it.
 ///
 /// # Errors
 /// If the connection fails or starts with anything else.
@@ -58,7 +56,7 @@ fn invalid() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "the connection does not begin with a PROXY protocol header")
 }
 
-/// Version 1, such as `PROXY TCP4 192.0.2.1 192.0.2.9 56324 443`.
+/// Parses a version 1 header, such as `PROXY TCP4 192.0.2.1 192.0.2.9 56324 443`.
 fn line(header: &[u8]) -> Option<Origin> {
     let text = std::str::from_utf8(header).ok()?.strip_suffix("\r\n")?;
     let mut words = text.strip_prefix("PROXY ")?.split(' ');
@@ -72,7 +70,7 @@ fn line(header: &[u8]) -> Option<Origin> {
     Some(Origin::Client(SocketAddr::new(address, port)))
 }
 
-/// Version 2: version and command, family and transport, then the addresses and ports of both ends.
+/// Parses a version 2 header: version and command, family and transport, then the addresses and ports of both ends.
 fn binary(command: u8, family: u8, addresses: &[u8]) -> Option<Origin> {
     match (command, family) {
         (0x20, _) => Some(Origin::Proxy),
@@ -107,7 +105,7 @@ mod tests {
         Origin::Client(text.parse().unwrap())
     }
 
-    /// The examples of section 2.1; what follows them is left alone.
+    /// Uses the examples from section 2.1. Data after the header must stay unread.
     #[tokio::test]
     async fn lines_of_version_1() {
         for (line, expected) in [

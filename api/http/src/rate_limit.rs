@@ -1,10 +1,10 @@
-//! Makes whoever is refused too often wait: for logins and checks, per client address and per user, on this node alone and
-//! before anything is replicated.
+//! Rate limits failed logins per client address and per user. The limits are local to each node and apply before
+//! anything is replicated.
 //!
-//! Only refusals are counted, and a login with a verified credential takes one back ([`refunds`]). So a RADIUS server or a
-//! portal that sends the logins of thousands of users from one address is not held up, but one that guesses is. The tokens' fail
-//! counters, which all nodes share, remain the real protection; this one keeps a flood of guesses away from other users.
-//! [`writes`] limits what reaches the log.
+//! Only failures count, and a login with a verified credential refunds one ([`refunds`]). A RADIUS server or portal
+//! that sends thousands of users' logins from one address is therefore not throttled, but a guessing client is. The
+//! replicated token fail counters remain the real protection; this limit shields other users from a flood of guesses.
+//! [`writes`] limits writes to the log.
 
 mod refunds;
 pub(crate) mod writes;
@@ -28,18 +28,18 @@ use crate::params::Params;
 use crate::paths::PRIVACYIDEA;
 use crate::reply::{Reply, plain_page};
 
-/// The most clients and users remembered; a record takes about 100 bytes.
+/// The maximum number of tracked clients and users. Each entry takes about 100 bytes.
 const REMEMBERED_MAX: usize = 100_000;
 const MINUTE_MICROS: u64 = 60_000_000;
 
-/// How often somebody may be refused.
+/// Failure rate limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Refusals per minute for one client address, which may also come at once; 0 for no limit.
+    /// Failures per minute for one client address, and also the burst size. 0 disables the limit.
     pub client_refusals: u64,
-    /// The same for one user, whichever address they come from.
+    /// Failures per minute for one user, across all addresses.
     pub user_refusals: u64,
-    /// Clients without any limit.
+    /// Clients exempt from all limits.
     pub trusted: Vec<Network>,
 }
 
@@ -50,33 +50,33 @@ impl Default for Limits {
     }
 }
 
-/// Whose refusals are counted together.
+/// Identifies a rate limit bucket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LimitKey {
     /// An address, or an IPv6 network with this prefix length.
     Client(IpAddr, u8),
-    /// A hash of the name, serial or transaction in a request, before it is known whose that is.
+    /// A hash of a request's username, serial or transaction ID, before it is resolved.
     Name([u8; 16]),
-    /// A hash of a user, or of a token without owner.
+    /// A hash of a user or of an unassigned token.
     User([u8; 16]),
 }
 
-/// The IPv6 networks a client counts in, and the multiple of its allowance that each has. A client can use any address in the
-/// first; the others may be a site with many clients.
+/// IPv6 prefix lengths and their allowance multipliers. One client can use any address in a /64; shorter prefixes may
+/// be sites with many clients.
 const NETWORKS: [(u8, u64); 3] = [(64, 1), (56, 4), (48, 16)];
 
-/// The remembered refusals: for each, the time at which all are forgotten, in microseconds since the start.
+/// Tracks failures by storing the time at which each key's bucket drains, in microseconds since startup.
 #[derive(Debug)]
 pub struct FailureLimiter {
     limits: Limits,
     started: Instant,
     free_at: Mutex<BTreeMap<LimitKey, u64>>,
-    /// Names that led to somebody who had to wait, and who that was.
+    /// Maps names to the throttled users that they resolved to.
     recognised: Mutex<BTreeMap<LimitKey, LimitKey>>,
     refunds: Refunds,
 }
 
-/// Whether a path's replies allow guessing. Those of the probes are constant and must not count as successes.
+/// Returns true if a path can be used to guess credentials. Probes return constants and must not count as successes.
 pub fn guards(path: &str) -> bool {
     let probe = matches!(path, "/validate/ok" | "/validate/fail" | "/validate/initialize");
     (path.starts_with("/validate/") && !probe)
@@ -87,12 +87,13 @@ pub fn guards(path: &str) -> bool {
         || is_guessed_by_users(path)
 }
 
-/// Whether administrators sign in at a path.
+/// Returns true if administrators sign in at a path.
 pub(crate) fn is_admin_login(path: &str) -> bool {
     matches!(path, "/admin/login" | "/admin/getsession" | "/manage/login" | "/privacyidea/auth")
 }
 
-/// Whether a path of the self-service takes passwords or codes. It has other steps too, such as asking whether a phone has answered.
+/// Returns true for self-service paths that accept passwords or codes. These also serve other steps, such as polling
+/// for a phone's response.
 pub(crate) fn is_guessed_by_users(path: &str) -> bool {
     matches!(
         path.strip_prefix("/userservice/"),
@@ -100,7 +101,8 @@ pub(crate) fn is_guessed_by_users(path: &str) -> bool {
     ) || matches!(path.strip_prefix("/selfservice/"), Some("login" | "confirm" | "refused" | "try/{serial}"))
 }
 
-/// Whom a request is about, judging by its text. The decision knows better, but comes too late to keep a flood away.
+/// Derives a key from the request's parameters. The resolved user is more accurate, but is known too late to stop a
+/// flood.
 fn named(path: &str, params: &Params, user: &UserParams, settings: &Settings) -> Option<LimitKey> {
     let user = || {
         let parsed = user.parse(settings.split_at_sign())?;
@@ -119,7 +121,7 @@ fn named(path: &str, params: &Params, user: &UserParams, settings: &Settings) ->
         "/admin/login" | "/manage/login" | "/privacyidea/auth" => {
             params.filled("username").map(|login| name("admin", &[login]))
         }
-        // Apart from the user's other logins, and without the realm, which can be spelt in many ways.
+        // Counted separately from the user's other logins, and without the realm, which has many spellings.
         _ if is_guessed_by_users(path) => {
             let typed = params.filled("username").or_else(|| params.filled("login"))?;
             Some(name("self-service", &[typed.rsplit('\\').next()?.split('@').next()?]))
@@ -135,7 +137,7 @@ fn name(kind: &str, names: &[&str]) -> LimitKey {
     LimitKey::Name(hash(kind, names))
 }
 
-/// The hash of a name. Spellings that user stores treat as equal have the same hash, as far as that is known here.
+/// Hashes names, normalising the spellings that resolvers are known to treat as equal.
 fn hash(kind: &str, names: &[&str]) -> [u8; 16] {
     let mut hash = Sha256::new();
     hash.update(kind);
@@ -152,7 +154,7 @@ fn hash(kind: &str, names: &[&str]) -> [u8; 16] {
     short
 }
 
-/// Who or what was logged in with, whatever the request called it.
+/// Returns the key for a resolved user or token, independent of how the request named it.
 pub(crate) fn decided(subject: &LoginSubject) -> LimitKey {
     LimitKey::User(match subject {
         LoginSubject::User(owner) => hash("owner", &[owner.resolver.as_str(), owner.user_id.as_str()]),
@@ -166,7 +168,7 @@ impl FailureLimiter {
         Self { limits, started: Instant::now(), free_at, recognised, refunds: Refunds::default() }
     }
 
-    /// The address a request comes from, with its networks; empty if it is trusted, and then nothing is counted.
+    /// Returns the keys for a client's address and networks, or none if the client is trusted.
     pub fn client(&self, client: &str) -> Vec<LimitKey> {
         let Ok(address) = client.parse::<IpAddr>() else { return Vec::new() };
         if self.limits.trusted.iter().any(|network| network.contains(address)) {
@@ -182,7 +184,7 @@ impl FailureLimiter {
         }
     }
 
-    /// Whom a request from [`Self::client`] concerns before it is decided; empty if its client is trusted.
+    /// Returns the keys that are known before a request runs, or none if the client is trusted.
     pub fn concerned(
         &self,
         client: &[LimitKey],
@@ -202,7 +204,8 @@ impl FailureLimiter {
         all
     }
 
-    /// Whom a login by RADIUS concerns. Its gateway is known, and must not be locked out by those who guess through it.
+    /// Returns the keys for a RADIUS login. Omits the RADIUS client's address, so that guesses sent through it cannot
+    /// lock it out.
     pub fn behind_gateway(
         &self,
         client: &[LimitKey],
@@ -214,7 +217,8 @@ impl FailureLimiter {
         all
     }
 
-    /// Remembers whom the name in a request led to, so that the next request with it need not be decided to find out.
+    /// Records the user that a name resolved to, so that the next request with that name can be throttled without a
+    /// lookup.
     pub(crate) fn recognise(&self, concerned: &[LimitKey], found: LimitKey) {
         let Some(name) = concerned.iter().find(|who| matches!(who, LimitKey::Name(_))) else { return };
         let mut recognised = self.recognised.lock().unwrap_or_else(PoisonError::into_inner);
@@ -224,7 +228,7 @@ impl FailureLimiter {
         recognised.insert(*name, found);
     }
 
-    /// How long one refusal counts, in microseconds; `None` for no limit.
+    /// Returns the cost of one failure in microseconds, or `None` if there is no limit.
     fn weight(&self, who: LimitKey) -> Option<u64> {
         let each_minute = match who {
             LimitKey::Client(_, prefix) => self.limits.client_refusals.saturating_mul(multiple(prefix)),
@@ -237,7 +241,7 @@ impl FailureLimiter {
         u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 
-    /// Who has to wait, and how long.
+    /// Returns the first key that is over its limit, and the time to wait.
     pub fn waiting(&self, all: &[LimitKey]) -> Option<(LimitKey, Duration)> {
         if all.is_empty() { None } else { self.waiting_at(all, self.now()) }
     }
@@ -251,7 +255,7 @@ impl FailureLimiter {
         })
     }
 
-    /// Counts a refusal against all of these. `subjects` are the users and tokens that the request was about.
+    /// Counts a failure against all keys. `subjects` are the users and tokens that the request concerned.
     pub fn count(&self, all: &[LimitKey], subjects: &[LimitKey]) {
         self.count_at(all, subjects, self.now());
     }
@@ -272,7 +276,7 @@ impl FailureLimiter {
         }
     }
 
-    /// Takes back a refusal after a login with a verified credential of `owner`, from those of `all` that [`Refunds`] allows.
+    /// Refunds one failure after a verified login by `owner`, for each key that [`Refunds`] allows.
     pub(crate) fn refund(&self, all: &[LimitKey], owner: LimitKey) {
         self.refund_at(all, owner, self.now());
     }
@@ -290,18 +294,18 @@ impl FailureLimiter {
     }
 }
 
-/// How many times the allowance of one client a network with this prefix length has.
+/// Returns the allowance multiplier for a prefix length.
 fn multiple(prefix: u8) -> u64 {
     NETWORKS.iter().find(|(known, _)| *known == prefix).map_or(1, |(_, times)| *times)
 }
 
-/// 429 with the time to wait (RFC 6585 section 4).
+/// Builds a 429 reply with `Retry-After` (RFC 6585 section 4).
 pub(crate) fn wait(who: LimitKey, time: Duration) -> Reply {
     let source = match who {
         LimitKey::Client(..) => "from this address",
         LimitKey::Name(_) | LimitKey::User(_) => "for this user",
     };
-    too_many(&format!("refused logins {source}"), time)
+    too_many(&format!("failed logins {source}"), time)
 }
 
 fn too_many(what: &str, time: Duration) -> Reply {

@@ -1,4 +1,4 @@
-//! Replies: LinOTP's envelopes and the few other forms.
+//! Replies: LinOTP's JSON envelopes and other formats.
 
 mod batches;
 mod csv;
@@ -41,7 +41,7 @@ pub use self::xml::{xml_failure, xml_success};
 
 /// The product and version in replies. Clients reject a server without `LinOTP <digits>.`.
 pub const PRODUCT: &str = concat!("LinOTP 4.0.0 (Tessera ", env!("CARGO_PKG_VERSION"), ")");
-/// The version of the LinOTP interface that we speak.
+/// The LinOTP API version that Tessera implements.
 pub const VERSION_NUMBER: &str = "4.0.0";
 
 pub const API_VERSION: &str = "2.0802";
@@ -51,12 +51,12 @@ const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 
 type Header = (HeaderName, HeaderValue);
 
-/// Replies contain secrets, and are of the type they declare.
+/// Disables caching, because replies contain secrets, and content sniffing.
 static ALWAYS: [Header; 2] = [
     (X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     (CACHE_CONTROL, HeaderValue::from_static("no-store")),
 ];
-/// Our pages contain images (QR codes) and nothing else.
+/// By default, HTML replies may load only inline images (QR codes).
 static PAGE: [Header; 3] = [
     (
         CONTENT_SECURITY_POLICY,
@@ -69,14 +69,14 @@ static PAGE: [Header; 3] = [
 ];
 static STRICT_TRANSPORT: Header = (STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
 
-/// How a request ended, for metrics and the access log. A closed set.
+/// A request's outcome, for metrics and the access log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplyOutcome {
-    /// Processed, with a positive or neutral answer.
+    /// Processed successfully.
     Ok,
-    /// Processed, with the answer no (a failed authentication, a failed login).
+    /// Processed with a negative result, such as a failed login.
     Rejected,
-    /// Refused with an error number, or not understood.
+    /// Failed with an error code, or malformed.
     Refused,
     /// The cluster could not serve it.
     Unavailable,
@@ -109,7 +109,7 @@ impl Reply {
         Self { status: StatusCode::OK, headers, body: body.into(), ending: ReplyOutcome::Ok, stream: None }
     }
 
-    /// A body that is built while it is sent.
+    /// Creates a reply with a streamed body.
     pub fn streamed<B>(content_type: HeaderValue, body: B) -> Self
     where
         B: hyper::body::Body<Data = Bytes, Error = io::Error> + Send + 'static,
@@ -117,7 +117,7 @@ impl Reply {
         Self { stream: Some(Body::new(body)), ..Self::new(content_type, Bytes::new()) }
     }
 
-    /// A body that is written at once or, if it is long, on its own thread while it is sent.
+    /// Creates a reply from a writer function. A long body is streamed from a blocking thread.
     pub fn written<W>(content_type: HeaderValue, is_long: bool, write: W) -> Self
     where
         W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
@@ -127,38 +127,37 @@ impl Reply {
         }
         let mut body = Vec::with_capacity(512);
         if write(&mut body).is_err() {
-            // As with all replies, nothing is better than a part.
+            // An empty body is safer than a truncated one.
             body.clear();
         }
         Self::new(content_type, body)
     }
 
-    /// HTML text with status 200.
+    /// Creates an HTML reply with status 200.
     pub fn html(body: impl Into<Bytes>) -> Self {
         Self::new(HTML, body)
     }
 
-    /// JSON objects, one per line, as they become known.
+    /// Streams newline-delimited JSON.
     pub fn lines(lines: Lines) -> Self {
         Self::streamed(JSON_LINES, lines)
     }
 
-    /// JSON without an envelope, on one line.
+    /// Creates a single-line JSON reply without the envelope.
     pub fn bare_json<T: Serialize>(value: &T) -> Self {
         Self::new(JSON, one_line(value))
     }
 
-    /// Nothing but a status.
     pub fn empty(status: StatusCode, ending: ReplyOutcome) -> Self {
         Self { status, headers: HeaderMap::new(), body: Bytes::new(), ending, stream: None }
     }
 
-    /// 503 with an empty body: the request was not carried out, or we cannot know. It never becomes a "no".
+    /// Returns an empty 503: the request failed or its outcome is unknown. It must never look like a rejection.
     pub fn unavailable() -> Self {
         Self::empty(StatusCode::SERVICE_UNAVAILABLE, ReplyOutcome::Unavailable)
     }
 
-    /// 503 from an overloaded node; the client should retry a moment later.
+    /// Returns a 503 with `Retry-After` for an overloaded node.
     pub fn busy() -> Self {
         Self::unavailable().header(RETRY_AFTER, HeaderValue::from_static("1"))
     }
@@ -179,7 +178,7 @@ impl Reply {
         self
     }
 
-    /// Adds the headers that keep browsers from doing harm with the reply. Headers that it has already stay.
+    /// Adds security headers without overwriting existing ones.
     #[must_use]
     pub(crate) fn secured(mut self, https: bool) -> Self {
         let is_page =
@@ -228,7 +227,7 @@ struct ErrorBody<'a> {
     message: &'a str,
 }
 
-/// The type of an absent detail.
+/// A typed `None` for replies without a detail.
 pub const NO_DETAIL: Option<()> = None;
 
 impl<R, D> Envelope<R, D> {
@@ -241,12 +240,12 @@ fn envelope<R: Serialize, D: Serialize>(result: R, id: u64, detail: Option<D>) -
     Reply::new(JSON, json::pretty(&Envelope::new(result, id, detail)))
 }
 
-/// The success envelope. `detail` must be `None` when there is nothing to say.
+/// Builds the success envelope. Pass `None` rather than an empty `detail`.
 pub fn success<V: Serialize, D: Serialize>(value: V, id: u64, detail: Option<D>) -> Reply {
     envelope(Success { status: true, value }, id, detail)
 }
 
-/// As [`success`] with `id` 0 and no detail, which answers nearly all logins.
+/// Returns a cached [`success`] envelope with `id` 0 and no detail. Nearly all logins use it.
 pub fn yes_or_no(is_yes: bool) -> Reply {
     static BODIES: LazyLock<[Bytes; 2]> =
         LazyLock::new(|| [true, false].map(|value| success(value, 0, NO_DETAIL).body));
@@ -254,25 +253,24 @@ pub fn yes_or_no(is_yes: bool) -> Reply {
     Reply::new(JSON, Bytes::from_static(if is_yes { yes } else { no }))
 }
 
-/// The success envelope with `id` 1 and no detail, as most calls answer.
+/// Builds the success envelope with `id` 1 and no detail, which most endpoints use.
 pub fn value<V: Serialize>(value: V) -> Reply {
     success(value, 1, NO_DETAIL)
 }
 
-/// As [`value`], for a value with a list that may be long ([`Each`]).
+/// Like [`value`], for a value that contains a potentially long list.
 pub fn list<V: Serialize + Send + 'static>(is_long: bool, value: V) -> Reply {
     Reply::written(JSON, is_long, move |out| {
         json::write_pretty(out, &Envelope::new(Success { status: true, value }, 1, NO_DETAIL))
     })
 }
 
-/// The error envelope with the complete message.
 pub fn failure(code: i32, message: &str, id: u64) -> Reply {
     envelope(Failed { status: false, error: ErrorBody { code, message } }, id, NO_DETAIL)
         .ending(ReplyOutcome::Refused)
 }
 
-/// An object with members in this order.
+/// A JSON object that preserves field order.
 #[derive(Clone, Debug)]
 pub struct Members<V>(pub Vec<(String, V)>);
 
@@ -296,7 +294,7 @@ impl<V: JsonSchema> JsonSchema for Members<V> {
     }
 }
 
-/// What surrounds `result.value` in the success envelope, for values that are sent in pieces.
+/// Returns the envelope text before and after `result.value`, for streamed values.
 pub fn around_value() -> (String, String) {
     let before = format!("{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": true, \"value\": ");
     let after =
@@ -304,7 +302,7 @@ pub fn around_value() -> (String, String) {
     (before, after)
 }
 
-/// The third shape: neither a success nor an error object.
+/// Builds LinOTP's envelope with `status` and `value` both false and no error object.
 pub fn third_shape() -> Reply {
     envelope(Success { status: false, value: false }, 0, NO_DETAIL).ending(ReplyOutcome::Rejected)
 }

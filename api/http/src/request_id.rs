@@ -1,4 +1,4 @@
-//! The id of a request: in all its log lines, in the reply's header, in the audit trail.
+//! Request IDs, which appear in log lines, the reply header and the audit log.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::LazyLock;
@@ -8,25 +8,23 @@ use data_encoding::HEXLOWER;
 use http::HeaderMap;
 use http::header::{HeaderName, HeaderValue};
 
-/// The header that carries it in both directions.
+/// Carries the ID in both requests and replies.
 pub(crate) const HEADER: HeaderName = HeaderName::from_static("x-request-id");
 
 /// The longest id accepted from a client.
 const LENGTH_MAX: usize = 64;
 
-/// The id of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestId(pub String);
 
 impl RequestId {
-    /// The client's id if it is fit for a log, otherwise a new one.
+    /// Uses the client's ID if it is safe to log, otherwise generates one.
     pub fn of(headers: &HeaderMap) -> Self {
         let given = headers.get(HEADER).and_then(|value| value.to_str().ok());
         given.filter(|text| is_sane(text)).map_or_else(Self::fresh, |text| Self(text.to_owned()))
     }
 
-    /// 64 bits that look random, so that they do not tell how many requests there were. Ids only have to differ from those of
-    /// the same days.
+    /// Generates 64 pseudorandom bits, which hide the request count. IDs only need to be unique over a few days.
     pub fn fresh() -> Self {
         static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
         static COUNT: AtomicU64 = AtomicU64::new(0);

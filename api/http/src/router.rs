@@ -26,7 +26,7 @@ use crate::reply::{Reply, ReplyOutcome, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::state::Shared;
 
-/// One type for all handlers, so that the path of a request is compiled once and not per endpoint.
+/// Erases the handler's type, so that the pipeline is compiled once rather than per endpoint.
 fn boxed<H, F>(handler: H) -> Handler
 where
     H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
@@ -66,7 +66,7 @@ impl RouteTable {
         )
     }
 
-    /// An endpoint that accepts files.
+    /// Adds an endpoint that accepts files.
     pub fn add_upload<H, F>(
         self,
         path: &'static str,
@@ -86,7 +86,7 @@ impl RouteTable {
         )
     }
 
-    /// An endpoint that may make user stores list all their users, or that waits for its turn.
+    /// Adds an endpoint that may list all users of a resolver or wait for a list permit.
     pub fn add_listing<H, F>(
         self,
         path: &'static str,
@@ -106,7 +106,7 @@ impl RouteTable {
         )
     }
 
-    /// A page for people. Programs have the calls, so `/openapi.json` has nothing about pages.
+    /// Adds a UI page. Pages are omitted from `/openapi.json`.
     pub fn add_page<H, F>(self, path: &'static str, methods: Methods, access: Access, handler: H) -> Self
     where
         H: FnOnce(Call) -> F + Copy + Send + Sync + 'static,
@@ -116,7 +116,7 @@ impl RouteTable {
         self.add_line(line, boxed(move |call| handler(csrf::strip_forged_action(call))), true)
     }
 
-    /// A page that takes files.
+    /// Adds a UI page that accepts files.
     pub fn add_upload_page<H, F>(
         self,
         path: &'static str,
@@ -152,7 +152,7 @@ impl RouteTable {
         self
     }
 
-    /// The endpoints added so far, without pages.
+    /// Returns the endpoints added so far, without pages.
     pub fn lines(&self) -> &[RouteSpec] {
         &self.lines
     }
@@ -164,7 +164,7 @@ impl RouteTable {
             let (unknown, id) = (unknown.clone(), RequestId::of(request.headers()));
             async move {
                 unknown.observe(ReplyOutcome::Refused, Duration::ZERO);
-                let page = plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL.");
+                let page = plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.");
                 page.secured(https).header(request_id::HEADER, id.header()).into_response()
             }
         });
@@ -172,18 +172,18 @@ impl RouteTable {
     }
 }
 
-/// Collections end with a slash; without it, a 308 redirects there.
+/// Redirects with 308 to add a collection's trailing slash.
 fn to_collection(uri: &Uri) -> Response {
     let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     match HeaderValue::from_str(&format!("{}/{query}", uri.path())) {
         Ok(location) => Reply::empty(StatusCode::PERMANENT_REDIRECT, ReplyOutcome::Ok)
             .header(LOCATION, location)
             .into_response(),
-        Err(_) => plain_page(StatusCode::NOT_FOUND, "There is nothing under this URL.").into_response(),
+        Err(_) => plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.").into_response(),
     }
 }
 
-/// A line of the route table.
+/// An entry in the route table.
 pub struct RouteSpec {
     pub path: &'static str,
     pub methods: Methods,
@@ -192,6 +192,6 @@ pub struct RouteSpec {
     pub doc: &'static Doc,
 }
 
-/// Pages are for people: their parameters are those of their forms.
+/// The placeholder description for pages, which accept any form field.
 pub(crate) const PAGE: Doc =
-    Doc::new("A web page.", &[Content::Other("text/html")]).others("fields of the page");
+    Doc::new("A web page.", &[Content::Other("text/html")]).others("form fields");

@@ -1,10 +1,10 @@
-//! Serves connections: HTTP/1.1 with keep-alive, in clear or over TLS, until told to stop.
+//! The HTTP/1.1 server, with keep-alive, optional TLS and graceful shutdown.
 //!
-//! A slow client costs a task, never the accept loop: handshakes, heads and bodies have their own time limits.
+//! A slow client ties up only its own task, never the accept loop. Handshakes, headers and bodies each have a timeout.
 //!
-//! Stopping loses no request. If a server closes a kept connection just as the next request arrives, the client cannot know
-//! whether that was read. So every reply first asks its client to close ([`Serving::Leaving`]); then nothing new is accepted,
-//! the accept queue is served, and only connections that stay silent for a while after that are closed from this side.
+//! Shutdown loses no requests. If a server closes a keep-alive connection just as a request arrives, the client cannot
+//! know whether it was read. So replies first ask clients to close (`ServerState::Draining`). The server then stops
+//! accepting, serves the accept queue, and closes only connections that stay idle for a while.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -34,21 +34,21 @@ use crate::connection_limit::{Activity, ConnectionLimit};
 use crate::dispatch::Routes;
 use crate::proxy_protocol::{self, Origin};
 
-/// How long a TLS handshake may take, and a proxy's header before it.
+/// The timeout for a TLS handshake, and for the PROXY header before it.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a connection may go without a complete request head; longer than load balancers keep idle connections, up to ten
-/// minutes in large clouds. Less in a crowd, see [`ConnectionLimit`].
+/// How long a connection may go without a complete request head. Exceeds the idle timeout of cloud load balancers (up
+/// to ten minutes). [`ConnectionLimit`] may evict it sooner.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(620);
-/// How long to wait for open requests at the end, unless specified.
+/// The default time to wait for in-flight requests at shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long silent connections may still send a request once nothing new is accepted.
+/// How long idle connections may still send a request after the listener closes.
 const LINGER: Duration = Duration::from_millis(300);
 /// Pause after a failed accept (too many open files), so that the loop does not spin.
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 const CLOSE: HeaderValue = HeaderValue::from_static("close");
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
-/// The certificates of the web API. All clones change together.
+/// The HTTP server's certificates, shared between clones.
 #[derive(Clone)]
 pub struct Tls {
     acceptor: TlsAcceptor,
@@ -61,11 +61,10 @@ impl std::fmt::Debug for Tls {
     }
 }
 
-/// The certificates that clients are shown.
 #[derive(Debug)]
 struct Certificates {
     public: RwLock<Arc<CertifiedKey>>,
-    /// For clients within the installation, with the host names they ask for.
+    /// The certificate for internal clients, and the SNI host names that select it.
     internal: Option<(Vec<String>, Arc<CertifiedKey>)>,
 }
 
@@ -80,12 +79,10 @@ impl ResolvesServerCert for Certificates {
     }
 }
 
-/// A certificate chain and its private key, both in PEM form.
+/// A PEM-encoded certificate chain and private key.
 #[derive(Clone, Copy)]
 pub struct Pem<'a> {
-    /// The chain.
     pub certificates: &'a [u8],
-    /// The private key.
     pub private_key: &'a [u8],
 }
 
@@ -108,22 +105,20 @@ impl Pem<'_> {
 /// The certificate or key cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    /// The certificate chain is not PEM.
-    #[error("the certificate chain is not in PEM form")]
+    #[error("the certificate chain is not valid PEM")]
     Certificate(#[source] rustls::pki_types::pem::Error),
-    /// The private key is not PEM.
-    #[error("the private key is not in PEM form")]
+    #[error("the private key is not valid PEM")]
     Key(#[source] rustls::pki_types::pem::Error),
-    /// They do not match, or are of an unknown kind.
-    #[error("certificate and private key cannot be used")]
+    /// The certificate and key do not match, or use an unsupported algorithm.
+    #[error("failed to load the certificate and private key")]
     Unusable(#[from] rustls::Error),
-    /// There is no authority for the certificates of clients.
-    #[error("the authorities of clients cannot be used")]
+    /// There is no usable CA for client certificates.
+    #[error("failed to load the client CA certificates")]
     Authorities(#[from] VerifierBuilderError),
 }
 
 impl Tls {
-    /// Shows `public` to everybody except clients that ask for one of the `internal` host names.
+    /// Presents `public` unless the client requests one of the `internal` host names.
     ///
     /// # Errors
     /// If a certificate or key cannot be read, or they do not match.
@@ -142,7 +137,7 @@ impl Tls {
         Ok(Self { acceptor: TlsAcceptor::from(Arc::new(config)), certificates })
     }
 
-    /// Shows the same certificates, but only to clients that have one of these authorities.
+    /// Returns an acceptor with the same certificates that requires a client certificate from one of these CAs.
     pub fn for_clients_of(&self, authorities: RootCertStore) -> Result<TlsAcceptor, TlsError> {
         let provider = self.acceptor.config().crypto_provider();
         let verifier =
@@ -157,7 +152,7 @@ impl Tls {
     /// Replaces the public certificate, for example after a renewal.
     ///
     /// # Errors
-    /// As [`Self::new`]; the previous one then stays in use.
+    /// Fails like [`Self::new`], leaving the previous certificate in use.
     pub fn renew(&self, public: Pem<'_>) -> Result<(), TlsError> {
         let key = public.key()?;
         *self.certificates.public.write().unwrap_or_else(PoisonError::into_inner) = key;
@@ -165,18 +160,18 @@ impl Tls {
     }
 }
 
-/// How connections are served.
+/// The server's shutdown state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Serving {
-    /// New connections are accepted, and connections are kept.
+    /// Accepts new connections and keeps them alive.
     Normal,
-    /// New connections are accepted; each reply announces that its connection will close, so that clients go elsewhere.
+    /// Accepts new connections, but closes each one after a reply so that clients move to other nodes.
     Leaving,
-    /// Nothing new is accepted, open requests are finished.
+    /// Accepts no new connections and finishes in-flight requests.
     Stopped,
 }
 
-/// Serves connections until told to stop, then lets open requests finish. Dropping the sender means stop.
+/// Serves connections until stopped, then lets in-flight requests finish. Dropping the sender also stops the server.
 pub async fn serve(
     listener: TcpListener,
     tls: Option<Tls>,
@@ -186,8 +181,7 @@ pub async fn serve(
     serve_behind(&[], DRAIN_TIMEOUT, listener, tls, routes, serving).await;
 }
 
-/// As [`serve`], but connections of these proxies start with a PROXY protocol header, and open requests have this long to
-/// finish at the end.
+/// Like [`serve`], but expects a PROXY protocol header from `proxies` and takes a custom drain timeout.
 pub fn serve_behind(
     proxies: &[Network],
     drain_timeout: Duration,
@@ -250,11 +244,11 @@ async fn run(
     }
     close.send_replace(true);
     if tokio::time::timeout(drain_timeout, drained).await.is_err() {
-        tracing::warn!("requests were still open when the web API stopped");
+        tracing::warn!("drain timeout: HTTP server stopped with requests in flight");
     }
 }
 
-/// What a connection follows.
+/// Shutdown signals and limits for a connection.
 #[derive(Clone)]
 struct Phase {
     serving: watch::Receiver<Serving>,
@@ -270,14 +264,14 @@ async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<Accep
     match listener.accept().await {
         Ok((stream, peer)) => Some((stream, canonical(peer), place)),
         Err(error) => {
-            tracing::warn!(%error, "a connection could not be accepted");
+            tracing::warn!(%error, "failed to accept a connection");
             None
         }
     }
 }
 
-/// Stops listening, and returns the connections in the accept queue: their clients believe they are connected, and closing
-/// would cut them off.
+/// Stops listening, and returns the connections in the accept queue: their clients believe they are connected, and
+/// closing would cut them off.
 fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
     let Ok(listener) = listener.into_std() else { return Vec::new() };
     refuse_handshakes(&listener);
@@ -290,30 +284,29 @@ fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
         .collect()
 }
 
-/// Where one socket serves both families, IPv4 clients appear as `::ffff:192.0.2.1`. Nobody writes that in a policy or looks
-/// for it in the audit trail.
+/// Unmaps IPv4 addresses. On a dual-stack socket they appear as `::ffff:192.0.2.1`, which policies and audit log
+/// searches would not match.
 pub fn canonical(peer: SocketAddr) -> SocketAddr {
     SocketAddr::new(peer.ip().to_canonical(), peer.port())
 }
 
-/// Drops every packet that arrives at the listening socket, so that no handshake completes after the last look at the accept
-/// queue.
+/// Drops all packets to the listening socket, so that no handshake completes after the accept queue is drained.
 ///
-/// Such a client tries again after a moment and finds that nobody listens.
+/// Affected clients retransmit and then get "connection refused".
 #[cfg(target_os = "linux")]
 fn refuse_handshakes(listener: &std::net::TcpListener) {
     /// `BPF_RET | BPF_K` of `linux/bpf_common.h`: keep this many bytes of the packet.
     const RETURN: u16 = 0x06;
     let nothing = socket2::SockFilter::new(RETURN, 0, 0, 0);
     if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[nothing]) {
-        tracing::debug!(%error, "handshakes cannot be held off while the listener is closed");
+        tracing::debug!(%error, "failed to block new handshakes before closing the listener");
     }
 }
 
 #[cfg(not(target_os = "linux"))]
 fn refuse_handshakes(_listener: &std::net::TcpListener) {}
 
-/// The client of a connection: the other end, or whomever the proxy there names.
+/// Determines the client address from the socket or the PROXY header.
 async fn client(mut stream: TcpStream, peer: SocketAddr, proxied: bool) -> Option<(TcpStream, SocketAddr)> {
     if !proxied {
         return Some((stream, peer));
@@ -322,7 +315,7 @@ async fn client(mut stream: TcpStream, peer: SocketAddr, proxied: bool) -> Optio
         Ok(Ok(Origin::Client(client))) => Some((stream, canonical(client))),
         Ok(Ok(Origin::Proxy)) => Some((stream, peer)),
         Ok(Err(error)) => {
-            tracing::debug!(%error, %peer, "a proxy's connection is closed");
+            tracing::debug!(%error, %peer, "failed to read the PROXY header, closing the connection");
             None
         }
         Err(_) => None,
@@ -363,20 +356,20 @@ where
             Ok::<_, Infallible>(reply)
         }
     });
-    // hyper takes 100 headers. Saying so would make it copy room for all of them with each request.
+    // hyper's default limit is 100 headers. Setting it explicitly would add a copy to every request.
     let mut server = http1::Builder::new();
     server
-        // It would set a timer for each request. Ours, below, lasts for many.
+        // hyper would start a timer per request. The one below is shared across requests.
         .header_read_timeout(None)
         .max_buf_size(HEAD_BYTES_MAX)
-        // Head and body in one buffer. `pipeline_flush` would do that too, and lose the reply to a head that cannot be read.
+        // Write head and body as one buffer. `pipeline_flush` would too, but it loses the reply to a malformed head.
         .writev(false);
     let mut connection = std::pin::pin!(server.serve_connection(TokioIo::new(stream), service));
-    // In a set of its own this is only polled when it is woken, and not with every step of every request.
+    // In its own `FuturesUnordered`, this is polled only when woken, not on every poll of the connection.
     let mut asked_to_end = FuturesUnordered::from_iter([async {
         tokio::select! {
             _ = closing.wait_for(|close| *close) => true,
-            // The last reply of a connection that was used may still be on the way.
+            // A used connection may still be sending its last reply.
             () = limit.wants_place_of(activity) => activity.was_used(),
             () = activity.silent_for(head_timeout) => activity.was_used(),
         }
@@ -403,7 +396,7 @@ mod tests {
 
     const LIMIT: Duration = Duration::from_millis(200);
 
-    /// What a client reads until its connection is closed. A reply takes longer than the limit for heads.
+    /// Reads until the server closes the connection. The handler takes longer than the head timeout.
     async fn until_closed(sent: &str) -> String {
         let (_serve, serving) = watch::channel(Serving::Normal);
         let (_close, closing) = watch::channel(false);

@@ -1,4 +1,4 @@
-//! How this node's web API behaves; the program fills it in from the node's configuration file.
+//! HTTP API settings, taken from the node's configuration file.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,7 +15,7 @@ pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 /// Settings of the web API.
 #[derive(Clone, Debug)]
 pub struct ApiSettings {
-    /// Proxies whose `X-Forwarded-For` is believed (`TRUSTED_PROXIES`).
+    /// Proxies whose `X-Forwarded-For` is trusted (`TRUSTED_PROXIES`).
     pub trusted_proxies: Vec<Network>,
     /// Whether parameter `client` may replace the address for the callers named in `mayOverwriteClient`
     /// (`GET_CLIENT_ADDRESS_FROM_POST_DATA`).
@@ -24,34 +24,34 @@ pub struct ApiSettings {
     pub cookie_secure: bool,
     /// Whether cookies end with the browser session (`JWT_SESSION_COOKIE`).
     pub cookie_session: bool,
-    /// How long a session is valid (`JWT_ACCESS_TOKEN_EXPIRES`); zero means for ever.
+    /// How long a session is valid (`JWT_ACCESS_TOKEN_EXPIRES`); zero means forever.
     pub session_lifetime: Duration,
     /// How long after the sign-in a session ends, however often it is renewed.
     pub session_max_lifetime: Duration,
     /// A session with less than this left is renewed (`JWT_ACCESS_TOKEN_REFRESH`); zero means never.
     pub session_refresh: Duration,
-    /// How long to trust a user store's answer that an administrator still exists, with the password they logged in with.
+    /// How long to cache a resolver's confirmation that an administrator still exists with the same password.
     pub membership_age: Duration,
-    /// Whether a form field may carry the CSRF value (`JWT_CSRF_CHECK_FORM`).
+    /// Whether a form field may carry the CSRF token (`JWT_CSRF_CHECK_FORM`).
     pub csrf_from_form: bool,
-    /// Where `/` redirects (`SITE_ROOT_REDIRECT`); nowhere if empty.
+    /// Where `/` redirects (`SITE_ROOT_REDIRECT`); disabled if empty.
     pub root_redirect: String,
-    /// Who may read `/metrics` without an API key.
+    /// Networks that may read `/metrics` without an API key.
     pub metrics_clients: Vec<Network>,
-    /// How often clients and users may be refused.
+    /// Rate limits for failed logins.
     pub limits: Limits,
-    /// Whether clients use HTTPS, here or at a proxy in front.
+    /// Whether clients use HTTPS, directly or through a reverse proxy.
     pub https: bool,
-    /// Parts of the interface that are not served, by the first segment of their paths (`DISABLE_CONTROLLERS`).
+    /// Disabled controllers, identified by the first path segment (`DISABLE_CONTROLLERS`).
     pub disabled_controllers: Vec<String>,
-    /// Whether there is `/admin/getsession` (`LEGACY_ADMIN_SESSION`).
+    /// Enables `/admin/getsession` (`LEGACY_ADMIN_SESSION`).
     pub serves_getsession: bool,
-    /// Whether there are the calls for privacyIDEA's plug-ins.
+    /// Enables the privacyIDEA API.
     pub serves_privacyidea: bool,
-    /// The folder with LinOTP's self-service application, which is then served instead of the portal.
+    /// The directory of LinOTP's self-service application. If set, it is served instead of the portal.
     pub selfservice_dir: Option<PathBuf>,
-    /// The longest a request may take before it gets a 503. Longer than the node's own time limit, so that the node's answer
-    /// comes first.
+    /// Requests get a 503 after this time. Longer than the node's own timeout, so that the node's error takes
+    /// precedence.
     pub request_timeout: Duration,
 }
 
@@ -81,7 +81,7 @@ impl Default for ApiSettings {
 }
 
 impl ApiSettings {
-    /// Whether the endpoint with this path belongs to a part that is not served.
+    /// Returns true if the path belongs to a disabled controller.
     pub fn is_disabled(&self, path: &str) -> bool {
         let controller = match path.strip_prefix(PRIVACYIDEA) {
             Some(_) if !self.serves_privacyidea => return true,

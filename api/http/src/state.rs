@@ -15,7 +15,7 @@ use crate::rate_limit::writes::WriteLimiter;
 use crate::settings::ApiSettings;
 use crate::uploads::{Uploads, memory_max};
 
-/// Concurrent imports of token files on a node. The contents of a file with half a million tokens take some 150 MB.
+/// Concurrent imports of token files on a node. The contents of a file with half a million tokens take about 150 MB.
 const IMPORTS_MAX: usize = 2;
 
 /// With less memory than this, only one import runs at a time.
@@ -24,21 +24,20 @@ const MEMORY_FOR_IMPORTS: usize = 2 * 1024 * 1024 * 1024;
 /// How long an import waits for another one to end.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Shared by all requests.
 pub struct Shared {
     pub node: Node,
     pub settings: ApiSettings,
     pub metrics: Metrics,
     pub started: Instant,
-    /// Room for incoming files.
+    /// The memory budget for uploads.
     pub(crate) uploads: Uploads,
-    /// Limits concurrent imports of token files, each of which holds all it has read in memory.
+    /// Limits concurrent token imports, each of which holds its parsed file in memory.
     pub(crate) imports: Arc<Semaphore>,
-    /// Clients and users refused too often.
+    /// Rate limits failed logins.
     pub refusals: FailureLimiter,
-    /// What clients have written to the log without a verified credential.
+    /// Rate limits log writes without a verified credential.
     pub(crate) writes: WriteLimiter,
-    /// What user stores said about administrators.
+    /// Cached resolver checks of administrators.
     pub watch: MembershipCache,
     pub(crate) error_pages: ErrorPages,
     extensions: Mutex<Extensions>,
@@ -77,7 +76,7 @@ impl Shared {
         Arc::clone(extensions.get_or_insert_default::<Arc<T>>())
     }
 
-    /// Permission to import a file now, or once imports that end soon have finished.
+    /// Waits briefly for an import permit. Returns `None` on timeout.
     pub async fn import_permit(&self) -> Option<OwnedSemaphorePermit> {
         tokio::time::timeout(IMPORT_TIMEOUT, self.imports.clone().acquire_owned()).await.ok()?.ok()
     }

@@ -1,4 +1,4 @@
-//! The time limit of a request, which grows while the request waits for a person.
+//! A request timeout that can be extended while the request waits for a user.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, timeout_at};
 
-/// What a request was granted beyond its limit, in milliseconds.
+/// The total extension of a request's timeout, in milliseconds.
 #[derive(Debug, Default)]
 pub struct RequestTimeout(AtomicU64);
 
@@ -17,7 +17,7 @@ impl RequestTimeout {
         self.0.fetch_add(longest, Ordering::Relaxed);
     }
 
-    /// The reply, or the time after which nobody waits for it any longer.
+    /// Awaits the future. On timeout, returns the total limit including extensions.
     pub async fn wait<T>(
         &self,
         begin: Instant,

@@ -1,4 +1,4 @@
-//! Files sent by clients. Each is held in memory until it is read, and its tokens or users after that.
+//! The memory budget for uploads. Each file is held in memory until it is parsed, and its tokens or users after that.
 
 use std::fs;
 use std::path::Path;
@@ -12,16 +12,16 @@ use tokio::time::timeout;
 use crate::settings::BODY_BYTES_MAX;
 
 const MIB: usize = 1024 * 1024;
-/// The total size of files received at the same time.
+/// The maximum total size of concurrent uploads.
 const BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
-/// The same as a fraction of memory: a file is copied once, and its contents may take several times as much.
+/// Uploads may use 1/16 of memory: a file is copied once, and its parsed contents may be several times larger.
 const MEMORY_PART: usize = 16;
-/// The minimum room, however little memory there is.
+/// The minimum budget, however little memory there is.
 const BYTES_MIN: usize = 16 * MIB;
-/// How long a file waits for those before it.
+/// How long an upload waits for memory.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// The room for files on this node.
+/// This node's upload memory budget.
 #[derive(Debug)]
 pub struct Uploads {
     /// A permit for each MiB.
@@ -30,7 +30,7 @@ pub struct Uploads {
     timeout: Duration,
 }
 
-/// A request's share of the room, until this is dropped.
+/// A request's share of the budget. Released on drop.
 #[derive(Debug)]
 pub struct Reservation {
     free: Arc<Semaphore>,
@@ -39,27 +39,28 @@ pub struct Reservation {
 }
 
 impl Uploads {
-    /// For a process that may use this much memory.
+    /// Sizes the budget for a process limited to `memory` bytes.
     pub fn new(memory: usize) -> Self {
         let bytes = (memory / MEMORY_PART).clamp(BYTES_MIN, BYTES_MAX);
         Self { free: Arc::new(Semaphore::new(bytes / MIB)), bytes, timeout: PATIENCE }
     }
 
-    /// The largest request with a file, in bytes.
+    /// Returns the maximum upload size in bytes.
     pub(crate) fn file_max(&self) -> usize {
         self.bytes.min(FILE_BYTES_MAX)
     }
 
-    /// For a request that has received nothing yet.
+    /// Creates an empty reservation.
     pub(crate) fn room(&self) -> Reservation {
         Reservation { free: Arc::clone(&self.free), timeout: self.timeout, taken: Vec::new() }
     }
 }
 
 impl Reservation {
-    /// Takes room for what has arrived, not for all that is announced: a slow client would keep others out.
+    /// Reserves memory for the bytes received so far. Reserving the announced length would let a slow client starve
+    /// others.
     ///
-    /// The first MiB is free, as for every request. False if no room becomes free for some time.
+    /// The first MiB is free, as for every request. Returns false on timeout.
     pub(crate) async fn grow(&mut self, length: usize) -> bool {
         while self.taken.len() < length.div_ceil(MIB).saturating_sub(1) {
             let Ok(Ok(permit)) = timeout(self.timeout, Arc::clone(&self.free).acquire_owned()).await else {
@@ -70,16 +71,15 @@ impl Reservation {
         true
     }
 
-    /// Releases the room for others.
     pub(crate) fn give_back(&mut self) {
         self.taken.clear();
     }
 }
 
-/// A body while it arrives, in pieces of a MiB, so that it takes no more memory than its [`Reservation`].
+/// Buffers a body in 1 MiB chunks, so that it uses no more memory than its [`Reservation`].
 ///
-/// One buffer of the announced length would not do. The allocator hands out memory that it has not given back to the system
-/// yet, so ten clients that wait for room would hold that of ten files.
+/// A single buffer of the announced length would not work. The allocator reuses resident memory, so ten waiting clients
+/// would hold ten files' worth.
 #[derive(Debug, Default)]
 pub struct BodyBuffer {
     full: Vec<Vec<u8>>,
@@ -118,20 +118,20 @@ impl BodyBuffer {
     }
 }
 
-/// Does work on a body or a file of this length; if that is more than a form's, without holding up other requests.
+/// Runs `work` inline for small inputs, and without blocking other requests for large ones.
 pub fn by_length<T>(length: usize, work: impl FnOnce() -> T) -> T {
     if length > BODY_BYTES_MAX { apart(work) } else { work() }
 }
 
-/// The memory this process may use: that of its control group, as in containers, or of the machine.
+/// Returns the process's memory limit: the cgroup limit or physical memory, whichever is lower.
 pub(crate) fn memory_max() -> usize {
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
     let limits = groups.lines().flat_map(|line| limits_of(Path::new("/sys/fs/cgroup"), line));
     limits.chain(machine_memory()).min().unwrap_or(usize::MAX)
 }
 
-/// The limits of a control group and its parents, from a line of cgroups(7). Within a container the group's own path may not
-/// exist; its limit is then at the top.
+/// Reads the limits of a cgroup and its ancestors, given a line in cgroups(7) format. In a container the cgroup's own
+/// path may not exist, and its limit is then at the root.
 fn limits_of(root: &Path, line: &str) -> Vec<usize> {
     let mut parts = line.splitn(3, ':').skip(1);
     let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { return Vec::new() };
@@ -151,7 +151,7 @@ fn machine_memory() -> Option<usize> {
     total.trim().trim_end_matches(" kB").parse::<usize>().ok()?.checked_mul(1024)
 }
 
-/// The largest body with a file, in bytes.
+/// The maximum upload size in bytes.
 pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The cookies of users in the self-service. Whether a session is good is decided with the errand that it comes with.
+//! Self-service cookies. The session itself is validated as part of each action.
 
 use http::Method;
 use http::request::Parts;
@@ -10,14 +10,14 @@ use crate::auth::cookie;
 use crate::params::Params;
 use crate::settings::ApiSettings;
 
-/// LinOTP's cookies, in the order in which they are looked for.
+/// LinOTP's cookie names, in lookup order.
 pub const LOGIN_COOKIE: &str = "user_selfservice";
 pub const AUTH_COOKIE: &str = "userauthcookie";
 
-/// The cookie of a request.
+/// A request's self-service cookie.
 pub struct UserCookie {
     pub presented: Presented,
-    /// Whether the request also has what no other site can know: `session`, or the secret of our forms. Pages are shown without.
+    /// Whether the request passed the CSRF check, via `session` or the form token. Page views need neither.
     pub(crate) is_repeated: bool,
 }
 
@@ -44,7 +44,7 @@ impl UserCookie {
         Some(Self { presented: Presented { door, secret: SecretText::from(secret) }, is_repeated })
     }
 
-    /// What the forms of this session carry.
+    /// Returns the CSRF token for this session's forms.
     pub fn csrf(&self) -> String {
         form_secret(self.presented.secret.expose())
     }
@@ -54,7 +54,7 @@ fn form_secret(cookie: &str) -> String {
     tessera_core::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
 }
 
-/// Browsers take a name with this prefix from no other host, and only with `Secure`.
+/// Browsers accept a `__Host-` cookie only from this host, and only with `Secure`.
 pub(crate) const fn portal_cookie_name(settings: &ApiSettings) -> &'static str {
     if settings.cookie_secure { "__Host-tessera" } else { "tessera" }
 }

@@ -15,26 +15,26 @@ use tessera_core::typed::spellings;
 use tessera_node::Turns;
 use tessera_node::audit::{SearchError, SearchResult, Trail};
 
-/// A pattern for administrators, with or without the quotation marks they are shown in.
+/// Strips the quotes that administrator names are displayed with.
 fn unquoted(pattern: &str) -> &str {
     pattern.strip_prefix('\'').and_then(|inner| inner.strip_suffix('\'')).unwrap_or(pattern)
 }
 
-/// What a column is compared with. Users with two spellings are stored under one, but in old rows as typed.
+/// Builds a pattern for each spelling of `text`. Usernames are stored normalised, but old rows hold them as typed.
 pub fn patterns(column: Column, text: &str, pattern: fn(&str) -> Pattern) -> Vec<Pattern> {
     let text = if column == Column::Administrator { unquoted(text) } else { text };
     spellings(text).iter().map(|text| pattern(text)).collect()
 }
 
-/// Searches the current audit trail and records the search in it. Missing rights are refused after the search, so that a single
-/// row says how it ended.
+/// Searches the audit log and audits the search. Permissions are checked afterwards, so that one row records the
+/// outcome.
 pub async fn find(call: &Call, query: Query) -> Result<(Trail, SearchResult, Turns), Failure> {
     let trail = call.shared.node.trail().await?;
     let ((found, turns), problem) = match trail.list(query).await {
         Ok(found) => (found, None),
         Err(SearchError::Run(error)) => return Err(Failure::Run(error)),
         Err(SearchError::History(error)) => {
-            tracing::warn!(error = %error, "the audit trail cannot be searched");
+            tracing::warn!(error = %error, "failed to search the audit log");
             (Default::default(), Some(format!("audit/search failed: {error}")))
         }
     };

@@ -1,4 +1,4 @@
-//! Removal of nodes, transfer of leadership and rotation of the cluster key.
+//! Node removal, leadership transfer and cluster key rotation.
 
 use std::time::{Duration, Instant};
 
@@ -11,12 +11,12 @@ use tessera_core::decide::cluster::rotation::SwitchKey;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::KeyId;
 
-/// The node a request names in its parameter `node`.
+/// Reads the required `node` parameter.
 pub fn node_param(call: &Call) -> Result<u64, Failure> {
     Ok(call.params.number("node")?.ok_or(Refusal::MissingParameter("node"))?)
 }
 
-/// Makes the key current that the call names. Returns the former one and this one.
+/// Switches to the requested key. Returns the old and new key IDs.
 pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
     let node = &call.shared.node;
     let wanted: Option<u32> = call.params.number("key")?;
@@ -25,13 +25,13 @@ pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
     Ok((call.run(SwitchKey { to }).await?, to))
 }
 
-/// Removes a member; false if it had been removed before.
+/// Removes a member. Returns false if it was already removed.
 pub async fn remove_node(call: &Call, node: u64) -> Result<bool, Failure> {
     call.shared.node.may_remove(node).await.map_err(refused)?;
     call.run(Retire { node }).await
 }
 
-/// Begins to remove the asked node.
+/// Starts removing this node.
 pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
     let node = &call.shared.node;
     node.may_remove(node.config().node.id).await.map_err(refused)?;
@@ -39,7 +39,7 @@ pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Lets a member lead. Returns how long the hand-over took.
+/// Transfers leadership to a member and returns how long it took.
 pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Failure> {
     call.shared.node.may_lead(node).await.map_err(refused)?;
     call.run(Ordered { what: format!("leadership handed over to node {node}") }).await?;
@@ -48,12 +48,12 @@ pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Fai
     Ok(begun.elapsed())
 }
 
-/// A refusal as a sentence, which is written to the audit trail.
+/// Wraps a reason in a refusal that will be audited.
 fn refused(reason: impl std::fmt::Display) -> Failure {
     Refusal::Other(reason.to_string()).into()
 }
 
-/// A few nodes by their numbers: "node 3", "nodes 1 and 3".
+/// Formats a list of node IDs: "node 3", "nodes 1 and 3".
 #[must_use]
 pub fn node_list(language: Language, nodes: &[u64]) -> String {
     let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();

@@ -32,9 +32,9 @@ pub struct Description {
     pub object: Object,
     /// The names of the objects; may be empty.
     pub names: Vec<String>,
-    /// What is wrong.
+    /// The problem.
     pub message: String,
-    /// What to do.
+    /// The recommended fix.
     pub fix: String,
     /// A command line for the fix, if there is one.
     pub command: Option<String>,
@@ -44,7 +44,7 @@ pub fn count_serious(findings: &[Finding]) -> usize {
     findings.iter().filter(|finding| finding.severity() == Severity::Serious).count()
 }
 
-/// The wording of a finding, for the call and for the page.
+/// Describes a finding for the API and the admin UI.
 pub fn describe(finding: &Finding, language: Language) -> Description {
     match finding {
         Finding::PassOnUserNotFound => access::pass_on_user_not_found(language),
@@ -79,7 +79,7 @@ fn names(objects: &[impl ToString]) -> Vec<String> {
     objects.iter().map(ToString::to_string).collect()
 }
 
-/// A name as one word for a shell. Commands get pasted, so a name must not be able to run anything.
+/// Quotes a name for the shell. Users paste these commands, so names must not allow injection.
 fn shell_word(name: &str) -> String {
     let is_plain = name.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-.@".contains(letter));
     if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }

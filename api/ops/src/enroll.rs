@@ -10,7 +10,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::{CardPins, Init, OcraParams, SeedSource, Shown, UpstreamParams};
 use tessera_core::token::ocra2::callback::CallbackWish;
 
-/// The details as texts, for a page.
+/// Flattens the enrollment details into name-value pairs.
 pub fn texts(enrolled: &Enrolled) -> Vec<(String, String)> {
     let url = enrolled.otpauth_url.as_ref();
     let of_all = [("otpkey", enrolled.seed_text.as_ref()), ("enrollment_url", url), ("googleurl", url)];
@@ -105,6 +105,6 @@ pub fn generate(params: &Params) -> Result<bool, Refusal> {
     match params.filled("genkey").map(str::trim) {
         None | Some("0") => Ok(false),
         Some("1") => Ok(true),
-        Some(_) => Err(invalid("genkey", "it can be 0 or 1")),
+        Some(_) => Err(invalid("genkey", "expected 0 or 1")),
     }
 }

@@ -21,14 +21,14 @@ pub fn read(params: &mut Params) -> Result<SetGateway, Refusal> {
     })
 }
 
-/// What a gateway would be told.
+/// The reply that a RADIUS client would receive.
 #[derive(Serialize, JsonSchema)]
 pub struct RadiusTestResult {
     /// `Access-Accept`, `Access-Reject` or `Access-Challenge`.
     pub reply: &'static str,
     /// Names and values.
     pub attributes: Vec<[String; 2]>,
-    /// In the words of the audit trail.
+    /// The reason recorded in the audit log.
     pub reason: String,
 }
 

@@ -25,7 +25,7 @@ fn realms(params: &Params) -> String {
     params.filled("realms").unwrap_or("*").to_owned()
 }
 
-/// The start of a day, `YYYY-MM-DD` in UTC.
+/// Parses a `YYYY-MM-DD` parameter as midnight UTC.
 pub fn day(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
     let Some(text) = params.filled(name) else { return Ok(None) };
     let mut parts = text.trim().splitn(3, '-').map(|part| part.parse().ok());
@@ -36,10 +36,10 @@ pub fn day(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
         }
         _ => None,
     };
-    date.map(Some).ok_or_else(|| invalid(name, "a day is needed, as 2026-11-21"))
+    date.map(Some).ok_or_else(|| invalid(name, "expected a date such as 2026-11-21"))
 }
 
-/// The realms the caller may see, and their reports except deleted ones.
+/// Returns the realms that the caller may see and their undeleted reports.
 pub async fn visible(
     call: &Call,
     action: &'static Action<bool>,
@@ -59,7 +59,7 @@ fn is_deleted(deleted: &Deleted, number: u64, report: &ReportRowV1) -> bool {
     deleted.deleted.get(&place).is_some_and(|last| number <= *last)
 }
 
-/// Deletes the reports of these states from before a moment, and returns how many there were.
+/// Deletes the reports for these states that are older than `before`, and returns the count.
 pub async fn remove(
     call: &Call,
     action: &'static Action<bool>,

@@ -20,10 +20,9 @@ use tessera_core::user::RealmName;
 use tessera_node::{ImportJob, ImportStopped, Node, TokenFile};
 use tokio::sync::OwnedSemaphorePermit;
 
-/// If very many rows fail, the sentence names only the first ones.
+/// The maximum number of failed rows listed in the summary.
 const NAMED_FAILURES_MAX: usize = 20;
 
-/// The form of the reply.
 pub enum Form {
     /// A plain form field was sent: JSON.
     Json,
@@ -42,28 +41,27 @@ impl Form {
     }
 }
 
-/// What a request says about its file.
+/// Import options from the request.
 pub struct ImportOptions {
     pub format: Format,
     pub options: Options,
-    /// The realm that the tokens come into.
+    /// The target realm.
     pub realm: Option<RealmName>,
     pub owners: Owners,
     pub enable: bool,
 }
 
-/// A file that was read.
 pub struct ParsedFile {
     pub job: ImportJob,
-    /// Rows that are no tokens.
+    /// Rows that are not tokens.
     pub skipped: Vec<Skipped>,
-    /// Tokens that cannot be read.
+    /// Tokens that failed to parse.
     pub failed: Vec<ImportError>,
-    /// Whether the file names users or has PINs, whatever becomes of them.
+    /// Whether the file contains users or PINs, even if they are ignored.
     pub has_owners: bool,
 }
 
-/// Reads a file into tokens.
+/// Parses a token file.
 pub async fn open(node: &Node, options: ImportOptions, text: SecretText) -> Result<ParsedFile, ImportError> {
     let ImportOptions { format, options, realm, owners, enable } = options;
     let Parsed { mut rows, skipped, failed } = node.read_tokens(TokenFile { format, text, options }).await?;
@@ -72,7 +70,7 @@ pub async fn open(node: &Node, options: ImportOptions, text: SecretText) -> Resu
     Ok(ParsedFile { job: ImportJob { rows, realm, enable }, skipped, failed, has_owners })
 }
 
-/// Imports tokens on a task of its own, and reports on each batch in a line.
+/// Runs the import in a spawned task and streams one line per batch.
 pub fn stream_progress(
     call: &Call,
     opened: ParsedFile,
@@ -121,16 +119,15 @@ impl Import {
     }
 }
 
-/// What is wrong with the parameters.
+/// An error in the import parameters.
 pub enum ReadError {
-    /// Answered in JSON whatever was uploaded.
+    /// Always reported as JSON.
     Plain(Refusal),
-    /// Answered in the form of the request.
+    /// Reported in the request's reply format.
     InForm(String),
 }
 
 impl ReadError {
-    /// The sentence.
     pub fn into_text(self) -> String {
         match self {
             Self::Plain(refusal) => refusal.to_string(),
@@ -139,25 +136,25 @@ impl ReadError {
     }
 }
 
-/// The text of a file.
+/// Decodes the file using the `encoding` parameter.
 pub fn text(params: &Params, content: Vec<u8>) -> Result<SecretText, ReadError> {
     let text = by_length(content.len(), || decoded(content, params.text("encoding").unwrap_or_default()));
     text.map(SecretText::new).map_err(|problem| ReadError::InForm(problem.to_string()))
 }
 
-/// What the parameters say about a file of this format.
+/// Reads the import options for this format.
 pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, ReadError> {
     let protection = if format == Format::Pskc { protection(params)? } else { Protection::Plain };
     let owners = match params.filled("owners") {
         None => Owners::default(),
         Some(name) => Owners::find(name).ok_or_else(|| {
             let known = Owners::ALL.map(Owners::name).join(", ");
-            ReadError::InForm(format!("owners is one of {known}"))
+            ReadError::InForm(format!("owners must be one of {known}"))
         })?,
     };
     let start_date = params.text("startdate").unwrap_or_default();
     if etoken::start_of(start_date).is_none() {
-        return Err(ReadError::InForm("the start date is not clear; write it as 2013-03-12".to_owned()));
+        return Err(ReadError::InForm("invalid start date; use the format 2013-03-12".to_owned()));
     }
     let options = Options {
         hashlib: params.text("aladdin_hashlib").unwrap_or_default().to_owned(),
@@ -170,7 +167,7 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
     Ok(ImportOptions { format, options, realm, owners, enable })
 }
 
-/// What opens a PSKC file. All three parameters must be sent; those that do not matter may be empty.
+/// Reads the PSKC decryption options. All three parameters are required, but unused ones may be empty.
 fn protection(params: &mut Params) -> Result<Protection, ReadError> {
     let kind = params.text("pskc_type").map(str::to_owned);
     let password = params.take_secret("pskc_password");
@@ -183,17 +180,17 @@ fn protection(params: &mut Params) -> Result<Protection, ReadError> {
         "plain" => Ok(Protection::Plain),
         "key" => Ok(Protection::Key(key)),
         "password" => Ok(Protection::Password(password)),
-        _ => Err(ReadError::InForm("pskc_type is one of plain, key, password".to_owned())),
+        _ => Err(ReadError::InForm("pskc_type must be one of plain, key, password".to_owned())),
     }
 }
 
-/// What an import has done, for the report at its end.
+/// Import totals for the final report.
 #[derive(Default)]
 pub struct Summary {
     pub imported: usize,
-    /// Of these, tokens that already existed with the same seed, and stay as they are.
+    /// Imported tokens that already existed with the same seed.
     pub unchanged: usize,
-    /// Of these, tokens that existed with another seed.
+    /// Imported tokens that already existed with a different seed.
     pub replaced: usize,
     pub failed: Vec<ImportError>,
     /// The first tokens, in a dry run.
@@ -223,7 +220,7 @@ impl Summary {
         let name = if let Form::Xml(name) = form { format!(" '{name}'") } else { String::new() };
         let mut sentence = format!("{} tokens {verb} imported from the file{name}", self.imported);
         if self.unchanged > 0 {
-            sentence.push_str(&format!("; {} were there already and stay as they are", self.unchanged));
+            sentence.push_str(&format!("; {} already existed and are unchanged", self.unchanged));
         }
         if !self.failed.is_empty() {
             let named: Vec<String> =

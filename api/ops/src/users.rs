@@ -1,11 +1,11 @@
-//! Pages of user lists. Users are kept as their user store returns them, and turned into rows one by one.
+//! Sorting and pagination of user lists. Users are converted to rows lazily.
 
 use std::cmp::Reverse;
 
 use tessera_core::decide::tokens::show::ROWS_MAX;
 use tessera_core::decide::users::userlist::ListedUser;
 
-/// Sorts users by a text; those with equal texts keep their order.
+/// Sorts users by a string key. The sort is stable.
 pub fn sort(users: &mut [ListedUser], descending: bool, text: impl Fn(&ListedUser) -> String) {
     if descending {
         users.sort_by_cached_key(|user| Reverse(text(user)));
@@ -14,7 +14,7 @@ pub fn sort(users: &mut [ListedUser], descending: bool, text: impl Fn(&ListedUse
     }
 }
 
-/// The users of a page, and whether they are many.
+/// Returns whether the page is long enough to stream, and its users.
 pub fn paginate(
     users: Vec<ListedUser>,
     skip: u64,

@@ -1,4 +1,4 @@
-//! Which packets are answered. The others cost one HMAC at most, and neither a task nor a row in the audit trail.
+//! Decides which packets to process. A dropped packet costs at most one HMAC, and no task or audit row.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -15,13 +15,13 @@ use tessera_core::gateway::{Gateway, closest};
 use tessera_core::user::{GatewayName, RealmName};
 use zeroize::Zeroizing;
 
-/// Requests that a node works on at once, those that wait for a phone included.
+/// The maximum number of concurrent requests, including those waiting for a phone.
 const OPEN_MAX: usize = 4096;
 
-/// What makes a packet a retransmission (RFC 5080 section 2.2.2).
+/// The key for detecting retransmissions (RFC 5080 section 2.2.2).
 type Identity = (SocketAddr, u8, Authenticator);
 
-/// What all requests share.
+/// State shared by all requests.
 pub(crate) struct Server {
     pub(crate) shared: Arc<Shared>,
     pub(crate) metrics: EndpointMetrics,
@@ -29,7 +29,7 @@ pub(crate) struct Server {
     is_stopped: AtomicBool,
 }
 
-/// A request of a known gateway. Until it is dropped, its retransmissions are ignored.
+/// A request from a known RADIUS client. Retransmissions are ignored until it is dropped.
 pub(crate) struct Admitted {
     pub(crate) server: Arc<Server>,
     pub(crate) peer: SocketAddr,
@@ -64,7 +64,7 @@ impl Server {
         !self.open().is_empty()
     }
 
-    /// Admits nothing from now on.
+    /// Stops admitting requests.
     pub(crate) fn stop(&self) {
         self.is_stopped.store(true, Ordering::Relaxed);
     }
@@ -73,7 +73,7 @@ impl Server {
         self.shared.metrics.drops.count(reason, peer.ip(), self.shared.node.store().now());
     }
 
-    /// `fits` says which gateways can have sent a packet the way it came.
+    /// Authenticates a packet. `is_eligible` selects the RADIUS clients allowed on its transport.
     pub(crate) fn admit(
         self: &Arc<Self>,
         bytes: &[u8],
@@ -82,7 +82,7 @@ impl Server {
     ) -> Result<Admitted, DropReason> {
         let configuration = self.shared.node.configuration();
         let gateway = closest(&configuration.gateways, peer.ip(), fits).ok_or(DropReason::Stranger);
-        // One loop receives all packets. If a packet could end it by a panic, its sender could end every node.
+        // A single loop receives all packets, so a packet that caused a panic could take down every node.
         let check = |gateway| catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, gateway)));
         gateway
             .and_then(|gateway| check(gateway).unwrap_or(Err(DropReason::Malformed)))
@@ -127,8 +127,10 @@ impl Server {
     }
 }
 
-/// TLS protects the packet anyway. Otherwise the exception is for plain logins: the RFCs want EAP and Status-Server signed, and
-/// Proxy-State is how forgers get bytes of their choice into a reply (CVE-2024-3596).
+/// Over TLS, the packet is already protected. Otherwise only plain logins may be unsigned.
+///
+/// The RFCs require signing EAP and Status-Server, and Proxy-State lets an attacker inject chosen bytes into a reply
+/// (CVE-2024-3596).
 fn may_be_unsigned(gateway: &Gateway, packet: &Packet<'_>) -> bool {
     let is_plain =
         packet.code == ACCESS_REQUEST && packet.get(PROXY_STATE).or(packet.get(EAP_MESSAGE)).is_none();

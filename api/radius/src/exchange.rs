@@ -1,4 +1,4 @@
-//! From the request of a gateway to its reply.
+//! Processes a RADIUS request and builds its reply.
 
 use std::time::{Duration, Instant};
 
@@ -27,7 +27,7 @@ use crate::admission::Admitted;
 const EAP_FAILURE: u8 = 4;
 
 impl Admitted {
-    /// The reply; `None` if the cluster cannot decide.
+    /// Returns the encoded reply, or `None` if the cluster is unavailable.
     pub(crate) async fn reply(&self) -> Option<Vec<u8>> {
         let (packet, shared) = (Packet::read(&self.bytes)?, &self.server.shared);
         if packet.code == STATUS_SERVER {
@@ -39,14 +39,15 @@ impl Admitted {
         self.server.metrics.observe(ending(&answer), begin.elapsed());
         let reply = self.write(&packet, &answer.ok()?);
         if reply.is_none() {
-            tracing::warn!(gateway = %self.gateway, "a reply is longer than RADIUS allows, and is not sent");
+            tracing::warn!(gateway = %self.gateway, "dropped a reply that exceeds the RADIUS size limit");
         }
         reply
     }
 
     fn read(&self, packet: &Packet<'_>) -> RadiusLogin {
         let filled = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(text);
-        // Port and identifier may differ from node to node. The rest keeps gateways with poor random numbers working.
+        // Port and identifier may differ between nodes. Hashing the attributes protects clients with weak
+        // authenticators.
         let mut key = Sha256::new().chain_update(packet.authenticator).chain_update(self.gateway.as_str());
         for value in [USER_NAME, USER_PASSWORD, STATE].map(|kind| packet.get(kind).unwrap_or_default()) {
             key.update(u8::try_from(value.len()).unwrap_or(u8::MAX).to_be_bytes());
@@ -62,7 +63,8 @@ impl Admitted {
         }
     }
 
-    /// A user who is refused too often is rejected undecided: silence would make the gateway give this server up for everybody.
+    /// Applies the rate limits. A throttled user gets an Access-Reject, because a dropped packet would make the client
+    /// mark this server as down for all users.
     async fn guarded(&self, login: RadiusLogin) -> Result<RadiusAnswer, RunError> {
         let shared = &self.server.shared;
         let user = UserParams {
@@ -100,7 +102,7 @@ impl Admitted {
         let verdict = self.decide(login.clone(), caller, findings).await?;
         let Some((asked, seconds)) = verdict.awaited() else { return Ok(verdict.into()) };
         let challenge = &asked.transaction_id;
-        // A no is committed too: a retransmission may wait at another node, and has to get the same answer.
+        // Commit rejections too: a retransmission may be waiting on another node and must get the same result.
         self.server.shared.node.is_confirmed(challenge, Duration::from_secs(seconds)).await?;
         let last = self.decide(login.after_phone(challenge), caller, findings).await?;
         Ok(Verdict { challenge: None, ..last }.into())
@@ -157,7 +159,7 @@ const fn ending(answer: &Result<RadiusAnswer, RunError>) -> ReplyOutcome {
     }
 }
 
-/// What is not UTF-8 is Latin-1, as in the web API. Some devices send the zero that ends their strings.
+/// Decodes UTF-8, falling back to Latin-1 like the HTTP API. Strips the NUL terminator that some devices send.
 fn text(bytes: &[u8]) -> String {
     let bytes = bytes.strip_suffix(&[0]).unwrap_or(bytes);
     str::from_utf8(bytes).map_or_else(|_| bytes.iter().copied().map(char::from).collect(), str::to_owned)

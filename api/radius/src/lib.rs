@@ -1,7 +1,7 @@
-//! The RADIUS server: [`udp`] and [`tls`] carry packets, [`admission`] says whose they are, [`exchange`] answers them.
+//! The RADIUS server: [`udp`] and [`tls`] carry packets, [`admission`] authenticates them, [`exchange`] answers them.
 //!
-//! Only registered gateways are answered, and only with what the cluster has committed. In every other case the server is
-//! silent, so that the gateway asks another one.
+//! The server replies only to registered clients, and only with committed results. Otherwise it drops the packet so
+//! that the client fails over.
 
 mod admission;
 mod exchange;
@@ -25,7 +25,7 @@ use tokio_rustls::TlsAcceptor;
 use self::admission::Server;
 use self::udp::Socket;
 
-/// How often a stopping server looks whether requests are still open.
+/// How often to poll for in-flight requests during shutdown.
 const DRAIN_POLL: Duration = Duration::from_millis(20);
 
 /// The RADIUS server of a node. It shares limits and metrics with the web API.
@@ -46,20 +46,14 @@ impl Radius {
         Self { server: Arc::new(Server::new(shared)), udp: None, tls: None }
     }
 
-    /// Takes requests over UDP; returns the address of the socket.
-    ///
-    /// # Errors
-    /// When the socket cannot be set up.
+    /// Listens on a UDP socket and returns its address.
     pub fn listen(&mut self, socket: std::net::UdpSocket) -> io::Result<SocketAddr> {
         let address = socket.local_addr()?;
         self.udp = Some(Socket::new(socket)?);
         Ok(address)
     }
 
-    /// Takes requests over TLS, from gateways with a certificate of these authorities.
-    ///
-    /// # Errors
-    /// When the authorities cannot be used.
+    /// Listens for TLS connections from clients with a certificate issued by one of these CAs.
     pub fn listen_tls(
         &mut self,
         listener: TcpListener,
@@ -70,7 +64,7 @@ impl Radius {
         Ok(())
     }
 
-    /// Serves until told to stop; open requests then have this long to finish.
+    /// Serves until stopped, then waits up to `drain_timeout` for in-flight requests.
     pub fn serve(self, drain_timeout: Duration, serving: watch::Receiver<Serving>) -> BoxFuture<'static, ()> {
         // Boxed, so that the server is compiled in this crate and not in the caller's, which is optimised less.
         Box::pin(self.run(drain_timeout, serving))
@@ -90,7 +84,7 @@ impl Radius {
             }
         };
         if timeout(drain_timeout, drained).await.is_err() {
-            tracing::warn!("requests were still open when the RADIUS server stopped");
+            tracing::warn!("drain timeout: RADIUS server stopped with requests in flight");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! RADIUS over TLS (RFC 6614). A gateway is known by its address together with the name in its certificate.
+//! RADIUS over TLS (RFC 6614). A client is identified by its address and the name in its certificate.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -23,11 +23,11 @@ use zeroize::Zeroizing;
 use crate::admission::Server;
 
 const CONNECTIONS_MAX: usize = 1024;
-/// Open requests on one connection: as many as there are identifiers.
+/// Concurrent requests per connection: one for each RADIUS identifier.
 const OPEN_MAX: usize = 256;
-/// For a handshake, for the rest of a packet, and for a reply to be taken.
+/// Applies to the handshake, to reading the rest of a packet, and to writing a reply.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Gateways keep their connection for ever; those that have vanished are found by probes after this time.
+/// Clients keep connections open indefinitely. TCP keepalive probes start after this time to detect dead ones.
 const KEEPALIVE: Duration = Duration::from_secs(60);
 
 /// Never returns.
@@ -79,7 +79,7 @@ async fn connection(
     certificate: &CertificateDer<'_>,
 ) {
     let Ok(certificate) = ParsedCertificate::try_from(certificate) else { return };
-    // Asked for each packet, so that removing a gateway counts at once.
+    // Checked per packet, so that removing a client takes effect immediately.
     let fits = |gateway: &Gateway| {
         let name = gateway.certificate().and_then(|name| ServerName::try_from(name).ok());
         name.is_some_and(|name| verify_server_name(&certificate, &name).is_ok())
@@ -100,7 +100,7 @@ async fn connection(
             }
         }
         drop(replies);
-        // The writer ends with the last open request.
+        // The writer finishes after the last in-flight request.
         std::future::pending::<()>().await;
     };
     let writing = async {
@@ -116,7 +116,7 @@ async fn connection(
     }
 }
 
-/// The next packet, or only its first bytes if they name an impossible length.
+/// Reads the next packet. Returns only its first four bytes if the length is invalid.
 async fn read(stream: &mut (impl AsyncRead + Unpin)) -> Option<Zeroizing<Vec<u8>>> {
     let head @ [_, _, high, low] = stream.read_u32().await.ok()?.to_be_bytes();
     let length = usize::from(u16::from_be_bytes([high, low]));

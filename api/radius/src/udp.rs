@@ -1,7 +1,7 @@
 //! RADIUS over UDP.
 //!
-//! A gateway takes a reply only from the address that it has asked. On a machine with several, or with a floating one, the kernel
-//! would choose another, so each reply names its source.
+//! A client accepts a reply only from the address that it sent the request to. With multiple or floating addresses the
+//! kernel might pick another, so each reply sets its source address.
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::net::SocketAddr;
@@ -19,7 +19,7 @@ use tokio::net::UdpSocket;
 
 use crate::admission::Server;
 
-/// Room for a burst, as when a gateway comes back and all its users log in. The kernel may grant less.
+/// Receive buffer size for bursts, such as all users reconnecting after a VPN restart. The kernel may grant less.
 const QUEUE_BYTES: usize = 4 * 1024 * 1024;
 
 pub(crate) struct Socket(UdpSocket);
@@ -51,7 +51,7 @@ impl Socket {
             None => address.as_sockaddr_in6().map(|v6| SocketAddr::from(*v6)),
         });
         let mut route = Route { peer: peer.ok_or(io::ErrorKind::InvalidData)?, v4: None, v6: None };
-        // Without the interface: the way back may be another one.
+        // Clear the interface index, because the return route may differ.
         match got.cmsgs()?.next() {
             Some(ControlMessageOwned::Ipv4PacketInfo(to)) => {
                 route.v4 = Some(in_pktinfo { ipi_ifindex: 0, ..to });
@@ -87,7 +87,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
         let received =
             socket.0.async_io(Interest::READABLE, || socket.receive(&mut packet, &mut control)).await;
         let Ok((length, route)) =
-            received.inspect_err(|error| tracing::warn!(%error, "no RADIUS packet can be received"))
+            received.inspect_err(|error| tracing::warn!(%error, "failed to receive a RADIUS packet"))
         else {
             tokio::time::sleep(ACCEPT_PAUSE).await;
             continue;
@@ -104,7 +104,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>) {
             // From here on a retransmission means that the reply was lost.
             drop(request);
             if let Err(error) = socket.0.async_io(Interest::WRITABLE, || socket.send(&reply, &route)).await {
-                tracing::warn!(%error, to = %route.peer, "a RADIUS reply cannot be sent");
+                tracing::warn!(%error, to = %route.peer, "failed to send a RADIUS reply");
             }
         });
     }

@@ -1,4 +1,4 @@
-//! What a node knows of external servers and files.
+//! Metrics for external servers and files.
 
 use tessera_api_http::call::Call;
 use tessera_core::decide::admins::session::signing_key;
@@ -6,18 +6,18 @@ use tessera_core::secret::hmac_sha256;
 
 use super::store::{MetricType, family, sample, single};
 
-/// Writes them. Resolvers appear under their names only if `named`, otherwise under a hash that tells them apart.
+/// Writes the metrics. Resolver names are hashed unless `show_names` is set.
 pub(crate) fn write(text: &mut String, call: &Call, named: bool) {
     let node = &call.shared.node;
     let outlook = node.outlook();
-    let help = "Servers outside that this node leaves alone for a while, because they failed.";
+    let help = "External servers that this node is temporarily skipping after a failure.";
     single(text, "connector_blocked_servers", MetricType::Gauge, help, outlook.blocked_servers);
     let name = "passwd_file_hash";
     family(
         text,
         name,
         MetricType::Gauge,
-        "Made of the file of a passwd resolver; equal where the files are.",
+        "Hash of a passwd resolver's file; equal on nodes with identical files.",
     );
     // The same key on all nodes, so that their hashes can be compared.
     let Ok(Some(key)) = signing_key(&*node.store().view(), &node.keyring()) else { return };

@@ -1,35 +1,35 @@
-//! The metrics for callers admitted only by their address: nothing in them tells one login from another.
+//! Redacts metrics for callers without an API key, so that they reveal nothing about individual logins.
 //!
-//! On a quiet cluster, a counter read before and after a single login reveals its outcome. What a login leaves behind depends
-//! on whether the PIN was right and whether the user has tokens: so many bytes, secrets opened, questions asked, microseconds.
-//! Such numbers are left out here, added up, or made coarse.
+//! On a quiet cluster, reading a counter before and after a login reveals its outcome: bytes written, secrets
+//! decrypted, external queries and timings all depend on whether the PIN was correct and the user has tokens. Such
+//! metrics are omitted, aggregated or rounded.
 
 use std::collections::BTreeMap;
 use std::collections::hash_map::RandomState;
 use std::fmt::Write as _;
 use std::hash::BuildHasher as _;
 
-/// Left out: how often something was done for a login.
+/// Metrics that count per-login operations.
 const LEFT_OUT: [&str; 3] =
     ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
-/// Of these only failures are shown.
+/// Only failures are shown.
 const QUESTIONS: &str = "tessera_connector_questions_total";
-/// Shown without the types of the tokens.
+/// Summed over token types.
 const LOGINS: &str = "tessera_otp_results_total";
-/// What the rules refuse counts as committed here: the client hears the same "no".
+/// Refusals are counted as committed, because the client sees the same rejection.
 const REQUESTS: &str = "tessera_node_requests_total";
 const MILLION: u128 = 1_000_000;
-/// The bytes of a few hundred logins.
+/// The rounding step for byte counts: a few hundred logins' worth.
 const BYTES: u128 = 65_536;
 
-/// Makes numbers coarse in an unpredictable way.
+/// Rounds values at unpredictable thresholds.
 #[derive(Debug, Default)]
 pub(crate) struct Blur(RandomState);
 
 impl Blur {
-    /// The value in steps. Where in a step the next one appears is drawn at random, once per step.
+    /// Rounds to a multiple of `step`. Each step has its own random threshold.
     ///
-    /// With fixed limits, one could fill a step to its last byte and see whether a single login exceeds it.
+    /// With fixed thresholds, an attacker could fill a step to its last byte and see whether one login crosses it.
     fn coarse(&self, name: &str, value: u128, step: u128) -> u128 {
         let number = value.checked_div(step).unwrap_or_default();
         let (reached, drawn) = (number.saturating_mul(step), self.0.hash_one((name, number)));
@@ -38,14 +38,14 @@ impl Blur {
     }
 }
 
-/// A decimal number in millionths; `None` if it is not one.
+/// Parses a decimal number as millionths.
 fn millionths(text: &str) -> Option<u128> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let fraction: String = fraction.chars().chain("000000".chars()).take(6).collect();
     Some(whole.parse::<u128>().ok()?.saturating_mul(MILLION).saturating_add(fraction.parse().ok()?))
 }
 
-/// Rewrites metrics in the text format of Prometheus.
+/// Redacts metrics in the Prometheus text format.
 pub(crate) fn redact(text: &str, blur: &Blur) -> String {
     let mut out = String::with_capacity(text.len());
     let mut sums: BTreeMap<String, u64> = BTreeMap::new();
@@ -77,7 +77,7 @@ pub(crate) fn redact(text: &str, blur: &Blur) -> String {
     out
 }
 
-/// The series that a sample is added to; `None` for comments, and for samples that stay as they are.
+/// Returns the series that a sample is aggregated into, or `None` for comments and unchanged samples.
 fn summed(name: &str, series: &str) -> Option<String> {
     let result = label(series, "result");
     match (name, result) {
@@ -89,19 +89,19 @@ fn summed(name: &str, series: &str) -> Option<String> {
     }
 }
 
-/// Writes the sums in place of their parts.
+/// Writes and clears the pending sums.
 fn write_sums(out: &mut String, sums: &mut BTreeMap<String, u64>) {
     for (series, value) in std::mem::take(sums) {
         let _ = writeln!(out, "{series} {value}");
     }
 }
 
-/// Whether a name is that of a family or of a part of its histogram.
+/// Returns true if `name` is the family itself or one of its histogram series.
 fn belongs(name: &str, family: &str) -> bool {
     name.strip_prefix(family).is_some_and(|rest| matches!(rest, "" | "_bucket" | "_sum" | "_count"))
 }
 
-/// The step of a metric that would reveal the size of a login, or its duration to the microsecond.
+/// Returns the rounding step for metrics that would reveal a login's size or exact duration.
 fn step(name: &str) -> Option<u128> {
     if name.ends_with("_bytes_total") || name.ends_with("_bytes") {
         Some(BYTES)
@@ -110,7 +110,7 @@ fn step(name: &str) -> Option<u128> {
     }
 }
 
-/// The value of a label; empty if absent.
+/// Returns the value of a label; empty if absent.
 fn label<'a>(series: &'a str, name: &str) -> &'a str {
     let found = series.split(['{', ',']).find_map(|pair| pair.strip_prefix(name)?.strip_prefix("=\""));
     found.and_then(|rest| rest.split('"').next()).unwrap_or_default()

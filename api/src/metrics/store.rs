@@ -1,11 +1,10 @@
-//! The store's numbers in the Prometheus text format; the store counts for itself and knows no metrics library.
+//! Writes the store's metrics in the Prometheus text format. The store does not depend on a metrics library.
 
 use std::fmt::{Display, Write as _};
 
 use tessera_api_http::call::Call;
 use tessera_node::store::{Distribution, LocalStatus, StoreMetrics};
 
-/// The kind of a metric.
 #[derive(Clone, Copy)]
 pub(crate) enum MetricType {
     Counter,
@@ -23,7 +22,7 @@ impl MetricType {
     }
 }
 
-/// What the values of a distribution are.
+/// The unit of a histogram's values.
 #[derive(Clone, Copy)]
 enum Unit {
     /// Microseconds, shown in seconds.
@@ -54,30 +53,30 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     for (name, help, unit, values) in [
         (
             "raft_commit_seconds",
-            "From asking for a commit on this node to its outcome.",
+            "Commit latency for requests on this node.",
             Unit::Micros,
             &distributions.commit_micros,
         ),
         (
             "raft_batch_seconds",
-            "From proposing an entry as the leader to its replies.",
+            "Time from proposing a log entry to its results, on the leader.",
             Unit::Micros,
             &distributions.batch_micros,
         ),
         (
             "raft_batch_size_commands",
-            "Commands in an entry proposed as the leader.",
+            "Commands per log entry proposed as leader.",
             Unit::Plain,
             &distributions.batch_commands,
         ),
-        ("raft_sync_seconds", "Writes to the log's disk, synced.", Unit::Micros, &distributions.sync_micros),
+        ("raft_sync_seconds", "Log write and fsync latency.", Unit::Micros, &distributions.sync_micros),
     ] {
         histogram(text, name, help, unit, values);
     }
     forwarding(text, &numbers);
     followers(text, &status, |id| store.lag(id));
     keys(text, call);
-    family(text, "build_info", MetricType::Gauge, "1; the labels say what runs.");
+    family(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
     sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
 
@@ -87,38 +86,38 @@ fn raft(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     vec![
         ("raft_term", Gauge, "The current term.", status.term),
         ("raft_leader", Gauge, "1 on the leader.", u64::from(status.leader == Some(status.node_id))),
-        ("raft_quorum", Gauge, "1 while in touch with a majority.", u64::from(status.quorum)),
-        ("raft_lag_entries", Gauge, "Entries of this node's log that it has not applied.", lag),
+        ("raft_quorum", Gauge, "1 while this node can reach a quorum.", u64::from(status.quorum)),
+        ("raft_lag_entries", Gauge, "Log entries not yet applied on this node.", lag),
         ("raft_applied_index", Gauge, "Index of the last entry applied.", numbers.applied_index),
-        ("raft_batches_total", Counter, "Log entries proposed here as the leader.", numbers.batches),
-        ("raft_batch_commands_total", Counter, "Commands in these entries.", numbers.batch_commands),
-        ("raft_batch_bytes_total", Counter, "Bytes of these entries.", numbers.batch_bytes),
+        ("raft_batches_total", Counter, "Log entries proposed as leader.", numbers.batches),
+        ("raft_batch_commands_total", Counter, "Commands in proposed entries.", numbers.batch_commands),
+        ("raft_batch_bytes_total", Counter, "Bytes in proposed entries.", numbers.batch_bytes),
         ("raft_queued_commands", Gauge, "Commands waiting to be proposed.", numbers.queued),
-        ("raft_refused_total", Counter, "Commands refused because too many were waiting.", numbers.refused),
+        ("raft_refused_total", Counter, "Commands rejected because the queue was full.", numbers.refused),
         (
             "raft_unknown_total",
             Counter,
-            "Commands of this leader whose entry ended without an outcome.",
+            "Commands proposed as leader whose outcome is unknown.",
             numbers.unknown,
         ),
         (
             "raft_batch_last_seconds",
             Micros,
-            "From proposing the last entry to its replies.",
+            "Time from proposing the last entry to its results.",
             numbers.batch_last_micros,
         ),
         (
             "raft_batch_max_seconds",
             Micros,
-            "The longest such time since the last reading.",
+            "Longest time from proposal to results since the last scrape.",
             numbers.batch_max_micros,
         ),
-        ("raft_commits_total", Counter, "Commits asked for on this node.", numbers.commits),
-        ("raft_conflicts_total", Counter, "Commits refused because they were overtaken.", numbers.conflicts),
+        ("raft_commits_total", Counter, "Commits requested on this node.", numbers.commits),
+        ("raft_conflicts_total", Counter, "Commits rejected due to a write conflict.", numbers.conflicts),
         (
             "raft_duplicates_total",
             Counter,
-            "Commits whose first answer was lost and which had an outcome already.",
+            "Retried commits that had already been applied.",
             numbers.duplicates,
         ),
         ("raft_commit_failures_total", Counter, "Commits without an outcome.", numbers.commit_failures),
@@ -132,26 +131,26 @@ fn log(numbers: &StoreMetrics) -> Vec<Line> {
         (
             "raft_sync_last_seconds",
             Micros,
-            "Duration of the last write to the log's disk.",
+            "Duration of the last log sync.",
             numbers.sync_last_micros,
         ),
-        ("raft_sync_max_seconds", Micros, "The longest since the last reading.", numbers.sync_max_micros),
-        ("raft_syncs_total", Counter, "Writes to the log's disk.", numbers.syncs),
+        ("raft_sync_max_seconds", Micros, "Longest log sync since the last scrape.", numbers.sync_max_micros),
+        ("raft_syncs_total", Counter, "Log syncs.", numbers.syncs),
         (
             "raft_log_written_bytes_total",
             Counter,
-            "Bytes written to the log's disk.",
+            "Bytes written to the log.",
             numbers.log_bytes_written,
         ),
-        ("raft_log_entries", Gauge, "Live entries of the log.", numbers.log_entries),
-        ("raft_log_bytes", Gauge, "Bytes of the live entries.", numbers.log_bytes),
+        ("raft_log_entries", Gauge, "Live log entries.", numbers.log_entries),
+        ("raft_log_bytes", Gauge, "Size of the live log entries.", numbers.log_bytes),
         (
             "raft_snapshot_index",
             Gauge,
             "Index of the last entry in the newest snapshot.",
             numbers.snapshot_index,
         ),
-        ("raft_snapshots_total", Counter, "Snapshots made here.", numbers.snapshots_made),
+        ("raft_snapshots_total", Counter, "Snapshots taken on this node.", numbers.snapshots_made),
         (
             "raft_snapshots_received_total",
             Counter,
@@ -161,39 +160,39 @@ fn log(numbers: &StoreMetrics) -> Vec<Line> {
         (
             "raft_snapshot_last_seconds",
             Micros,
-            "How long the last snapshot made here took.",
+            "Duration of this node's last snapshot.",
             numbers.snapshot_micros,
         ),
-        ("raft_snapshot_bytes", Gauge, "Size of the last snapshot made here.", numbers.snapshot_bytes),
+        ("raft_snapshot_bytes", Gauge, "Size of this node's last snapshot.", numbers.snapshot_bytes),
     ]
 }
 
 fn history(numbers: &StoreMetrics) -> Vec<Line> {
     use MetricType::{Counter, Gauge};
     vec![
-        ("raft_history_rows", Gauge, "Number of the newest row of the audit trail.", numbers.history_rows),
+        ("raft_history_rows", Gauge, "Number of the newest audit log row.", numbers.history_rows),
         (
             "raft_history_removed_rows",
             Gauge,
-            "Rows removed from the audit trail by the retention.",
+            "Audit log rows removed by retention.",
             numbers.history_anchor,
         ),
         (
             "raft_history_complete_rows",
             Gauge,
-            "Number of the row up to which this node lacks none.",
+            "Row number up to which this node's audit log has no gaps.",
             numbers.history_complete,
         ),
         (
             "raft_history_contradictions_total",
             Counter,
-            "Rows that did not fit the chain of hashes. Anything here is an alarm.",
+            "Audit log rows that did not match the hash chain. Alert if nonzero.",
             numbers.history_contradictions,
         ),
         (
             "raft_history_failures_total",
             Counter,
-            "Writes of the audit trail that failed; the rows are fetched from another node.",
+            "Failed audit log writes; the rows are fetched from another node.",
             numbers.history_failures,
         ),
     ]
@@ -205,19 +204,19 @@ fn consistency(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
         (
             "raft_checkpoint_index",
             Gauge,
-            "Index of the newest checkpoint this node has the digest of.",
+            "Index of the newest checkpoint with a digest on this node.",
             numbers.checkpoint_index,
         ),
         (
             "raft_checkpoint_digest_seconds",
             Micros,
-            "How long that digest took, pauses included.",
+            "Time to compute the latest checkpoint digest, including pauses.",
             numbers.digest_micros,
         ),
         (
             "raft_diverged_nodes",
             Gauge,
-            "Nodes whose state differed from this node's when last compared. Anything here is an alarm.",
+            "Nodes whose state differed from this node's when last compared. Alert if nonzero.",
             numbers.diverged_nodes,
         ),
         ("raft_divergences_total", Counter, "Comparisons that found a difference.", numbers.divergences),
@@ -238,7 +237,7 @@ fn consistency(numbers: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
 
 fn forwarding(text: &mut String, numbers: &StoreMetrics) {
     let name = "raft_forwarded_total";
-    family(text, name, MetricType::Counter, "Commands sent to the leader, by what came of it.");
+    family(text, name, MetricType::Counter, "Commands forwarded to the leader, by result.");
     for (result, value) in [
         ("answered", numbers.forwarded),
         ("refused", numbers.forward_refused),
@@ -248,14 +247,14 @@ fn forwarding(text: &mut String, numbers: &StoreMetrics) {
     }
 }
 
-/// Only the leader knows how far the others have got.
+/// Writes follower lag, which only the leader knows.
 fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Option<u64>) {
     let name = "raft_follower_lag_entries";
     family(
         text,
         name,
         MetricType::Gauge,
-        "On the leader: entries of its log that a member does not have yet.",
+        "Log entries not yet replicated to each member, on the leader.",
     );
     if status.leader != Some(status.node_id) {
         return;
@@ -267,10 +266,10 @@ fn followers(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Optio
     }
 }
 
-/// How often the cluster keys were used: after a rotation, use of the old one must stop.
+/// Writes cluster key usage. After a rotation, use of the old key must stop.
 fn keys(text: &mut String, call: &Call) {
     let name = "key_uses_total";
-    family(text, name, MetricType::Counter, "Secrets sealed and opened on this node, by cluster key.");
+    family(text, name, MetricType::Counter, "Encryptions and decryptions on this node, by cluster key.");
     for uses in call.shared.node.keyring().uses() {
         for (operation, value) in [("seal", uses.sealed), ("open", uses.opened)] {
             sample(text, name, &[("key", &uses.key.0), ("operation", &operation)], value);
@@ -334,7 +333,7 @@ mod tests {
         );
     }
 
-    /// The form of <https://prometheus.io/docs/instrumenting/exposition_formats/>.
+    /// Follows <https://prometheus.io/docs/instrumenting/exposition_formats/>.
     #[test]
     fn distributions_are_cumulative_and_end_with_infinity() {
         let values = Distribution { buckets: vec![(500, 1), (2_000_000, 3)], count: 4, sum: 9_000_000 };

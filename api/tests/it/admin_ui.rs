@@ -1,11 +1,11 @@
-//! The web pages of administrators, as far as no browser is needed: who gets in, what forms do, what is never shown.
+//! Admin UI tests that need no browser: access control, forms and secret handling.
 
 use http::header::{CONTENT_TYPE, COOKIE};
 use http::{Request, StatusCode};
 
 use crate::server::{ADMIN, Admin, Answer, PASSWORD, SEED, Server};
 
-/// Sends a form as a browser does: without a header of our own, and with the value that the page had in a field.
+/// Submits a form like a browser, with the CSRF token in a field rather than a header.
 async fn form(server: &Server, admin: &Admin<'_>, path: &str, fields: &str) -> Answer {
     let request = Request::post(path)
         .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
@@ -89,7 +89,6 @@ async fn pages_may_load_nothing_from_elsewhere_and_are_never_kept() {
     assert_eq!(server.get("/static/tessera.css?v=other").await.headers["cache-control"], "no-store");
 }
 
-/// Names and descriptions of people stay text.
 #[tokio::test(flavor = "multi_thread")]
 async fn users_text_stays_text() {
     let server = Server::start().await;
@@ -127,7 +126,7 @@ async fn a_new_token_counts_from_its_first_code_and_shows_its_seed_once() {
     let wrong = first("NEW0", "000000").await.text();
     assert!(wrong.contains("That code was not right") && !wrong.contains(seed), "{wrong}");
     admin.post("/admin/remove", "serial=NEW0").await;
-    // A device that has its key already needs no code to scan. This one is that of RFC 4226.
+    // A device that already has its seed needs no QR code. This seed is from RFC 4226.
     let known = create(&format!("serial=NEW1&otpkey={SEED}")).await;
     assert!(known.contains("code") && !known.contains("GEZD") && !known.contains(SEED), "{known}");
     assert!(admin.get("/manage/users/myrealm/alice").await.text().contains("waits for its first right code"));
@@ -156,7 +155,7 @@ async fn a_locked_out_user_is_seen_and_unlocked() {
     // RFC 4226, appendix D.
     assert_eq!(server.post("/validate/check", "user=alice&pass=1234755224").await.value(), true);
     let trail = admin.get("/audit/search?action=admin/reset&outform=json").await.text();
-    assert!(trail.contains("admin/reset"), "the trail names what was done, not the page");
+    assert!(trail.contains("admin/reset"), "the audit log records the action, not the page");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -182,10 +181,10 @@ async fn administrators_show_their_own_token_if_a_policy_asks_for_it() {
     let second = async |code: &str| {
         server.post("/manage/login", &format!("proof={proof}&next=/manage/tokens&code={code}")).await
     };
-    assert!(second("755224").await.text().contains("That code was not right"), "it is spent");
+    assert!(second("755224").await.text().contains("That code was not right"), "the OTP was already used");
     let welcome = second("287082").await;
     assert_eq!(leads_to(&welcome), "/manage/tokens");
-    // The proof of the password is no session.
+    // The first-step token must not work as a session.
     let request = Request::get("/manage/tokens").header(COOKIE, format!("access_token_cookie={proof}"));
     assert!(leads_to(&server.send(request.body("".into()).unwrap()).await).starts_with("/manage/login"));
 }

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::server::{ADMIN, Admin, Answer, Server};
 
-/// A request with an API key, and neither cookie nor CSRF value.
+/// Sends a request with only an API key.
 async fn with_key(server: &Server, key: &str, method: &str, path: &str, form: &str) -> Answer {
     let request = Request::builder()
         .method(method)

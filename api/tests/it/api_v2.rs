@@ -6,7 +6,7 @@ pub(crate) mod tokens;
 
 use crate::server::{Admin, Server};
 
-/// An administrator whose only rights come from these policies.
+/// Restricts all administrators to this action and realm within a scope.
 async fn restrict(admin: &Admin<'_>, scope: &str, action: &str, realm: &str) {
     let form = format!(
         "name=limit_{scope}&scope={scope}&action={action}&realm={realm}&user=*&client=*&enforce=true"
@@ -14,7 +14,7 @@ async fn restrict(admin: &Admin<'_>, scope: &str, action: &str, realm: &str) {
     admin.post("/system/setPolicy", &form).await.value();
 }
 
-/// Two tokens owned by alice, and one without an owner.
+/// Creates two tokens for alice and one unassigned token.
 async fn tokens<'a>(server: &'a Server) -> Admin<'a> {
     let admin = server.admin().await;
     server.realm(&admin).await;

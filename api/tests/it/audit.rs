@@ -1,4 +1,4 @@
-//! The audit trail: what is written to it, and how it is read.
+//! Writing and reading the audit log.
 
 mod auditlog;
 mod rows;
@@ -23,7 +23,7 @@ async fn every_call_at_leader_and_follower() {
     cluster.everywhere(rows::every_call_leaves_one_row).await;
 }
 
-/// Gives the administrator a policy, which closes the scope to everybody else.
+/// Sets a policy for `user`, which denies the scope to all other administrators.
 pub(crate) async fn set_policy(admin: &Admin<'_>, name: &str, scope: &str, action: &str, user: &str) {
     let form = format!(
         "name={name}&scope={scope}&action={action}&user={user}&realm=*&client=*&time=&active=True&enforce=true"

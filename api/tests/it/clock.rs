@@ -4,7 +4,7 @@ use std::sync::mpsc;
 
 use crate::server::PATIENCE;
 
-/// No timer of this runtime expires while this exists, for [`PATIENCE`] at most. The runtime must have a single thread.
+/// Pauses the runtime's timers until dropped, for at most `TEST_TIMEOUT`. Requires a single-threaded runtime.
 pub(crate) struct StoppedClock {
     _running: mpsc::Sender<()>,
 }

@@ -1,4 +1,4 @@
-//! The members of the cluster. The chaos tests cover several nodes, with real processes.
+//! Cluster membership endpoints. The chaos tests cover multiple nodes with real processes.
 
 mod backup;
 mod keys;

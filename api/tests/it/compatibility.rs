@@ -1,4 +1,4 @@
-//! The table of endpoints in `docs/compatibility.md` matches what a node really has.
+//! Checks the endpoint table in `docs/compatibility.md` against the endpoints that a node serves.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use crate::server::Server;
 
 const TABLE: &str = include_str!("../../../docs/compatibility.md");
 
-/// The first elements of LinOTP's paths; the others are ours.
+/// The first segments of LinOTP's paths.
 const LINOTP: [&str; 14] = [
     "validate",
     "admin",
@@ -24,7 +24,7 @@ const LINOTP: [&str; 14] = [
     "u2f",
 ];
 
-/// What we have added under LinOTP's paths.
+/// Tessera's additions under LinOTP's paths.
 const OURS: [&str; 14] = [
     "/admin/endsessions",
     "/admin/invite",
@@ -67,5 +67,5 @@ async fn the_table_of_endpoints_is_true() {
     }
     let promised: BTreeSet<&str> = promised.iter().map(String::as_str).collect();
     assert!(promised.len() > 60, "the table was not found");
-    assert_eq!(served, promised, "served, and promised in docs/compatibility.md");
+    assert_eq!(served, promised, "served endpoints differ from docs/compatibility.md");
 }

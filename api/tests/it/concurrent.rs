@@ -1,5 +1,5 @@
-//! Many clients use all nodes at once: a write at one node is visible at another right afterwards, and the audit trail
-//! has one row per request, the same on every node.
+//! Concurrent clients on all nodes: writes are immediately visible on other nodes, and every node's audit log has the
+//! same single row per request.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use crate::server::{Admin, PATIENCE, SEED, Server};
 const CLIENTS: usize = 20;
 const ROUNDS: usize = 3;
 
-/// The nodes in an order that differs from step to step.
+/// A client that cycles through the nodes.
 struct Tour<'a> {
     admins: Vec<Admin<'a>>,
     step: usize,
@@ -31,7 +31,7 @@ impl<'a> Tour<'a> {
         assert_eq!(self.next().post(path, form).await.value(), value, "{path} {form}");
     }
 
-    /// Number of tokens with a serial, and the owner of the first.
+    /// Returns the number of tokens with this serial and the first one's owner.
     async fn seen(&mut self, serial: &str) -> (u64, Option<String>) {
         let page = self.next().get(&format!("/admin/show?serial={serial}")).await.value();
         let owner = page["data"][0]["User.username"].as_str().map(str::to_owned);
@@ -55,7 +55,7 @@ async fn client(mut tour: Tour<'_>, client: usize) -> usize {
     tour.step - first
 }
 
-/// Part of a node's audit trail: the hashes of its rows, and how many rows each action has.
+/// Returns the row hashes and per-action counts for a range of a node's audit log.
 async fn trail(server: &Server, from: u64, to: u64) -> (Vec<[u8; 32]>, BTreeMap<String, usize>) {
     let history = server.node.store().history();
     let begin = Instant::now();

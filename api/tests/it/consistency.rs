@@ -1,4 +1,4 @@
-//! Comparing states and verifying the audit trail.
+//! Comparing states and verifying the audit log.
 
 use http::StatusCode;
 use serde_json::json;
@@ -32,7 +32,7 @@ async fn states_are_compared_at_a_new_checkpoint() {
     let states = admin.get("/cluster/states").await.value();
     let known = states["checkpoints"].as_array().unwrap().last().unwrap();
     assert_eq!((&known["index"], &known["digest"]), (&json!(index), &json!(digest)));
-    // Whatever is committed changes the digest.
+    // Any commit changes the digest.
     server.get("/validate/ok").await;
     let again = admin.post("/cluster/compare", "").await.value();
     assert_ne!(again["nodes"][0]["digest"], digest);
@@ -70,7 +70,7 @@ async fn the_audit_trail_is_verified_up_to_the_replicated_head() {
     assert_eq!(beyond["hash"], json!(null));
     let (code, message, _) = admin.get("/cluster/history?from=first").await.error();
     assert_eq!(code, -311);
-    assert!(message.contains("whole number"), "{message}");
+    assert!(message.contains("positive integer"), "{message}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -113,7 +113,7 @@ async fn a_request_id_is_in_the_reply_and_in_the_audit_trail() {
         let answer = server.send(request.body(axum::body::Body::empty()).unwrap()).await;
         let id = answer.headers["x-request-id"].to_str().unwrap().to_owned();
         let head = server.node.store().view().history().number;
-        // What was applied a moment ago may still be on its way to the disk.
+        // Recently applied rows may not be on disk yet.
         server.node.store().flush_history().await.unwrap();
         let Some(HistoryRow::Audit(row)) = server.node.store().history().row(head).unwrap() else { panic!() };
         assert_eq!((&*row.action, &*row.request_id), ("validate/ok", &*id));

@@ -1,13 +1,13 @@
-//! Runs every case at the leader and at a follower, in one cluster of three nodes per controller.
+//! Runs each test case on the leader and on a follower, using one three-node cluster per controller.
 //!
-//! A case is an `async fn(&Server)` that finds the cluster as after its first start. Its changes are undone afterwards,
-//! so it can use the same serials and names at the next node:
+//! A case is an `async fn(&Server)` that sees a freshly bootstrapped cluster. Its changes are undone afterwards, so it
+//! can reuse serials and names on the next node:
 //!
 //! ```ignore
 //! #[tokio::test(flavor = "multi_thread")]
 //! async fn every_call_at_leader_and_follower() {
-//!     let cluster = Trio::start().await;
-//!     cluster.everywhere(lifecycle::tokens_are_removed).await;
+//!     let cluster = TestCluster::start().await;
+//!     cluster.on_both_roles(lifecycle::tokens_are_removed).await;
 //! }
 //! ```
 
@@ -27,7 +27,7 @@ use crate::server::{PATIENCE, Place, Server};
 /// A cluster of three nodes in this process.
 pub(crate) struct Trio {
     pub(crate) servers: Vec<Server>,
-    /// The records after the first start.
+    /// The records right after bootstrap.
     first: BTreeMap<Key, Record>,
 }
 
@@ -49,12 +49,10 @@ impl Trio {
         Self { servers, first }
     }
 
-    /// The current leader.
     pub(crate) async fn leader(&self) -> &Server {
         &self.servers[self.leading().await]
     }
 
-    /// A current follower.
     pub(crate) async fn follower(&self) -> &Server {
         &self.servers[(self.leading().await + 1) % self.servers.len()]
     }
@@ -66,22 +64,22 @@ impl Trio {
             if let Some(leader) = status.leader {
                 return usize::try_from(leader).unwrap() - 1;
             }
-            assert!(begin.elapsed() < PATIENCE, "nobody leads");
+            assert!(begin.elapsed() < PATIENCE, "no leader was elected");
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
 
-    /// Runs a case at the leader, and again at a follower.
-    #[expect(clippy::print_stderr, reason = "a failed test shows which node it was")]
+    /// Runs a case on the leader and again on a follower.
+    #[expect(clippy::print_stderr, reason = "shows which node a failed test ran on")]
     pub(crate) async fn everywhere(&self, case: impl AsyncFn(&Server)) {
         for (role, server) in [("leader", self.leader().await), ("follower", self.follower().await)] {
-            eprintln!("{} at the {role}", std::any::type_name_of_val(&case));
+            eprintln!("{} on the {role}", std::any::type_name_of_val(&case));
             case(server).await;
             self.restore().await;
         }
     }
 
-    /// Restores all records to what they were after the first start. The audit trail stays.
+    /// Resets all records to their initial state. The audit log is kept.
     pub(crate) async fn restore(&self) {
         let server = self.leader().await;
         let now = records(server).await;

@@ -1,4 +1,4 @@
-//! What clients without a verified credential can write to the log, and what takes a refusal back.
+//! Write limits for clients without a verified credential, and refunds of failed logins.
 
 use std::net::{Ipv4Addr, UdpSocket};
 use std::time::{Duration, Instant};
@@ -78,7 +78,7 @@ impl<'a> Meter<'a> {
     }
 }
 
-/// The table of rights has every route, and a test of its own makes sure of that.
+/// The permissions table lists every route; a separate test ensures that.
 #[tokio::test(flavor = "multi_thread")]
 async fn no_route_writes_without_limit_for_a_client_without_credentials() {
     let server = Server::with(settings(2, 2)).await;
@@ -88,7 +88,7 @@ async fn no_route_writes_without_limit_for_a_client_without_credentials() {
         let columns: Vec<&str> = line.split_whitespace().collect();
         let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[3]);
         let meter = Meter::start(&server);
-        // As the table has it, empty, and with an invented session and a text that is not UTF-8.
+        // Send the table's parameters, no parameters, and a fake session with invalid UTF-8.
         let invented =
             ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
         // These two delay each rejection by half a second.
@@ -165,7 +165,7 @@ async fn a_session_opened_by_a_password_writes_within_the_limit_of_its_user() {
         for _ in 0..500 {
             post(&server, from, path, &form, &cookie).await;
         }
-        // Changes and mere audit rows have an allowance each.
+        // State changes and audit-only writes have separate allowances.
         meter.expect_at_most(2 * 120, path);
     }
 }
@@ -186,7 +186,7 @@ async fn a_password_alone_gets_a_limited_number_of_challenges_and_sessions_from_
     for _ in 0..500 {
         post(&server, CLIENT, "/selfservice/confirm", &ask, &cookie).await;
     }
-    assert!(Meter::commits(&server) - meter.before >= 100, "the requests were decided");
+    assert!(Meter::commits(&server) - meter.before >= 100, "the requests were processed");
     meter.expect_at_most(2 * 120, "challenges");
 
     policy(&admin, "selfservice", "history").await;
@@ -230,7 +230,7 @@ async fn invented_names_at_a_radius_client_write_within_a_limit() {
     served.await.unwrap();
 }
 
-/// Sends twenty guesses with another request after each, and expects that few more than `allowed` are checked.
+/// Sends twenty guesses, each followed by `between`, and asserts that little more than `allowed` are checked.
 async fn expect_no_more_guesses(server: &Server, allowed: u64, guess: [&str; 2], between: [&str; 2]) {
     let (began, mut checked) = (Instant::now(), 0);
     for round in 0..20 {

@@ -6,7 +6,7 @@ use tessera_api::ApiSettings;
 
 use crate::server::{Admin, OTPS, SEED, Server};
 
-/// A node that serves the call, with the tokens H1 (hmac), T1 (totp) and P1 (pw) in the realm.
+/// Creates the realm and the tokens H1 (hmac), T1 (totp) and P1 (pw).
 async fn prepare(server: &Server, admin: &Admin<'_>) {
     server.realm(admin).await;
     for form in [

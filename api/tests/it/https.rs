@@ -42,7 +42,7 @@ async fn logins_work_over_tls_and_over_nothing_else_on_that_port() {
         run("curl", common.iter().chain(more).map(|text| (*text).to_owned()).collect())
     };
     let unknown = curl(&["--data", &login, &url]).await;
-    assert_eq!(unknown.status.code(), Some(60), "the certificate's authority is not known: {unknown:?}");
+    assert_eq!(unknown.status.code(), Some(60), "the CA must be unknown: {unknown:?}");
     let ca = file("ca.crt");
     let accepted = curl(&["--cacert", &ca, "--data", &login, &url]).await;
     assert!(String::from_utf8_lossy(&accepted.stdout).contains("\"value\": true"), "{accepted:?}");
@@ -66,7 +66,7 @@ async fn logins_work_over_tls_and_over_nothing_else_on_that_port() {
 
 const CLUSTER: &str = "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10";
 
-/// A new CA, and a certificate it issued for one host.
+/// Returns a new CA, and a certificate it issued for one host.
 fn issued(host: &str) -> (Issued, Issued) {
     let ca = tls::new_ca(CLUSTER).unwrap();
     let certificate = tls::new_node(&ca, CLUSTER, 1, &[host.to_owned()]).unwrap();

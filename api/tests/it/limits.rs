@@ -1,4 +1,4 @@
-//! Limits on guessing and large requests, and the protection of browsers.
+//! Rate limits, request size limits and security headers.
 
 use std::net::Ipv4Addr;
 
@@ -27,14 +27,14 @@ async fn who_guesses_has_to_wait() {
     assert_eq!(answer.status, StatusCode::TOO_MANY_REQUESTS);
     let seconds: u64 = answer.headers["retry-after"].to_str().unwrap().parse().unwrap();
     assert!((1..=21).contains(&seconds) && answer.text().contains("for this user"), "{}", answer.text());
-    // Nobody else waits, and the refused request was not carried out.
+    // Other users are not throttled, and the throttled request did not run.
     assert_eq!(server.post("/validate/check", "user=bob&pass=1").await.value(), false);
     assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 3);
     let metrics = server.get("/metrics").await.text();
     assert!(metrics.contains("tessera_api_turned_away_total{limit=\"user\"} 1"), "{metrics}");
 }
 
-/// Wild cards can name one token in many ways, and only the decision knows which it is.
+/// Wildcards can match one token in many ways, so the limit must apply to the resolved token.
 #[tokio::test(flavor = "multi_thread")]
 async fn another_spelling_gives_no_further_guesses() {
     let server = Server::with(limited(0, 3)).await;
@@ -49,13 +49,13 @@ async fn another_spelling_gives_no_further_guesses() {
         let form = format!("serial={serial}&pass=755224");
         assert_eq!(server.post("/validate/check_s", &form).await.status, StatusCode::TOO_MANY_REQUESTS);
     }
-    // It is alice's token, whoever is asked about.
+    // The token belongs to alice, so logins by name are throttled too.
     let answer = server.post("/validate/check", "user=alice&pass=755224").await;
     assert_eq!(answer.status, StatusCode::TOO_MANY_REQUESTS);
     assert_eq!(server.post("/validate/check", "user=bob&pass=1").await.value(), false);
 }
 
-/// Somebody guesses at alice's token by serial while she logs in by name, through another server.
+/// An attacker guesses alice's token by serial while she logs in by name through another server.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_login_that_has_to_wait_costs_neither_an_otp_nor_the_server_it_comes_from() {
     let server = Server::with(limited(5, 3)).await;
@@ -79,7 +79,7 @@ async fn a_login_that_has_to_wait_costs_neither_an_otp_nor_the_server_it_comes_f
     assert_eq!(check(2, "/validate/check?user=bob&pass=1").await.value(), false);
 }
 
-/// A portal may name its user's address, but that does not make the portal itself trusted.
+/// A portal may pass its user's address, but that does not make the portal itself trusted.
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_escapes_the_limits_by_naming_a_trusted_address() {
     let limits = Limits { user_refusals: 3, ..Limits::default() };

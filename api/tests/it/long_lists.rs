@@ -1,4 +1,4 @@
-//! Long lists are sent piece by piece, with the same text as their pages, which are built in one go.
+//! A streamed long list must match the concatenation of its buffered pages.
 
 use std::fmt::Write as _;
 
@@ -11,7 +11,7 @@ use crate::server::{Admin, Server};
 const TOKENS: usize = 2500;
 const USERS: usize = 2200;
 
-/// The part between two texts.
+/// Returns the text between two markers.
 #[track_caller]
 fn between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
     let start = text.find(before).unwrap_or_else(|| panic!("no {before}")) + before.len();
@@ -19,13 +19,13 @@ fn between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
     &text[start..end]
 }
 
-/// A list as a whole and in pages.
+/// URLs for a full list and for its pages.
 struct List {
     whole: &'static str,
     page: &'static str,
     /// The number of the first page.
     first: usize,
-    /// What precedes the first row and follows the last one.
+    /// The markers before the first row and after the last.
     around: (&'static str, &'static str),
     between: &'static str,
 }
@@ -82,7 +82,7 @@ const LISTS: [List; 7] = [
     },
 ];
 
-/// Users, every other one with a token, and unassigned tokens.
+/// Creates users, a token for every second user, and some unassigned tokens.
 async fn fill(admin: &Admin<'_>) -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("passwd");
@@ -122,7 +122,7 @@ async fn a_long_list_is_the_same_text_as_its_pages() {
     for List { whole, page, first, around: (before, after), between: comma } in LISTS {
         let answer = admin.get(whole).await;
         assert_eq!(answer.status, StatusCode::OK, "{whole}");
-        assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{whole} was made at once");
+        assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{whole} was not streamed");
         let all = between(&answer.text(), before, after).to_owned();
         let mut pages = Vec::new();
         for number in first..first + 3 {

@@ -1,4 +1,4 @@
-//! `/manage`: what web pages ask for.
+//! `/manage`: JSON endpoints for the web interface.
 
 use serde_json::{Value, json};
 
@@ -37,7 +37,7 @@ pub(crate) async fn tokenview_flexi(server: &Server) {
         let page = admin.get(&format!("/manage/tokenview_flexi?{query}")).await.value();
         assert_eq!(page["total"], total, "{query}");
     }
-    // Owners are found in every realm, even by a login that looks like an address.
+    // Owners are found in any realm, even if the username looks like an email address.
     let file = server.folder.path().join("branch");
     std::fs::write(&file, "renate:x:1:1:\neve@example.com:x:2:1:\n").unwrap();
     let form = format!("name=branchres&type=passwdresolver&fileName={}", file.display());

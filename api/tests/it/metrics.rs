@@ -69,7 +69,7 @@ fn parse(text: &str) -> BTreeMap<String, Family> {
     families
 }
 
-/// The family a sample belongs to: a histogram's samples have suffixes.
+/// Returns the family a sample belongs to: a histogram's samples have suffixes.
 fn family_of<'a>(name: &'a str, exists: &dyn Fn(&str) -> bool) -> &'a str {
     if exists(name) {
         return name;
@@ -101,12 +101,12 @@ async fn metrics_are_for_known_addresses_and_keys() {
     assert_eq!(server.send_from(STRANGER, get(false)).await.status, StatusCode::FORBIDDEN);
     assert_eq!(server.send_from(STRANGER, get(true)).await.status, StatusCode::FORBIDDEN);
     let behind_a_proxy = server.send_from(Ipv4Addr::LOCALHOST, get(true)).await;
-    assert_eq!(behind_a_proxy.status, StatusCode::FORBIDDEN, "anybody may be behind it");
+    assert_eq!(behind_a_proxy.status, StatusCode::FORBIDDEN, "the client behind the proxy is unknown");
     let form = format!("mayOverwriteClient={STRANGER}");
     admin.post("/system/setConfig", &form).await.value();
     let renamed = Request::get("/metrics?client=127.0.0.1").body(Body::empty()).unwrap();
     let renamed = server.send_from(STRANGER, renamed).await;
-    assert_eq!(renamed.status, StatusCode::FORBIDDEN, "it may name its users' addresses, not its own");
+    assert_eq!(renamed.status, StatusCode::FORBIDDEN, "the client parameter must not grant access");
     for (key, status) in [
         (key(&admin, "monitoring").await, StatusCode::OK),
         (key(&admin, "admin").await, StatusCode::FORBIDDEN),
@@ -116,10 +116,9 @@ async fn metrics_are_for_known_addresses_and_keys() {
     }
 }
 
-/// The audit trail is written a moment after the answer.
+/// Updated shortly after the reply, so it is excluded from comparisons.
 const LATE: &str = "tessera_raft_history_complete_rows";
-/// Sizes are shown in steps of this many bytes, and take the next step at a random point. The free disk space also
-/// changes with what other processes write.
+/// Sizes are rounded to this step at random thresholds. Free disk space also depends on other processes.
 const STEP: u64 = 65_536;
 
 /// Waits until Raft has published its position in the log, which it does after the answer.
@@ -138,7 +137,7 @@ async fn published(server: &Server) {
     }
 }
 
-/// What a login changes in the metrics, apart from durations and sizes.
+/// Returns how a login changes the metrics, ignoring durations and sizes.
 async fn traces(server: &Server, form: &str) -> BTreeMap<String, String> {
     let read = async || -> BTreeMap<String, String> {
         published(server).await;
@@ -211,7 +210,7 @@ fn table(families: &BTreeMap<String, Family>) -> String {
     text
 }
 
-/// The metrics named in a Prometheus expression.
+/// Returns the metrics named in a Prometheus expression.
 fn named(expression: &str) -> BTreeSet<&str> {
     let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
     // `tessera_0.1.0-1_amd64.deb` is a file.
@@ -233,8 +232,8 @@ async fn names_and_table_of_the_metrics_are_right() {
         }
     }
     let page = read("docs/monitoring.md");
-    let (before, rest) = page.split_once(BEGIN).expect("the page has a place for the table");
-    let (old, after) = rest.split_once(END).expect("the table has an end");
+    let (before, rest) = page.split_once(BEGIN).expect("the page has the table's start marker");
+    let (old, after) = rest.split_once(END).expect("the page has the table's end marker");
     let new = table(&families);
     if old != new && std::env::var_os("TESSERA_UPDATE_DOCS").is_some() {
         std::fs::write(root().join("docs/monitoring.md"), format!("{before}{BEGIN}{new}{END}{after}"))
@@ -273,7 +272,7 @@ async fn dashboard_and_alerts_use_metrics_that_exist() {
     for expression in expressions {
         check("alerts.yml", expression);
     }
-    // What operators look at first needs an alert.
+    // The most important metrics must have alerts.
     for name in
         ["tessera_raft_diverged_nodes", "tessera_raft_quorum", "tessera_raft_history_contradictions_total"]
     {
@@ -285,7 +284,7 @@ async fn dashboard_and_alerts_use_metrics_that_exist() {
     }
 }
 
-/// Every rule has what Alertmanager and people need, in the form of Prometheus' own documentation.
+/// Every rule needs an expression, severity, summary and description, as in the Prometheus documentation.
 #[test]
 fn alert_rules_are_complete() {
     let text = read("deploy/monitoring/alerts.yml");

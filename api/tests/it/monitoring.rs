@@ -15,7 +15,7 @@ async fn every_call_at_leader_and_follower() {
     cluster.everywhere(rights_limit_what_is_shown).await;
 }
 
-/// Three tokens in realm myrealm, one of them disabled, one owned by nobody; and one in no realm.
+/// Creates three tokens in myrealm (one disabled, one unassigned) and one without a realm.
 async fn fill(server: &Server, admin: &Admin<'_>) {
     server.realm(admin).await;
     admin.enroll("M1", "user=alice").await;

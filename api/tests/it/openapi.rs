@@ -1,4 +1,4 @@
-//! The description of the interface (`/openapi.json`).
+//! `/openapi.json`.
 
 use serde_json::Value;
 

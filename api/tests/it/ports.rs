@@ -1,4 +1,4 @@
-//! Ports for servers that bind them later. The tests of the command line use this too.
+//! Reserves ports for servers that bind them later. Shared with the CLI tests.
 
 use std::net::{TcpListener, UdpSocket};
 use std::sync::Mutex;
@@ -9,7 +9,7 @@ const COUNT: u16 = 2000;
 
 /// Reserves consecutive TCP ports until this process ends, and returns the first.
 ///
-/// The reservation is a UDP socket with the same number: it keeps other tests away, but not the server.
+/// The reservation is a UDP socket with the same number: it blocks other tests but not the server.
 pub(crate) fn free_ports(count: u16) -> u16 {
     static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
     let reserve = |port| {
@@ -24,5 +24,5 @@ pub(crate) fn free_ports(count: u16) -> u16 {
             return first;
         }
     }
-    panic!("no {count} free ports in a row");
+    panic!("failed to find {count} consecutive free ports");
 }

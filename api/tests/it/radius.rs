@@ -1,4 +1,5 @@
-//! Switches and limits of the ways in for gateways. `deploy/tests/gateways.py` has the real clients.
+//! Rate limits and feature switches for RADIUS and the compatibility APIs. `deploy/tests/gateways.py` tests real
+//! clients.
 
 use std::net::UdpSocket;
 use std::time::Duration;

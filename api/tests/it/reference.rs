@@ -1,5 +1,4 @@
-//! LinOTP's calls with their replies and errors, in modules laid out like the URLs. Each is tried at the leader and at a
-//! follower of one cluster.
+//! Runs the LinOTP API test cases, whose modules mirror the URLs, on the leader and on a follower.
 
 use std::panic::AssertUnwindSafe;
 

@@ -16,7 +16,7 @@ async fn every_call_at_leader_and_follower() {
     cluster.everywhere(rights_and_parameters_are_checked).await;
 }
 
-/// Deletes the reports of earlier cases, which the history keeps for ever, then enrols two tokens and removes one.
+/// Deletes reports left by earlier cases, then enrolls two tokens and removes one.
 async fn fill(server: &Server, admin: &Admin<'_>) {
     server.realm(admin).await;
     assert!(admin.post("/reporting/delete_all", "status=*").await.value().is_u64());

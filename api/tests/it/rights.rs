@@ -1,7 +1,7 @@
-//! Who may call what: tries every call in `table.txt` as every kind of caller.
+//! Access control: runs every call in `table.txt` as every kind of caller.
 //!
-//! The realms `ours` and `theirs` have a user and a token each; `ours` shares another token with a third realm. A refused
-//! call must change none of them and reveal nothing about `theirs`.
+//! The realms `ours` and `theirs` have a user and a token each; `ours` shares another token with a third realm. A
+//! refused call must change none of them and reveal nothing about `theirs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -22,12 +22,12 @@ const TABLE: &str = include_str!("rights/table.txt");
 /// The route table, which marks pages.
 const ROUTES: &str = include_str!("../../web/src/routes.rs");
 
-/// Whether people see the reply. Programs have no business there, so no key is good for it.
+/// Returns true for UI pages, which never accept API keys.
 fn is_page(path: &str) -> bool {
     pages().any(|page| page == path)
 }
 
-/// The paths of all pages.
+/// Returns the paths of all pages.
 fn pages() -> impl Iterator<Item = &'static str> {
     let lines = ROUTES
         .split("_page(")
@@ -71,12 +71,11 @@ const TOKENS: [(&str, &str, &str, &str); 3] = [
 /// Parts of the names of the realm `theirs`, its resolver, token and user.
 const SECRETS: [&str; 2] = ["theirs", "bert"];
 
-/// Who a caller is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    /// Nobody.
+    /// No valid credentials.
     Stranger,
-    /// The first administrator, without the CSRF value.
+    /// The first administrator, without the CSRF token.
     WithoutCsrf,
     /// An administrator with a session.
     Person,
@@ -106,16 +105,15 @@ struct Line {
     who: BTreeSet<&'static str>,
 }
 
-/// How a call ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     /// 401.
     Unknown,
-    /// The key's scope does not cover it.
+    /// The API key lacks the scope.
     OutOfScope,
-    /// A right is missing.
+    /// A permission is missing.
     Refused,
-    /// Anything else, including a complaint about a parameter.
+    /// Anything else, including a parameter error.
     Answered,
 }
 
@@ -133,7 +131,7 @@ impl Line {
         Self { posts: method == "POST", path, key, sent: if sent == "-" { "" } else { sent }, who }
     }
 
-    /// How the call must end for this caller, and whether they may learn about `theirs`.
+    /// Returns the expected outcome for this caller, and whether they may see data from `theirs`.
     fn expected(&self, caller: &Caller) -> (End, bool) {
         let is_listed = |name: &str| self.who.contains(name);
         let person = |name: &str| match name {
@@ -157,7 +155,7 @@ impl Line {
         }
     }
 
-    /// The call, with the parameters in its path filled in.
+    /// Builds the request, substituting path parameters.
     fn request(&self, caller: &Caller) -> Request<Body> {
         let mut path = self.path.to_owned();
         let mut sent = Vec::new();
@@ -170,7 +168,7 @@ impl Line {
                 sent.push(pair);
             }
         }
-        // The forms of pages repeat the session's value in a field.
+        // Page forms send the CSRF token in a field.
         let csrf = caller
             .headers
             .iter()
@@ -211,7 +209,7 @@ impl Line {
         write!(problem, "{method} {} {} as {}: ", self.path, self.sent, caller.name).unwrap();
         write!(problem, "expected {expected:?}, got {got:?} ({})", answer.status).unwrap();
         if let Some(secret) = leak {
-            write!(problem, ", and it tells of '{secret}'").unwrap();
+            write!(problem, ", and it leaks '{secret}'").unwrap();
         }
         write!(
             problem,
@@ -225,7 +223,7 @@ impl Line {
 
 fn end(answer: &Answer, posts: bool) -> End {
     let text = answer.text();
-    // A failed login is a 401 too, but counts as an answer.
+    // A failed login is also a 401, but the call itself was allowed.
     if answer.status == StatusCode::UNAUTHORIZED
         && (text.contains("Not authenticated") || text.contains("No valid session"))
     {
@@ -237,7 +235,7 @@ fn end(answer: &Answer, posts: bool) -> End {
     {
         return End::Unknown;
     }
-    // Some pages say it beside the form.
+    // Some pages show the denial next to the form.
     let is_page = text.starts_with("<!DOCTYPE html>");
     if is_page && (text.contains("You may not do this") || posts && text.contains("do not have the right")) {
         return End::Refused;
@@ -248,7 +246,7 @@ fn end(answer: &Answer, posts: bool) -> End {
     if answer.status == StatusCode::FORBIDDEN && message.contains("the scopes of the API key") {
         return End::OutOfScope;
     }
-    // Imports say so in their own form, without the number.
+    // Imports report denials without the error code.
     if error["code"] == 410 || message.contains("do not have the right") {
         End::Refused
     } else {
@@ -274,7 +272,7 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
     let mut callers = vec![
         caller("nobody", Kind::Stranger, Vec::new()),
         caller("made-up key", Kind::Stranger, vec![(AUTHORIZATION, "Bearer tsk.admin.x".to_owned())]),
-        caller("session without CSRF value", Kind::WithoutCsrf, vec![(COOKIE, bare)]),
+        caller("session without CSRF token", Kind::WithoutCsrf, vec![(COOKIE, bare)]),
         caller(
             "ended session",
             Kind::Stranger,
@@ -334,7 +332,6 @@ async fn tokens(admin: &Admin<'_>) {
     }
 }
 
-/// Everything stored about the tokens.
 fn stored(server: &Server) -> Vec<Option<Record>> {
     let state = server.node.store().view();
     let keys =
@@ -353,12 +350,12 @@ async fn everybody_may_do_what_the_table_says_and_nothing_else() {
     for line in Line::all() {
         let (answered, refused): (Vec<&Caller>, Vec<&Caller>) =
             callers.iter().partition(|caller| line.expected(caller).0 == End::Answered);
-        // All at once, because none of them may change anything.
+        // Run these concurrently, because none may change anything.
         let before = stored(&server);
         problems.extend(join_all(refused.iter().map(|caller| line.check(&server, caller))).await);
         if stored(&server) != before {
             problems
-                .push(Some(format!("{} {}: somebody was refused and changed a token", line.path, line.sent)));
+                .push(Some(format!("{} {}: a denied call changed a token", line.path, line.sent)));
         }
         if line.who.contains("everybody") {
             problems.extend(join_all(answered.iter().map(|caller| line.check(&server, caller))).await);
@@ -372,7 +369,7 @@ async fn everybody_may_do_what_the_table_says_and_nothing_else() {
         }
     }
     let problems: Vec<String> = problems.into_iter().flatten().collect();
-    assert!(problems.is_empty(), "{} calls ended otherwise:\n{}", problems.len(), problems.join("\n"));
+    assert!(problems.is_empty(), "{} calls had unexpected outcomes:\n{}", problems.len(), problems.join("\n"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -385,11 +382,11 @@ async fn the_table_has_every_call_of_the_interface_and_no_other() {
         listed.entry(line.path).or_default().insert(if line.posts { "post" } else { "get" });
     }
     let missing: Vec<&String> = described.keys().filter(|path| !listed.contains_key(path.as_str())).collect();
-    assert!(missing.is_empty(), "say in table.txt who may call {missing:?}");
-    // Signing out ends the session that the next line needs, and the table ends with it already.
+    assert!(missing.is_empty(), "missing from table.txt: {missing:?}");
+    // Signing out would end the session that later lines need, and the table already ends with a logout.
     let unlisted: Vec<&str> =
         pages().filter(|path| *path != "/manage/logout" && !listed.contains_key(path)).collect();
-    assert!(unlisted.is_empty(), "say in table.txt who may see {unlisted:?}");
+    assert!(unlisted.is_empty(), "pages missing from table.txt: {unlisted:?}");
     for (path, methods) in listed.into_iter().filter(|(path, _)| !is_page(path)) {
         let operations = described.get(path).unwrap_or_else(|| panic!("{path} of table.txt does not exist"));
         for method in methods {
@@ -406,9 +403,9 @@ fn the_table_names_known_callers() {
         for name in &line.who {
             let name = name.trim_matches(['(', ')']);
             let is_group = ["everybody", "users", "local", "administrators", "keys"].contains(&name);
-            assert!(is_group || known.contains(name), "{}: who is '{name}'?", line.path);
+            assert!(is_group || known.contains(name), "{}: unknown caller '{name}'", line.path);
         }
-        assert!(!line.who.is_empty(), "{}: nobody may call it", line.path);
+        assert!(!line.who.is_empty(), "{}: no callers listed", line.path);
         assert!(line.key == "-" || SCOPES.contains(&line.key), "{}: scope '{}'", line.path, line.key);
     }
 }

@@ -1,4 +1,4 @@
-//! A node of one with its web API, and a client that keeps an administrator's cookies.
+//! A single-node test server and a client that keeps an administrator's cookies.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
@@ -29,7 +29,6 @@ pub(crate) struct Server {
     pub(crate) folder: tempfile::TempDir,
 }
 
-/// A reply.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
@@ -39,14 +38,14 @@ pub(crate) struct Answer {
 
 impl Answer {
     pub(crate) fn json(&self) -> Value {
-        serde_json::from_slice(&self.body).unwrap_or_else(|_| panic!("no JSON: {}", self.text()))
+        serde_json::from_slice(&self.body).unwrap_or_else(|_| panic!("invalid JSON: {}", self.text()))
     }
 
     pub(crate) fn text(&self) -> String {
         String::from_utf8_lossy(&self.body).into_owned()
     }
 
-    /// `result.value` of a success.
+    /// Asserts success and returns `result.value`.
     #[track_caller]
     pub(crate) fn value(&self) -> Value {
         let json = self.json();
@@ -54,7 +53,7 @@ impl Answer {
         json["result"]["value"].clone()
     }
 
-    /// Code, message and id of an error envelope with status 200.
+    /// Asserts an error envelope with status 200 and returns its code, message and ID.
     #[track_caller]
     pub(crate) fn error(&self) -> (i64, String, i64) {
         let json = self.json();
@@ -65,7 +64,7 @@ impl Answer {
         (error["code"].as_i64().unwrap(), message, json["id"].as_i64().unwrap())
     }
 
-    /// The value of a cookie that the reply sets.
+    /// Returns the value of a cookie that the reply sets.
     pub(crate) fn cookie(&self, name: &str) -> Option<String> {
         self.headers.get_all(SET_COOKIE).iter().find_map(|line| {
             let (pair, _) = line.to_str().unwrap().split_once(';')?;
@@ -75,7 +74,7 @@ impl Answer {
     }
 }
 
-/// What the nodes of a cluster have in common: the cluster key and the authority.
+/// The cluster key and CA shared by a cluster's nodes.
 pub(crate) struct Place {
     key: ClusterKeys,
     ca: tls::Issued,
@@ -86,7 +85,7 @@ impl Place {
         Self { key: ClusterKeys::generate().unwrap(), ca: tls::new_ca(CLUSTER).unwrap() }
     }
 
-    /// A folder with everything a node needs.
+    /// Creates a directory with the files that a node needs.
     pub(crate) fn folder(&self, id: u64) -> tempfile::TempDir {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
@@ -98,7 +97,7 @@ impl Place {
         folder
     }
 
-    /// The configuration of a node; node 1 founds the cluster.
+    /// Returns a node's configuration. Node 1 bootstraps the cluster.
     pub(crate) fn config(id: u64, listen: u16, advertise: u16) -> String {
         let founds = id == 1;
         let mut text = format!(
@@ -140,7 +139,7 @@ impl Server {
         Self::with(ApiSettings::default()).await
     }
 
-    /// With the calls that are off by default.
+    /// Starts a node with all optional endpoints enabled.
     pub(crate) async fn with_everything() -> Self {
         Self::with(ApiSettings {
             disabled_controllers: Vec::new(),
@@ -160,7 +159,7 @@ impl Server {
         server
     }
 
-    /// Starts a node that may have to wait for others.
+    /// Starts a node without waiting for it to be ready.
     pub(crate) async fn begin(folder: tempfile::TempDir, config: NodeConfig, settings: ApiSettings) -> Self {
         let node = Node::start(config).await.unwrap();
         let router = router(Api { node: node.clone(), settings }).unwrap();
@@ -180,7 +179,7 @@ impl Server {
         self.send_from(Ipv4Addr::LOCALHOST, request).await
     }
 
-    /// A request that comes from this address.
+    /// Sends a request from this address.
     pub(crate) async fn send_from(&self, client: Ipv4Addr, request: Request<Body>) -> Answer {
         let peer = SocketAddr::from((client, 4711));
         let (parts, body) = self.router.answer(peer, request).await.into_parts();
@@ -201,7 +200,7 @@ impl Server {
         self.login(ADMIN, &PASSWORD.replace(' ', "+")).await
     }
 
-    /// Logs an administrator in; both texts are already encoded for a form.
+    /// Logs an administrator in; both arguments must be form-encoded.
     pub(crate) async fn login(&self, user: &str, password: &str) -> Admin<'_> {
         let form = format!("username={user}&password={password}");
         let answer = self.post("/admin/login", &form).await;
@@ -234,12 +233,12 @@ pub(crate) struct Admin<'a> {
 }
 
 impl Admin<'_> {
-    /// The same session at another node.
+    /// Returns this session on another node.
     pub(crate) fn at<'a>(&self, server: &'a Server) -> Admin<'a> {
         Admin { server, token: self.token.clone(), csrf: self.csrf.clone() }
     }
 
-    /// The same session with other cookies.
+    /// Returns this session with different cookies.
     pub(crate) fn with(&self, token: String, csrf: String) -> Self {
         Self { server: self.server, token, csrf }
     }
@@ -258,7 +257,7 @@ impl Admin<'_> {
         self.server.send(request.body(Body::from(form.to_owned())).unwrap()).await
     }
 
-    /// Enrols an HOTP token with the seed of RFC 4226.
+    /// Enrolls an HOTP token with the seed of RFC 4226.
     pub(crate) async fn enroll(&self, serial: &str, more: &str) {
         let form = format!("type=hmac&serial={serial}&otpkey={SEED}&{more}");
         assert_eq!(self.post("/admin/init", &form).await.value(), true);

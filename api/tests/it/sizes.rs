@@ -1,8 +1,8 @@
-//! No call stores a text of unlimited size.
+//! Every stored string has a size limit.
 
 use crate::server::Server;
 
-/// In each form `@` stands for a text of 300,000 bytes.
+/// `@` is replaced with a 300,000-byte string.
 const FORMS: &[(&str, &str)] = &[
     ("/admin/init", "type=sms&user=alice&phone=@"),
     ("/admin/init", "type=voice&user=alice&phone=@"),

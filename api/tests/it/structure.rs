@@ -1,4 +1,4 @@
-//! The structure of the workspace, as far as Cargo and clippy cannot enforce it.
+//! Workspace structure rules that Cargo and clippy cannot enforce.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -42,13 +42,13 @@ fn cargo(arguments: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// The packages in the normal dependency tree of a package, down to a depth.
+/// Returns the packages in the normal dependency tree of a package, down to a depth.
 fn tree(package: &str, depth: &str) -> BTreeSet<String> {
     let text = cargo(&["tree", "-p", package, "-e", "normal", "--prefix", "none", "--depth", depth]);
     text.lines().filter_map(|line| line.split_whitespace().next()).map(str::to_owned).collect()
 }
 
-/// The members of the workspace, by name.
+/// Returns the members of the workspace, by name.
 fn packages() -> BTreeMap<String, Value> {
     let metadata: Value =
         serde_json::from_str(&cargo(&["metadata", "--format-version", "1", "--no-deps"])).unwrap();
@@ -57,7 +57,7 @@ fn packages() -> BTreeMap<String, Value> {
     packages.iter().map(|package| (package["name"].as_str().unwrap().to_owned(), package.clone())).collect()
 }
 
-/// The files in a package's `src`, by their path in it.
+/// Returns the files in a package's `src`, by their path in it.
 fn sources(package: &Value) -> BTreeMap<PathBuf, String> {
     let root = Path::new(package["manifest_path"].as_str().unwrap()).with_file_name("src");
     let (mut pending, mut files) = (vec![root.clone()], BTreeMap::new());
@@ -102,7 +102,8 @@ fn expand(code: &mut &str, mut path: Vec<String>, paths: &mut Vec<Vec<String>>) 
     }
 }
 
-/// The absolute form of all paths in a module's code that start with `crate` or `super`. Tests and comments are left out.
+/// Returns the absolute form of all paths in a module's code that start with `crate` or `super`. Tests and comments are
+/// left out.
 fn paths(module: &[String], text: &str) -> Vec<Vec<String>> {
     let code = text.split("\n#[cfg(test)]\nmod tests").next().unwrap();
     let code: String = code.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
@@ -116,7 +117,7 @@ fn paths(module: &[String], text: &str) -> Vec<Vec<String>> {
     paths
 }
 
-/// The imports between the top-level modules of a package, and between the children of its `GROUPS`.
+/// Returns the imports between the top-level modules of a package, and between the children of its `GROUPS`.
 fn imports(name: &str, package: &Value) -> Imports {
     let mut modules = BTreeMap::new();
     for (file, text) in sources(package) {
@@ -203,7 +204,7 @@ fn api_does_not_depend_on_consensus_or_storage() {
     }
 }
 
-/// Siblings compile in parallel. What both need belongs in `tessera-api-ops`.
+/// Sibling crates compile in parallel. Shared code belongs in `tessera-api-ops`.
 #[test]
 fn calls_and_web_do_not_depend_on_each_other() {
     assert!(!tree("tessera-api-calls", "99").contains("tessera-api-web"));
@@ -228,7 +229,7 @@ fn every_crate_has_at_most_one_integration_test_binary() {
     }
 }
 
-/// Look for a way to split a file at 500 lines; none may pass 1000.
+/// Consider splitting a file at 500 lines. The hard limit is 1000.
 #[test]
 fn no_source_file_is_too_long() {
     let files: Vec<_> = packages().values().flat_map(sources).collect();

@@ -1,4 +1,4 @@
-//! Programs that the tests of the tier `servers` need. The tests of the command line use this too.
+//! External programs needed by the `servers` test tier. Shared with the CLI tests.
 
 use std::ffi::OsString;
 use std::process::{Command, Stdio};
@@ -14,7 +14,7 @@ pub(crate) fn require(program: impl Into<OsString>, arguments: &[&str]) {
     );
 }
 
-/// The Python that has the tests' libraries.
+/// Returns the Python interpreter that has the test dependencies.
 pub(crate) fn python() -> OsString {
     std::env::var_os("TESSERA_PYTHON").unwrap_or_else(|| "python3".into())
 }

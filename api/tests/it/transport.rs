@@ -59,7 +59,7 @@ async fn bodies_are_checked() {
     assert_eq!(largest.value(), false);
 }
 
-/// Serves on a port of its own, until the phase is changed or dropped.
+/// Serves on a reserved port until the returned sender stops the server or is dropped.
 async fn listen(server: &Server) -> (SocketAddr, watch::Sender<Serving>, JoinHandle<()>) {
     // No other test may get the port after the server has closed it.
     let listener = TcpListener::bind(("127.0.0.1", free_ports(1))).await.unwrap();
@@ -156,7 +156,7 @@ async fn a_server_that_is_leaving_serves_everybody_and_sends_them_away() {
     phase.send_replace(Serving::Stopped);
     let reply = exchange(&mut silent, REQUEST).await;
     drop(clock);
-    assert!(reply.starts_with("HTTP/1.1 200 OK\r\n"), "a request that is on its way is answered: {reply}");
+    assert!(reply.starts_with("HTTP/1.1 200 OK\r\n"), "a late request must be served: {reply}");
     serving.await.unwrap();
     assert!(TcpStream::connect(address).await.is_err());
 }
@@ -181,7 +181,7 @@ async fn a_body_of_ten_megabytes_gets_its_answer() {
     assert_eq!(&reply, b"HTTP/1.1 413", "without having sent the body");
 }
 
-/// Policies, limits and the audit trail get the address from here.
+/// Policies, limits and the audit log get the address from here.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs IPv6 on the loopback interface"]
 async fn clients_of_a_socket_for_both_families_keep_their_addresses() {

@@ -1,7 +1,6 @@
-//! The requests of LinOTP's self-service application and their replies: at the leader, at a follower, and with every request at
-//! another node.
+//! Tests LinOTP's self-service API on the leader, on a follower, and rotating through all nodes.
 
-#[expect(dead_code, reason = "the tests of the core use all of it")]
+#[expect(dead_code, reason = "the core tests use the rest")]
 #[path = "../../../core/tests/it/phone.rs"]
 mod app;
 #[path = "../../../core/tests/it/authenticator.rs"]

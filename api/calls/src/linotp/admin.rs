@@ -1,4 +1,4 @@
-//! `/admin`: administrators' sessions and the management of tokens.
+//! `/admin`: administrator sessions and token management.
 
 pub(crate) mod check_status;
 pub(crate) mod copy;
@@ -25,7 +25,7 @@ pub(crate) mod why;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A detail that is one sentence.
+/// A `detail` object with a single message.
 #[derive(Serialize, JsonSchema)]
 struct Message {
     message: String,

@@ -18,7 +18,7 @@ use tessera_core::resolver_name::{parse_spec, type_name};
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Paged<T> {
-    /// Counted from 0.
+    /// Starts at 0.
     page: u64,
     page_size: u64,
     total_pages: u64,
@@ -26,7 +26,7 @@ struct Paged<T> {
     page_records: Each<T>,
 }
 
-/// The fields that lists of users can be sorted by.
+/// Sortable user fields.
 const USER_FIELDS: [&str; 9] = [
     "userId",
     "resolverClass",
@@ -39,7 +39,7 @@ const USER_FIELDS: [&str; 9] = [
     "phone",
 ];
 
-/// A user as these calls return it.
+/// A user.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct User {
@@ -71,7 +71,7 @@ impl User {
         }
     }
 
-    /// The text of one of [`USER_FIELDS`].
+    /// Returns the value of one of the [`USER_FIELDS`].
     fn field(&self, name: &str) -> &str {
         let field = match name {
             "userId" => return &self.user_id,
@@ -88,18 +88,17 @@ impl User {
     }
 }
 
-/// The page of a list that is not streamed.
+/// Pagination parameters for lists that are not streamed.
 const PAGING: &[Param] = &[
-    optional("page", ParamType::Number, "page, from 0"),
-    optional("pageSize", ParamType::Number, "records per page; 0 stands for all"),
-    optional("sortOrder", ParamType::OneOf(&["asc", "desc"]), "direction"),
+    optional("page", ParamType::Number, "page number, starting at 0"),
+    optional("pageSize", ParamType::Number, "records per page; 0 for all"),
+    optional("sortOrder", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
 ];
 
-/// The description of further parameters of user lists.
-const FIELDS: &str = "pattern for the attribute of this name, `*` stands for any characters";
+/// Describes the free-form search parameters of user lists.
+const FIELDS: &str = "pattern for the attribute with this name; `*` is a wildcard";
 
-/// The search fields of a request: all parameters that are neither empty nor in `beside`. The names of the user object stand
-/// for those of the user stores.
+/// Builds search terms from all non-empty parameters not in `reserved`, mapping API field names to resolver attributes.
 fn terms(params: &Params, beside: &[&str]) -> Vec<SearchTerm> {
     let fields = params.iter().filter(|(name, text)| !beside.contains(name) && !text.is_empty());
     let field = |name: &str| match name {
@@ -110,7 +109,7 @@ fn terms(params: &Params, beside: &[&str]) -> Vec<SearchTerm> {
     fields.map(|(name, text)| SearchTerm { field: field(name), pattern: text.to_owned() }).collect()
 }
 
-/// `page`, counted from 0, and `pageSize`, where 0 means everything.
+/// Parses `page` (zero-based) and `pageSize` (0 means all).
 fn paging(params: &Params) -> Result<(u64, Option<u64>), Refusal> {
     Ok((params.number("page")?.unwrap_or(0), params.number("pageSize")?))
 }

@@ -1,7 +1,7 @@
-//! The audit trail: `/audit` and `/api/v2/auditlog/`.
+//! The audit log: `/audit` and `/api/v2/auditlog/`.
 //!
-//! Both run the same search and differ in names and form. Short replies are built at once; longer ones are read and sent in
-//! pieces, so that a long trail needs no memory.
+//! Both run the same search and differ only in field names and format. Long replies are streamed in chunks to bound
+//! memory use.
 
 pub(crate) mod auditlog;
 pub(crate) mod key;
@@ -19,10 +19,10 @@ use tessera_node::audit::{Trail, TrailRow};
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
-/// Replies with up to this many rows are built in one piece; longer ones are read this many rows at a time.
+/// Replies with more rows than this are streamed in chunks of this size.
 const ROWS_AT_ONCE: usize = 1000;
 
-/// A column with its names in the classic and in the newer interface.
+/// Each column with its name in the legacy API and in `/api/v2`.
 pub(crate) const COLUMNS: [(Column, &str, &str); 15] = [
     (Column::Number, "number", "id"),
     (Column::Date, "date", "timestamp"),
@@ -41,20 +41,19 @@ pub(crate) const COLUMNS: [(Column, &str, &str); 15] = [
     (Column::ClearanceLevel, "clearance_level", "clearanceLevel"),
 ];
 
-/// The administrator of a row as LinOTP writes it: in quotation marks, even if there is none.
+/// Quotes the administrator's name, even if it is empty, as LinOTP does.
 fn quoted(administrator: &str) -> String {
     format!("'{administrator}'")
 }
 
-/// What surrounds the rows, and what a row looks like.
+/// The framing and row encoding of a reply.
 struct Form {
     content_type: HeaderValue,
     before: String,
-    /// Between two rows.
     between: &'static str,
     after: String,
     row: fn(&TrailRow, bool) -> Vec<u8>,
-    /// Whether each row names its columns.
+    /// Whether each row includes the column names.
     named: bool,
 }
 
@@ -70,7 +69,6 @@ impl Form {
         text
     }
 
-    /// The reply with these rows.
     async fn reply(self, trail: Trail, numbers: Vec<u64>, turns: Turns) -> Result<Reply, Failure> {
         let content_type = self.content_type.clone();
         if numbers.len() > ROWS_AT_ONCE {
@@ -104,7 +102,7 @@ impl Form {
                     }
                 }
                 Err(error) => {
-                    tracing::warn!(error = %error, "the audit trail could not be sent as a whole");
+                    tracing::warn!(error = %error, "failed to read the audit log; the reply is truncated");
                     return;
                 }
             }

@@ -1,5 +1,4 @@
-//! `/gettoken`: values of tokens before they are due. Served only if the node's configuration takes it off the list of disabled
-//! controllers.
+//! `/gettoken`: retrieves a token's upcoming OTPs. Served only if removed from the node's list of disabled controllers.
 
 pub(crate) mod getmultiotp;
 pub(crate) mod getotp;
@@ -9,7 +8,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decision::Refusal;
 
-/// Refusals name the call and have `id` 0; those by a policy stay as they are.
+/// Sets `id` 0 on a refusal and, unless it is a policy denial, prefixes the message with the endpoint name.
 fn failed(method: &str, failure: Failure) -> Failure {
     match failure {
         Failure::Refused { refusal: refusal @ Refusal::NotAllowed(_), .. } => {
@@ -23,7 +22,7 @@ fn failed(method: &str, failure: Failure) -> Failure {
     }
 }
 
-/// No cache may keep what lets somebody log in.
+/// Disables caching, because the reply contains credentials.
 fn uncached(reply: Reply) -> Reply {
     reply.header(CACHE_CONTROL, HeaderValue::from_static("no-store"))
 }

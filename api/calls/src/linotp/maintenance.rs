@@ -1,4 +1,4 @@
-//! `/maintenance`: calls for whoever runs the system. Audited only if refused.
+//! `/maintenance`: endpoints for operators. Only rejected calls are audited.
 
 use http::StatusCode;
 use schemars::JsonSchema;
@@ -11,16 +11,16 @@ use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::system::maintenance::SetLogLevel;
 
 pub(crate) const SET_LOG_LEVEL: Doc = Doc::new("Sets the log level of all nodes.", &[value::<bool>()])
-    .notes("Levels are those of Python: 10 debug, 20 info, 30 warning, 40 error, 50 nothing; 0 takes the setting back.")
+    .notes("Uses Python's levels: 10 debug, 20 info, 30 warning, 40 error, 50 off. 0 clears the setting.")
     .takes(&[&[
-        optional("loggerName", ParamType::Text, "part of the program, as `tessera_raft`; all of it if not given"),
-        optional("level", ParamType::Number, "the level, 0 if not given"),
+        optional("loggerName", ParamType::Text, "log target, such as `tessera_raft`; all targets if omitted"),
+        optional("level", ParamType::Number, "the level (default: 0)"),
     ]]);
 
 pub(crate) async fn set_log_level(call: Call) -> Result<Reply, Failure> {
     let logger = call.params.text("loggerName").unwrap_or_default().to_owned();
     let level =
-        call.params.number::<u32>("level").map_err(|_| invalid("level", "a number from 0 is needed"))?;
+        call.params.number::<u32>("level").map_err(|_| invalid("level", "expected a non-negative number"))?;
     call.run(SetLogLevel { logger, level: level.unwrap_or(0) }).await?;
     Ok(reply::value(true))
 }
@@ -32,13 +32,13 @@ struct Status {
 
 #[derive(Serialize, JsonSchema)]
 struct Config {
-    /// Settings of the system configuration.
+    /// The number of configuration settings.
     entries: usize,
 }
 
 pub(crate) const CHECK_STATUS: Doc =
-    Doc::new("Tells whether the replicated store answers.", &[value_with::<bool, Status>()])
-        .statuses(&[(500, "It does not.")]);
+    Doc::new("Checks whether the replicated store is available.", &[value_with::<bool, Status>()])
+        .statuses(&[(500, "The store is unavailable.")]);
 
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;

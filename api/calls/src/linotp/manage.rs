@@ -1,4 +1,4 @@
-//! `/manage`: calls that only the web interface makes.
+//! `/manage`: endpoints used only by the web interface.
 
 pub(crate) mod context;
 pub(crate) mod tokens;
@@ -17,7 +17,7 @@ const ROWS: u64 = 20;
 /// A page of a table.
 #[derive(Serialize, JsonSchema)]
 struct Table<C> {
-    /// Counted from 1.
+    /// Starts at 1.
     page: u64,
     /// Rows on all pages.
     total: u64,
@@ -30,9 +30,9 @@ struct Row<C> {
     cell: C,
 }
 
-/// What a table on a web page asks for.
+/// Paging, sorting and search options for a table.
 struct GridQuery {
-    /// Counted from 1.
+    /// Starts at 1.
     page: u64,
     /// Rows per page.
     size: u64,
@@ -42,14 +42,13 @@ struct GridQuery {
     field: Option<String>,
 }
 
-/// The parameters of a table.
 const TABLE: &[Param] = &[
-    optional("page", ParamType::Number, "page, from 1"),
-    optional("rp", ParamType::Number, "rows per page, 20 if not given"),
+    optional("page", ParamType::Number, "page number, starting at 1"),
+    optional("rp", ParamType::Number, "rows per page (default: 20)"),
     optional("sortname", ParamType::Text, "column to sort by"),
-    optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "direction"),
-    optional("query", ParamType::Text, "what is looked for; `*` stands for any characters"),
-    optional("qtype", ParamType::Text, "where it is looked for"),
+    optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
+    optional("query", ParamType::Text, "search pattern; `*` is a wildcard"),
+    optional("qtype", ParamType::Text, "field to search"),
 ];
 
 impl GridQuery {

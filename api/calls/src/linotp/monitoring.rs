@@ -1,4 +1,5 @@
-//! `/monitoring`: numbers for monitoring systems. Rights: scope `monitoring`, with the method as action.
+//! `/monitoring`: statistics for monitoring systems. Each method requires the action of the same name in scope
+//! `monitoring`.
 
 use std::collections::BTreeMap;
 
@@ -20,14 +21,14 @@ use tessera_core::licence::Volume;
 pub(crate) const REALMS: &[Param] = &[optional(
     "realms",
     ParamType::Text,
-    "realms with commas between them; all if not given, `*` for all and the tokens in none",
+    "comma-separated realms; all if omitted; `*` also includes tokens without a realm",
 )];
 
 fn realms(call: &Call) -> String {
     call.params.text("realms").unwrap_or_default().to_owned()
 }
 
-/// Numbers under the names that the client used for the states.
+/// Labels the counts with the status names that the client sent.
 fn named(counts: &Counts, names: &[(String, Option<TokenStatus>)]) -> Members<u64> {
     let number = |status: &Option<TokenStatus>| {
         status.and_then(|status| counts.get(&status)).copied().unwrap_or_default()
@@ -37,7 +38,7 @@ fn named(counts: &Counts, names: &[(String, Option<TokenStatus>)]) -> Members<u6
 
 #[derive(Serialize, JsonSchema)]
 struct Tokens {
-    /// All realms together; a token in several of them counts once.
+    /// Totals across all realms. A token in several realms is counted once.
     #[serde(rename = "Summary")]
     summary: Members<u64>,
     #[serde(rename = "Realms")]
@@ -49,7 +50,7 @@ pub(crate) const TOKENS: Doc = Doc::new("Counts tokens by state and realm.", &[v
     &[optional(
         "status",
         ParamType::Text,
-        "states with commas between them: `active`, `inactive`, `assigned`, `unassigned`, or two of them joined by `&`; \
+        "comma-separated states: `active`, `inactive`, `assigned`, `unassigned`, or two of them joined by `&`; \
          `total` and `total users` are always counted",
     )],
 ]);
@@ -71,11 +72,11 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 struct Config {
-    /// Whether this node knows the cluster's configuration; it is brought up to date for this call.
+    /// Whether this node's configuration is up to date. The node catches up before replying.
     sync: bool,
     synctime: String,
     now: String,
-    /// Entries of the configuration.
+    /// The number of configuration entries.
     total: usize,
     ldapresolver: usize,
     sqlresolver: usize,
@@ -86,7 +87,7 @@ struct Config {
     netto: usize,
 }
 
-pub(crate) const CONFIG: Doc = Doc::new("Counts what is configured.", &[value::<Config>()]);
+pub(crate) const CONFIG: Doc = Doc::new("Counts configuration entries.", &[value::<Config>()]);
 
 pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
     let found = call.run(CountConfig).await?;
@@ -107,14 +108,14 @@ pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 struct Encryption {
-    /// Spelled without the e.
+    /// Sic: `cryptmodul`, without a final e.
     cryptmodul_type: &'static str,
     cryptmodul_name: &'static str,
     encryption: bool,
 }
 
 pub(crate) const STORAGE_ENCRYPTION: Doc =
-    Doc::new("Tells whether secrets are encrypted when they are stored.", &[value::<Encryption>()]);
+    Doc::new("Checks whether secrets are encrypted at rest.", &[value::<Encryption>()]);
 
 pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
     let encryption = call.run(CheckEncryption).await?;
@@ -124,8 +125,8 @@ pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const LICENSE: Doc =
     Doc::new("Shows how much of the subscription is used.", &[value::<Members<Anything>>()]).notes(
-        "Without a valid subscription, which is not needed, `valid` is false and `message` says why; else `token-num`, \
-         `token-active`, `token-left`, or the same of `user`.",
+        "Returns `token-num`, `token-active` and `token-left`, or their `user` equivalents. Without a valid \
+         subscription (none is required), `valid` is false and `message` gives the reason.",
     );
 
 pub(crate) async fn license(call: Call) -> Result<Reply, Failure> {
@@ -150,7 +151,7 @@ pub(crate) async fn license(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 struct Users {
-    /// Numbers by realm and resolver.
+    /// User counts by realm and resolver.
     #[serde(rename = "Realms")]
     realms: Members<BTreeMap<String, u64>>,
 }
@@ -160,7 +161,7 @@ fn by_realm(numbers: UserNumbers) -> Members<BTreeMap<String, u64>> {
 }
 
 pub(crate) const USERINFO: Doc =
-    Doc::new("Counts the users of the resolvers.", &[value::<Users>()]).takes(&[REALMS]);
+    Doc::new("Counts users per resolver.", &[value::<Users>()]).takes(&[REALMS]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
     let numbers = call.run(CountUsers { realms: realms(&call) }).await?;
@@ -169,10 +170,10 @@ pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 struct ActiveUsers {
-    /// Numbers by realm and resolver.
+    /// User counts by realm and resolver.
     #[serde(rename = "Realms")]
     realms: Members<BTreeMap<String, u64>>,
-    /// Different users altogether.
+    /// The number of distinct users.
     total: u64,
 }
 

@@ -1,4 +1,4 @@
-//! `/reporting`: how the numbers of tokens have changed. Rights: scope `reporting.access`, with the method as action.
+//! `/reporting`: token counts over time. Each method requires the action of the same name in scope `reporting.access`.
 
 pub(crate) mod list;
 
@@ -26,12 +26,11 @@ use tessera_core::user::RealmName;
 const REALMS: Param = optional(
     "realms",
     ParamType::Text,
-    "realms with commas between them; `*`, the default, for all and the tokens in none",
+    "comma-separated realms; the default, `*`, means all realms plus tokens without a realm",
 );
 const STATUS: Param =
-    optional("status", ParamType::Text, "states with commas between them, `total` if not given; `*` for all");
+    optional("status", ParamType::Text, "comma-separated states, or `*` for all (default: `total`)");
 
-/// The states asked for.
 fn wanted(params: &Params, default: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
     match params.filled("status").unwrap_or(default).trim() {
         "*" => Ok(TokenStatus::ALL.into()),
@@ -39,7 +38,7 @@ fn wanted(params: &Params, default: &str) -> Result<BTreeSet<TokenStatus>, Refus
     }
 }
 
-/// Numbers by realm and state.
+/// Token counts by realm and state.
 type Numbers = BTreeMap<(Box<str>, Box<str>), u64>;
 
 fn of(numbers: &Numbers, realm: &RealmName, status: TokenStatus) -> Option<u64> {
@@ -79,7 +78,7 @@ struct Period {
 #[derive(Serialize, JsonSchema)]
 struct RealmPeriod {
     name: String,
-    /// The highest number in the period by state; the last one before it if it did not change; `null` if there is none.
+    /// The peak count per state in the period, or the last earlier count if it did not change; `null` if there is none.
     maxtokencount: Members<Option<u64>>,
 }
 
@@ -93,8 +92,8 @@ pub(crate) const PERIOD_DOC: Doc =
     Doc::new("Shows the highest number of tokens in a period.", &[value::<Period>()]).takes(&[&[
         REALMS,
         STATUS,
-        optional("from", ParamType::Text, "first day, `YYYY-MM-DD`; 1970-01-01 if not given"),
-        optional("to", ParamType::Text, "the day behind the last one; tomorrow if not given"),
+        optional("from", ParamType::Text, "first day, `YYYY-MM-DD` (default: 1970-01-01)"),
+        optional("to", ParamType::Text, "end date, exclusive (default: tomorrow)"),
     ]]);
 
 pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
@@ -133,7 +132,7 @@ pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
     delete(&call, &DELETE_ALL, UnixMillis(u64::MAX)).await
 }
 
-pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports from before a day.", &[value::<u64>()])
+pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a date.", &[value::<u64>()])
     .takes(&[&[
         required("date", ParamType::Text, "the first day that is kept, `YYYY-MM-DD`"),
         REALMS,
@@ -142,12 +141,12 @@ pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports from before 
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {
     let before =
-        day(&call.params, "date")?.ok_or_else(|| invalid("date", "a day is needed, as 2026-11-21"))?;
+        day(&call.params, "date")?.ok_or_else(|| invalid("date", "expected a date such as 2026-11-21"))?;
     delete(&call, &DELETE_BEFORE, before).await
 }
 
 pub(crate) const GET_REPORTED_STATUSES: Doc =
-    Doc::new("Shows which numbers are reported, by realm.", &[value::<Members<Vec<&'static str>>>()])
+    Doc::new("Lists the token states reported for each realm.", &[value::<Members<Vec<&'static str>>>()])
         .takes(&[&[REALMS]]);
 
 pub(crate) async fn get_reported_statuses(call: Call) -> Result<Reply, Failure> {

@@ -62,7 +62,7 @@ fn radius_clients(table: RouteTable) -> RouteTable {
         )
 }
 
-/// Administrators' sessions, and the management of tokens and users.
+/// Adds administrator sessions and token and user management.
 fn tokens(table: RouteTable) -> RouteTable {
     use Access::Open;
     use Methods::{Any, Post};
@@ -110,7 +110,7 @@ fn tokens(table: RouteTable) -> RouteTable {
         .add("/gettoken/getmultiotp", Any, DECIDED, getmultiotp::getmultiotp, &getmultiotp::GETMULTIOTP)
 }
 
-/// Logins, and what phones send.
+/// Adds logins and phone callbacks.
 fn logins(table: RouteTable) -> RouteTable {
     use Access::Open;
     use Methods::{Any, Get};
@@ -142,7 +142,7 @@ fn logins(table: RouteTable) -> RouteTable {
         .add("/validate/fail", Any, Open, ok_and_fail::fail, &ok_and_fail::FAIL)
 }
 
-/// Look-ups of tokens, copies from one token to another, and what limits tokens.
+/// Adds token lookups, copying between tokens, and validity limits.
 fn about_tokens(table: RouteTable) -> RouteTable {
     use Methods::{Any, Post};
 
@@ -170,7 +170,6 @@ fn about_tokens(table: RouteTable) -> RouteTable {
         .add("/admin/totp_lookup", Any, DECIDED, find::totp_lookup, &find::TOTP_LOOKUP)
 }
 
-/// The configuration.
 fn system(table: RouteTable) -> RouteTable {
     use Methods::{Any, Post};
 
@@ -241,14 +240,13 @@ fn system(table: RouteTable) -> RouteTable {
         )
 }
 
-/// Policies, which are a part of the configuration.
 fn policies(table: RouteTable) -> RouteTable {
     use Methods::{Any, Post};
 
     table
         .add("/system/setPolicy", Post, to(&access::WRITE), policy::set_policy, &policy::SET_POLICY)
         .add("/system/getPolicy", Any, to(&access::READ), policy::get_policy, &policy::GET_POLICY)
-        // Old clients ask for the export under a file name.
+        // Old clients append a file name when exporting.
         .add("/system/getPolicy/{file}", Any, to(&access::READ), policy::get_policy, &policy::GET_POLICY_FILE)
         .add("/system/delPolicy", Post, to(&access::WRITE), policy::del_policy, &policy::DEL_POLICY)
         .add("/system/importPolicy", Post, DECIDED, policy::import_policy, &policy::IMPORT_POLICY)
@@ -264,7 +262,6 @@ fn policies(table: RouteTable) -> RouteTable {
         )
 }
 
-/// The read interface for tokens, realms and resolvers.
 fn api_v2(table: RouteTable) -> RouteTable {
     use Methods::Get;
 
@@ -278,7 +275,6 @@ fn api_v2(table: RouteTable) -> RouteTable {
         .add("/api/v2/resolvers/{resolver}/users/{user}", Get, DECIDED, resolvers::user, &resolvers::USER)
 }
 
-/// What else the web interface for administrators needs.
 fn manage(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get};
 
@@ -295,7 +291,7 @@ fn manage(table: RouteTable) -> RouteTable {
         .add_listing("/manage/userview_flexi", Any, DECIDED, users::user_view, &users::USER_VIEW)
 }
 
-/// What has happened and how much there is.
+/// Adds audit, monitoring, reporting and maintenance.
 fn monitoring(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get, Post};
 

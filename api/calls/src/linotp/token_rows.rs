@@ -1,5 +1,4 @@
-//! The rows of token lists. Those of a long list are built while the reply is written, so it needs no more memory than a short
-//! one.
+//! Token list rows. Long lists are built lazily while the reply is written, which bounds memory use.
 
 use std::io;
 use std::sync::Arc;
@@ -13,14 +12,14 @@ use tessera_node::Pinned;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
-/// The rows of a page, in order. Those of a long page can only be taken on a thread for blocking work.
+/// The rows of a page, in order. A long page must be iterated on a blocking thread.
 pub(crate) struct TokenRows {
     pub(crate) is_long: bool,
     rows: Box<dyn Iterator<Item = io::Result<TokenRow>> + Send>,
 }
 
 impl TokenRows {
-    /// The rows in another form.
+    /// Maps the rows into a lazily serialized sequence.
     pub(crate) fn each<T: 'static>(self, form: impl Fn(TokenRow) -> T + Send + 'static) -> Each<T> {
         Each::new(self.map(move |row| row.map(&form)))
     }
@@ -40,7 +39,6 @@ impl From<Vec<TokenRow>> for TokenRows {
     }
 }
 
-/// Lists tokens.
 pub(crate) async fn list_tokens(call: &Call, show: Show) -> Result<TokenPage<TokenRows>, Failure> {
     let (page, pinned) = call.run_list(Listing(show)).await?;
     Ok(page.map(|rows| match rows {
@@ -53,7 +51,7 @@ pub(crate) async fn list_tokens(call: &Call, show: Show) -> Result<TokenPage<Tok
     }))
 }
 
-/// Builds the rows as they are taken. The list's turn ends with this.
+/// Builds rows on demand and releases the list permit when done.
 async fn make(page: Arc<LongPage>, pinned: Pinned, batches: BatchSender<TokenRow>) {
     let mut from = 0;
     while from < page.len() {
@@ -62,8 +60,8 @@ async fn make(page: Arc<LongPage>, pinned: Pinned, batches: BatchSender<TokenRow
                 from = until;
                 rows
             }
-            Ok(Err(refusal)) => return tracing::warn!(%refusal, "the rows of a list could not be made"),
-            Err(error) => return tracing::warn!(%error, "the rows of a list could not be made"),
+            Ok(Err(refusal)) => return tracing::warn!(%refusal, "failed to build token list rows"),
+            Err(error) => return tracing::warn!(%error, "failed to build token list rows"),
         };
         if !batches.send(rows).await {
             return;

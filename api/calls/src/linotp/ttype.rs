@@ -1,4 +1,4 @@
-//! `ANY /ttype/push`: everything that the privacyIDEA Authenticator calls. One address serves all; what is sent says what is meant.
+//! `ANY /ttype/push`: the single endpoint used by the privacyIDEA Authenticator. The parameters select the operation.
 
 use std::collections::BTreeMap;
 
@@ -14,26 +14,26 @@ use tessera_core::decision::Refusal;
 
 const SENT: &[Param] = &[
     optional("serial", ParamType::Text, "the token"),
-    optional("timestamp", ParamType::Text, "when the phone asks, in UTC"),
+    optional("timestamp", ParamType::Text, "request time in UTC"),
     optional("signature", ParamType::Text, "the phone's signature"),
     optional("enrollment_credential", ParamType::Secret, "pairing: the secret in the QR code"),
     optional("pubkey", ParamType::Text, "pairing: the phone's key"),
-    optional("fbtoken", ParamType::Text, "pairing: the phone's address at a push service; not used"),
-    optional("capabilities", ParamType::Text, "what the app can do; not used"),
-    optional("nonce", ParamType::Text, "deciding: the request"),
-    optional("presence_answer", ParamType::Text, "deciding: the button that was pressed"),
-    optional("decline", ParamType::Text, "deciding: if present, it is declined"),
-    optional("decline_reason", ParamType::Text, "deciding: why"),
-    optional("new_fb_token", ParamType::Text, "a new address at a push service; not used"),
+    optional("fbtoken", ParamType::Text, "pairing: push service token; ignored"),
+    optional("capabilities", ParamType::Text, "app capabilities; ignored"),
+    optional("nonce", ParamType::Text, "response: nonce of the login request"),
+    optional("presence_answer", ParamType::Text, "response: the button that was pressed"),
+    optional("decline", ParamType::Text, "response: if present, the login is declined"),
+    optional("decline_reason", ParamType::Text, "response: reason for declining"),
+    optional("new_fb_token", ParamType::Text, "new push service token; ignored"),
 ];
 
 pub(crate) const PUSH: Doc = Doc::new(
-    "Serves the privacyIDEA Authenticator: pairing, open requests, decisions.",
+    "Serves the privacyIDEA Authenticator: pairing, polling and responses.",
     &[value_with::<Anything, Members<Anything>>(), Content::Failure, Content::Other("text/html")],
 )
-.statuses(&[(400, "What was sent is not that of a phone.")])
+.statuses(&[(400, "The request is not a valid request from a phone.")])
 .notes(
-    "GET lists the open requests of a phone. Everything is signed by the phone, so no other login is needed.",
+    "GET lists a phone's pending requests. The phone signs every request, so no session is required.",
 )
 .takes(&[SENT]);
 
@@ -75,7 +75,7 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
         return Ok(reply::value(true));
     }
     if !has("nonce") {
-        // An iPhone first sends nothing, to be allowed to use the network.
+        // iPhones first send an empty request to obtain network permission.
         return Err(refused(Failure::Refused { refusal: Refusal::MissingParameter("nonce"), id: 0 }));
     }
     let decided = call
@@ -92,7 +92,7 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
     let ending = if decided.is_taken { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
     let reply = match decided.code {
         Some(display_code) => {
-            let message = "Enter the code where you log in";
+            let message = "Enter this code on the login screen";
             reply::success(decided.is_taken, 1, Some(Code { display_code, message }))
         }
         None => reply::success(decided.is_taken, 1, NO_DETAIL),

@@ -1,4 +1,4 @@
-//! `/userservice`: the calls of LinOTP's self-service application, and of the portals that sites have built.
+//! `/userservice`: the API behind LinOTP's self-service application and custom portals.
 
 mod change;
 mod context;
@@ -11,7 +11,7 @@ mod verify;
 
 use tessera_api_http::describe::{Param, ParamType, optional};
 
-/// What every call in a session takes.
+/// The parameter shared by all calls that require a session.
 const SESSION: &[Param] = &[optional(
     "session",
     ParamType::Secret,

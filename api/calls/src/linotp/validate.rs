@@ -1,5 +1,5 @@
-//! `/validate`: authentication of users. A refusal inside the node never surfaces here: it becomes a "no". A request that could
-//! not be decided gets a 503, which is not an answer.
+//! `/validate`: user authentication. Refusals are reported as a failed login, without a reason. A request that could
+//! not be decided gets a 503, which means that the outcome is unknown.
 
 pub(crate) mod check;
 pub(crate) mod check_s;

@@ -1,4 +1,4 @@
-//! Challenges as privacyIDEA tells them: `multi_challenge`.
+//! Challenges in privacyIDEA's `multi_challenge` format.
 
 use serde_json::{Value, json};
 use tessera_api_http::reply::png_uri;
@@ -9,10 +9,10 @@ use tessera_core::token::push_wish;
 
 use super::{merge, their_type};
 
-/// How a plug-in gets the answer, in the order in which they are offered first.
+/// Client modes in order of preference.
 const MODES: [&str; 3] = ["interactive", "webauthn", "poll"];
 
-/// One entry for each challenge that a plug-in can show.
+/// Returns one entry per challenge that a plugin can display.
 pub(super) fn entries(verdict: &Verdict) -> Vec<Value> {
     if let Some(posed) = &verdict.challenge {
         return posed
@@ -25,7 +25,7 @@ pub(super) fn entries(verdict: &Verdict) -> Vec<Value> {
     remote.map(|(transaction, message)| typed(&transaction, "", "remote", &message)).collect()
 }
 
-/// The `detail` for such entries. The members of the last one stand in it once more.
+/// Builds the `detail` for these entries. The last entry's fields are repeated at the top level.
 pub(super) fn detail(entries: &[Value]) -> Value {
     let all = |name| entries.iter().filter_map(|entry| entry.get(name)?.as_str()).collect::<Vec<_>>();
     let mut distinct = all("message");
@@ -86,7 +86,7 @@ fn entry(token: &ChallengedToken, transaction: &str) -> Option<Value> {
     Some(entry)
 }
 
-/// privacyIDEA always names the ways to reach a key.
+/// Adds default transports, which privacyIDEA always includes.
 fn with_transports(mut request: Value) -> Value {
     if let Some(Value::Object(key)) = request.pointer_mut("/allowCredentials/0") {
         key.entry("transports").or_insert_with(|| json!(["usb", "ble", "nfc", "internal"]));

@@ -1,4 +1,4 @@
-//! `/privacyidea/validate`: the steps of a login that anybody may take.
+//! `/privacyidea/validate`: login endpoints that need no authentication.
 
 use http::StatusCode;
 use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
@@ -21,7 +21,7 @@ use crate::linotp::validate::check::{STATION, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::wait::{self, Phone};
 
-/// The plug-ins that keep offline data. To others it would cost the token a hundred codes for nothing.
+/// Plugins that store offline data. Sending it to others would waste a hundred of the token's codes.
 const OFFLINE: [&str; 4] = ["privacyidea-cp", "privacyidea-pam", "pam-privacyidea", "PAM"];
 
 pub(super) const TOKEN: &[Param] = &[
@@ -30,9 +30,9 @@ pub(super) const TOKEN: &[Param] = &[
     STATION,
 ];
 
-pub(crate) const CHECK: Doc = Doc::new("Checks a login, and answers as privacyIDEA does.", ENVELOPE)
-    .takes(&[USER, TOKEN, TRANSACTION, &[optional("pass", ParamType::Secret, "what was typed")]])
-    .others("a part of the answer of a passkey");
+pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDEA's format.", ENVELOPE)
+    .takes(&[USER, TOKEN, TRANSACTION, &[optional("pass", ParamType::Secret, "the PIN, OTP or both")]])
+    .others("a field of the passkey assertion");
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let mut call = understood(call, "validate/check");
@@ -66,11 +66,11 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const RADIUSCHECK: Doc =
-    Doc { summary: "Checks a login, and answers by the status alone.", ..CHECK }
+    Doc { summary: "Checks a login and replies with only an HTTP status.", ..CHECK }
         .statuses(&[(204, "Accepted."), (400, "Not accepted.")]);
 
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
-    // Its caller is the module `rest`, which encodes once although it calls itself FreeRADIUS too.
+    // The caller is the `rest` module, which also identifies as FreeRADIUS but encodes only once.
     let mut call = call.audited_as("validate/check");
     let request = PluginCheck { credential: read(&mut call), works_offline: false };
     Ok(match run(&call, request).await?.verdict.accepted {
@@ -94,7 +94,7 @@ async fn run(call: &Call, request: PluginCheck) -> Result<PluginVerdict, Failure
     }
 }
 
-/// The user and tokens that a request names.
+/// Builds a check for the user and tokens that the request selects.
 pub(super) fn named(call: &Call) -> Check {
     Check {
         user: call.user(),
@@ -107,7 +107,7 @@ pub(super) fn named(call: &Call) -> Check {
 
 fn read(call: &mut Call) -> Credential {
     let transaction_id = call.params.transaction().map(str::to_owned);
-    // The challenges of `initialize` are not stored, and no numbers.
+    // Challenges from `initialize` are not stored and are not numeric.
     let is_stored = transaction_id
         .iter()
         .flat_map(|id| id.chars())
@@ -124,8 +124,8 @@ fn read(call: &mut Call) -> Credential {
     }
 }
 
-/// What a browser has returned, from either set of names. The user handle is left out: older plug-ins garble it, and the
-/// credential says whose it is.
+/// Reads the browser's assertion under either set of parameter names. Ignores the user handle: older plugins garble it,
+/// and the credential identifies its owner.
 fn signed(params: &Params) -> Option<SecretText> {
     let sent = |new, old| params.filled(new).or_else(|| params.filled(old));
     let answer = json!({
@@ -148,7 +148,7 @@ pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const POLL: Doc =
-    Doc::new("Tells whether a phone has answered a challenge.", ENVELOPE).takes(&[TRANSACTION]);
+    Doc::new("Checks whether a phone has answered a challenge.", ENVELOPE).takes(&[TRANSACTION]);
 
 pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
     let confirmed =
@@ -158,7 +158,7 @@ pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
         Some(false) => ("DECLINED", "declined"),
         None => ("REJECT", "pending"),
     };
-    // Login pages on other sites may ask from the browser.
+    // Login pages on other origins may poll from the browser.
     let reply = answer(&call, confirmed == Some(true), word, &json!({ "challenge_status": status }));
     Ok(reply.header(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*")))
 }

@@ -1,4 +1,4 @@
-//! `auth_items` and `/privacyidea/validate/offlinerefill`: logins at laptops without a network.
+//! `auth_items` and `/privacyidea/validate/offlinerefill`: offline logins.
 
 use data_encoding::{BASE64_NOPAD, HEXLOWER};
 use http::StatusCode;
@@ -16,19 +16,19 @@ use uuid::Uuid;
 
 use super::{ENVELOPE, envelope, error, merge, understood};
 
-/// As many as privacyIDEA has by default.
+/// privacyIDEA's default.
 const ROUNDS: u32 = 6549;
 
 pub(crate) const REFILL: Doc =
-    Doc::new("Replaces the codes that a laptop has used without the cluster.", ENVELOPE)
+    Doc::new("Replaces the codes that a device has used offline.", ENVELOPE)
         .takes(&[
             ONE_SERIAL,
             &[
-                required("refilltoken", ParamType::Secret, "from the last offline data"),
-                optional("pass", ParamType::Secret, "the last PIN and code that the laptop has accepted"),
+                required("refilltoken", ParamType::Secret, "refill token from the previous offline data"),
+                optional("pass", ParamType::Secret, "the last PIN and code that the device accepted"),
             ],
         ])
-        .statuses(&[(400, "There are no new ones.")]);
+        .statuses(&[(400, "The refill was rejected.")]);
 
 pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
     let mut call = understood(call, "validate/offlinerefill");
@@ -51,7 +51,7 @@ pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
     Ok(refused.status(StatusCode::BAD_REQUEST))
 }
 
-/// The member `auth_items`; `item` says whose they are.
+/// Builds the `auth_items` field. `item` identifies the owner.
 pub(super) async fn items(supply: Supply, mut item: Value, is_passkey: bool) -> Result<Value, RunError> {
     let Supply { refill_token, codes, key } = supply;
     let response = match key {
@@ -71,7 +71,7 @@ pub(super) async fn items(supply: Supply, mut item: Value, is_passkey: bool) -> 
     Ok(json!({ "auth_items": { "offline": [item] } }))
 }
 
-/// In the form of Python's passlib, with its ten bytes of salt.
+/// Hashes a code in Python passlib format, with a ten-byte salt.
 fn hash(code: &SecretText) -> String {
     let [_, _, _, _, _, _, salt @ ..] = Uuid::new_v4().into_bytes();
     let sum = pbkdf2::with_sha512(code.expose().as_bytes(), &salt, ROUNDS, 64);

@@ -7,7 +7,7 @@ use tessera_api_http::router::RouteTable;
 
 use super::{check, offline, service};
 
-/// For clients made for other servers; `http.compatibility` switches them on.
+/// Adds the routes, which are enabled by `http.compatibility`.
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     table
         .add("/privacyidea/validate/check", Any, Open, check::check, &check::CHECK)

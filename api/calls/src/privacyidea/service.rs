@@ -1,4 +1,4 @@
-//! What plug-ins do under a service account, which is an administrator.
+//! Endpoints that plugins call with a service account, which is an administrator.
 
 use http::StatusCode;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ use crate::linotp::admin::init::url_of;
 use crate::linotp::admin::login::sign_in;
 use crate::linotp::token_rows::list_tokens;
 
-/// Plug-ins only list the tokens of one user.
+/// Plugins only list the tokens of one user.
 const PAGE_SIZE: u32 = 100;
 
 fn done(call: &Call, value: &Value, detail: &Value) -> Reply {
@@ -25,13 +25,13 @@ fn done(call: &Call, value: &Value, detail: &Value) -> Reply {
 }
 
 pub(crate) const AUTH: Doc =
-    Doc::new("Gives the service account of a plug-in a token for an hour.", ENVELOPE)
-        .notes("It is sent as `Authorization`, without a scheme, and is good only below `/privacyidea`.")
+    Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
+        .notes("Send it in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
         .takes(&[&[
-            required("username", ParamType::Text, "login of an administrator"),
+            required("username", ParamType::Text, "administrator username"),
             required("password", ParamType::Secret, "password"),
         ]])
-        .statuses(&[(401, "Name or password are wrong, or the account has a second factor.")]);
+        .statuses(&[(401, "The username or password is wrong, or the account requires a second factor.")]);
 
 pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
     let mut call = understood(call, "admin/login");
@@ -53,7 +53,7 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const TRIGGER: Doc =
-    Doc::new("Challenges the tokens of a user without their PIN; the value is their number.", ENVELOPE)
+    Doc::new("Triggers challenges for a user's tokens without a PIN and returns the count.", ENVELOPE)
         .takes(&[USER, TOKEN]);
 
 pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
@@ -66,7 +66,7 @@ pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
 pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE).takes(&[
     USER,
     SERIAL,
-    &[optional("page", ParamType::Number, "page of a hundred tokens, from 1")],
+    &[optional("page", ParamType::Number, "page number, starting at 1; 100 tokens per page")],
 ]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
@@ -105,13 +105,13 @@ fn listed(row: &TokenRow) -> Value {
     })
 }
 
-pub(crate) const INIT: Doc = Doc::new("Enrols a token with a new seed.", ENVELOPE).takes(&[
+pub(crate) const INIT: Doc = Doc::new("Enrolls a token with a new seed.", ENVELOPE).takes(&[
     USER,
     &[
-        optional("type", ParamType::Text, "token type, `hotp` if not given"),
+        optional("type", ParamType::Text, "token type (default: `hotp`)"),
         optional("description", ParamType::Text, "description"),
-        optional("pin", ParamType::Secret, "the PIN in front of the OTP"),
-        optional("otpkey", ParamType::Secret, "the seed in hexadecimal; made if not given"),
+        optional("pin", ParamType::Secret, "the PIN entered before the OTP"),
+        optional("otpkey", ParamType::Secret, "the seed in hex; generated if omitted"),
     ],
 ]);
 

@@ -1,6 +1,6 @@
-//! `/admins`: the local administrators and the API keys. Ours; LinOTP has a command on the server for the former.
+//! `/admins`: local administrators and API keys. LinOTP manages the former with a command on the server.
 //!
-//! For administrators with a session who may read, or write, the system configuration. API keys cannot call any of it.
+//! Requires a session with permission to read or write the system configuration. API keys are not accepted.
 
 pub(crate) mod keys;
 
@@ -12,7 +12,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
 
-const LOGIN: Param = required("username", ParamType::Text, "login name");
+const LOGIN: Param = required("username", ParamType::Text, "username");
 const PASSWORD: Param = required("password", ParamType::Secret, "at least 8 characters");
 
 #[derive(Serialize, JsonSchema)]
@@ -29,7 +29,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ADD: Doc =
-    Doc::new("Makes a local administrator.", &[value::<bool>()]).takes(&[&[LOGIN, PASSWORD]]);
+    Doc::new("Creates a local administrator.", &[value::<bool>()]).takes(&[&[LOGIN, PASSWORD]]);
 
 pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");
@@ -38,7 +38,7 @@ pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const SET_PASSWORD: Doc =
-    Doc::new("Gives a local administrator a new password and ends his sessions.", &[value::<bool>()])
+    Doc::new("Sets a local administrator's password and ends their sessions.", &[value::<bool>()])
         .takes(&[&[LOGIN, PASSWORD]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
@@ -48,7 +48,7 @@ pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const REMOVE: Doc = Doc::new(
-    "Removes a local administrator, but not the last one, and ends his sessions.",
+    "Removes a local administrator and ends their sessions. The last one cannot be removed.",
     &[value::<bool>()],
 )
 .takes(&[&[LOGIN]]);

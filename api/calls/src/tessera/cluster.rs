@@ -1,7 +1,7 @@
-//! `/cluster`: the members of the cluster. LinOTP has nothing like it.
+//! `/cluster`: cluster management. Tessera extension.
 //!
-//! All calls are for administrators, with session and CSRF value as usual. None waits for a change of the members to complete:
-//! the leader carries it out, and `/cluster/status` shows the progress.
+//! All endpoints require an administrator. None waits for a membership change to complete: the leader carries it out,
+//! and `/cluster/status` shows the progress.
 
 pub(crate) mod backup;
 pub(crate) mod keys;
@@ -13,4 +13,4 @@ pub(crate) mod transfer;
 
 use tessera_api_http::describe::{Param, ParamType, required};
 
-const NODE: Param = required("node", ParamType::Number, "the member");
+const NODE: Param = required("node", ParamType::Number, "node ID");

@@ -1,5 +1,5 @@
-//! Checks for administrators: that all nodes hold the same state (`/cluster/states`, `/cluster/compare`), and that this node's
-//! audit trail is complete and unchanged (`/cluster/history`).
+//! Verifies that all nodes hold the same state (`/cluster/states`, `/cluster/compare`) and that this node's audit log
+//! is intact (`/cluster/history`).
 
 use std::time::Duration;
 
@@ -17,9 +17,9 @@ use tessera_node::audit::seal::NotSealed;
 
 /// How long a comparison waits for the digests of large states, in seconds; shorter than the request timeout.
 const LIMIT_SECONDS: std::ops::RangeInclusive<u64> = 1..=15;
-/// The wait if the caller does not specify one.
+/// Default timeout in seconds.
 const LIMIT_DEFAULT: u64 = 8;
-/// Audit trail rows verified per request.
+/// Audit log rows verified per request.
 const ROWS_AT_ONCE: usize = 20_000;
 
 #[derive(Serialize, JsonSchema)]
@@ -33,14 +33,14 @@ struct States {
     node: u64,
     /// Index of the last entry applied.
     applied: u64,
-    /// The oldest first.
+    /// Oldest first.
     checkpoints: Vec<Checkpoint>,
     diverged_from: Vec<u64>,
 }
 
 pub(crate) const STATES: Doc = Doc::new("Shows the digests of this node's state.", &[value::<States>()]);
 
-/// `GET /cluster/states`: the digests of this node's state at its last checkpoints. For administrators; local.
+/// Returns the digests of this node's state at its latest checkpoints. Works without quorum.
 pub(crate) async fn states(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let status = store.status();
@@ -78,8 +78,7 @@ struct Comparison {
 pub(crate) const COMPARE: Doc = Doc::new("Compares the states of all nodes.", &[value::<Comparison>()])
     .takes(&[&[optional("limit", ParamType::Number, "seconds to wait for slow nodes")]]);
 
-/// `POST /cluster/compare`: makes a checkpoint and compares all nodes' states there, within `limit` seconds. For
-/// administrators.
+/// Creates a checkpoint and compares all nodes' states at it, waiting up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let limit = number(&call, "limit")?.unwrap_or(LIMIT_DEFAULT);
@@ -117,18 +116,18 @@ struct Fault {
 #[derive(Serialize, JsonSchema)]
 struct History {
     node: u64,
-    /// The last row removed by the retention.
+    /// The last row removed by retention.
     anchor: ChainPosition,
     /// The newest row according to the replicated state.
     head: ChainPosition,
     /// The last row verified.
     verified: ChainPosition,
-    /// Valid signatures among the rows verified now.
+    /// The number of valid signatures in this batch.
     signatures: u64,
     /// The last row covered by a signature; 0 if there is none.
     signed: u64,
     fault: Option<Fault>,
-    /// Whether everything is verified; if not, ask again from the row after `verified`.
+    /// Whether verification is finished. If not, call again from the row after `verified`.
     complete: bool,
 }
 
@@ -140,15 +139,15 @@ struct Row {
 }
 
 pub(crate) const HISTORY: Doc =
-    Doc::new("Verifies a part of this node's audit trail.", &[value::<History>(), value::<Row>()]).takes(&[
+    Doc::new("Verifies a batch of this node's audit log.", &[value::<History>(), value::<Row>()]).takes(&[
         &[
             optional("from", ParamType::Number, "first row to verify"),
-            optional("row", ParamType::Number, "only tell the hash of this row"),
+            optional("row", ParamType::Number, "only return the hash of this row"),
         ],
     ]);
 
-/// `GET /cluster/history`: recomputes the hash chain of this node's audit trail in batches, starting at row `from`; with `row`,
-/// returns that row's hash instead. For administrators; local.
+/// Recomputes a batch of this node's audit log hash chain, starting at row `from`. With `row`, returns that row's hash
+/// instead. Works without quorum.
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let node = store.status().node_id;
@@ -170,23 +169,24 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         verified: place(check.verified.number, &check.verified.hash),
         signatures: audit.seals,
         signed: audit.signed,
-        // Signatures come after the rows they cover, so the first bad row is the chain's.
+        // Signatures follow the rows they cover, so a chain error is the earlier one.
         fault: broken.or(forged),
         complete,
     }))
 }
 
-pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit trail.", &[value::<bool>()]);
+pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit log.", &[value::<bool>()]);
 
-/// `POST /cluster/history/sign`: signs now what the leader would sign within a minute, and returns once this node has the
-/// signature. The right to verify is enough, because nothing is written unless there are unsigned rows.
+/// Signs immediately instead of waiting up to a minute for the leader, and returns once this node has the signature.
+///
+/// Read permission is enough, because nothing is written unless there are unsigned rows.
 pub(crate) async fn sign(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;
     match node.seal_audit().await {
         Ok(_) => {}
         Err(NotSealed::Run(error)) => return Err(error.into()),
         Err(error @ (NotSealed::Key | NotSealed::History(_) | NotSealed::Refused(_))) => {
-            return Err(Refusal::Other(format!("failed to sign the audit trail: {error}")).into());
+            return Err(Refusal::Other(format!("failed to sign the audit log: {error}")).into());
         }
     }
     node.trail().await?;
@@ -198,14 +198,14 @@ fn place(row: u64, hash: &[u8]) -> ChainPosition {
 }
 
 fn unreadable(error: &dyn std::error::Error) -> Failure {
-    Failure::Refused { refusal: Refusal::Other(format!("the audit trail cannot be read: {error}")), id: 1 }
+    Failure::Refused { refusal: Refusal::Other(format!("failed to read the audit log: {error}")), id: 1 }
 }
 
 fn number(call: &Call, name: &str) -> Result<Option<u64>, Failure> {
     let Some(text) = call.params.text(name) else { return Ok(None) };
     match text.parse() {
         Ok(number) if number > 0 => Ok(Some(number)),
-        _ => Err(invalid(name, "a whole number from 1 is expected").into()),
+        _ => Err(invalid(name, "expected a positive integer").into()),
     }
 }
 

@@ -1,4 +1,4 @@
-//! `/system/doctor`: the weaknesses of the configuration and the cluster, each with its fix. Not a call of LinOTP.
+//! `/system/doctor`: reports configuration and cluster problems, each with a fix. Tessera extension.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,7 +13,7 @@ use tessera_core::decide::system::doctor::Severity;
 
 #[derive(Serialize, JsonSchema)]
 struct DoctorFinding {
-    /// Identifies the check, and never changes.
+    /// A stable identifier for the check.
     code: &'static str,
     /// `serious` or `warning`.
     severity: &'static str,
@@ -23,14 +23,14 @@ struct DoctorFinding {
 
 #[derive(Serialize, JsonSchema)]
 struct DoctorReport {
-    /// Whether nothing serious was found.
+    /// True if there are no serious findings.
     ok: bool,
-    /// The serious ones first.
+    /// Serious findings first.
     findings: Vec<DoctorFinding>,
 }
 
 pub(crate) const DOCTOR: Doc =
-    Doc::new("Lists the weaknesses of the configuration and the cluster.", &[value::<DoctorReport>()]);
+    Doc::new("Checks the configuration and the cluster for problems.", &[value::<DoctorReport>()]);
 
 pub(crate) async fn doctor(call: Call) -> Result<Reply, Failure> {
     let findings = call.shared.extension::<DoctorCache>().check(&call).await?;

@@ -18,7 +18,6 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
     )
 }
 
-/// Our own calls about administrators and API keys.
 fn admins(table: RouteTable) -> RouteTable {
     use Methods::{Get, Post};
 
@@ -32,7 +31,6 @@ fn admins(table: RouteTable) -> RouteTable {
         .add("/admins/keys/revoke", Post, to(&access::WRITE), keys::revoke, &keys::REVOKE)
 }
 
-/// Our own calls about the cluster itself.
 fn cluster(table: RouteTable) -> RouteTable {
     use Methods::{Get, Post};
 

@@ -1,8 +1,8 @@
-//! The cookies of an administrator's session.
+//! Administrator session cookies.
 //!
-//! A session has cookies under two pairs of names. The common names are LinOTP's, which clients look for. Browsers send cookies
-//! to every port of a host, so two clusters on one host would overwrite each other's; each cluster therefore also has names of
-//! its own, and reads those first.
+//! Each session is stored under two pairs of names. The common names are LinOTP's, which clients expect. Browsers
+//! ignore the port when sending cookies, so two clusters on one host would overwrite each other's. Each cluster
+//! therefore also uses its own names, and reads those first.
 
 use http::HeaderMap;
 use http::header::{COOKIE, HeaderValue, SET_COOKIE};
@@ -12,62 +12,58 @@ use crate::reply::Reply;
 
 /// Carries the session token.
 const ACCESS: &str = "access_token_cookie";
-/// Carries the CSRF value, readable by scripts of the page.
+/// Carries the CSRF token. Readable by page scripts.
 const CSRF: &str = "csrf_access_token";
-/// Also cleared at logout: names that older clients may still hold.
+/// Cookies that older clients may still hold. Cleared at logout.
 const FORMER: [&str; 2] = ["refresh_token_cookie", "csrf_refresh_token"];
-/// Life time of persistent cookies in seconds.
+/// Lifetime of persistent cookies in seconds.
 const MAX_AGE: u32 = 31_540_000;
 
-/// How cookies are set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CookieRules {
     /// Only sent over HTTPS.
     pub(crate) secure: bool,
-    /// Forgotten when the browser is closed.
+    /// Expires when the browser is closed.
     pub session: bool,
 }
 
-/// The names under which a session is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
     /// Distinguishes this cluster's cookies from those of others.
     cluster: String,
-    /// Whether to write the common names too; not if they hold another cluster's session.
+    /// Whether to also write the common names. False if they hold another cluster's session.
     pub(crate) common: bool,
 }
 
 impl Names {
-    /// The names of the cluster that signs its sessions with this key.
+    /// Derives the cluster's cookie names from its session signing key.
     pub fn new(key: &[u8]) -> Self {
         let [a, b, c, d, ..] = hmac_sha256(key, &[b"cookies"]);
         Self { cluster: format!("{:08x}", u32::from_be_bytes([a, b, c, d])), common: true }
     }
 
-    /// The cluster's own names for the token and the CSRF value.
+    /// Returns the cluster-specific names of the session and CSRF cookies.
     pub(super) fn own(&self) -> [String; 2] {
         [ACCESS, CSRF].map(|name| format!("{name}_{}", self.cluster))
     }
 
-    /// Both pairs of names.
     fn pairs(&self) -> Vec<[String; 2]> {
         let common = self.common.then(|| [ACCESS, CSRF].map(str::to_owned));
         common.into_iter().chain([self.own()]).collect()
     }
 
-    /// The session tokens in a request: under the cluster's own name, and under the common one.
+    /// Returns the request's session tokens under the cluster-specific and the common name.
     pub fn tokens<'a>(&self, headers: &'a HeaderMap) -> [Option<&'a str>; 2] {
         let [own, _] = self.own();
         [read(headers, &own), read(headers, ACCESS)]
     }
 }
 
-/// The CSRF value that a page finds under the common name.
+/// Returns the CSRF token stored under the common name.
 pub(crate) fn common_csrf(headers: &HeaderMap) -> Option<&str> {
     read(headers, CSRF)
 }
 
-/// The value of a cookie in a request.
 pub(crate) fn read<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get_all(COOKIE).iter().filter_map(|header| header.to_str().ok()).find_map(|header| {
         header.split(';').find_map(|pair| {
@@ -86,12 +82,12 @@ impl CookieRules {
         format!("{name}={value};{age}{secure}{http_only} Path=/; SameSite=Lax")
     }
 
-    /// Adds the cookie that clients of `/admin/getsession` repeat in their calls.
+    /// Adds the cookie whose value `/admin/getsession` clients echo in later calls.
     pub fn set_legacy(self, reply: Reply, id: &str) -> Reply {
         with_cookie(reply, &self.line("admin_session", id, true))
     }
 
-    /// Puts the cookies of a session into a reply.
+    /// Adds the session cookies to a reply.
     pub fn set(self, reply: Reply, names: &Names, token: &str, csrf: &str) -> Reply {
         names.pairs().iter().fold(reply, |reply, [access, readable]| {
             let reply = with_cookie(reply, &self.line(access, token, true));

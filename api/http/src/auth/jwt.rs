@@ -1,7 +1,7 @@
 //! The session token: a JWT with HMAC-SHA-256 (RFC 7519, RFC 7515).
 //!
-//! We write these few lines ourselves: this is one MAC over one fixed header, and a JWT library adds RSA, elliptic curves and a
-//! choice of algorithms that attackers have used. Tokens with any other header are refused.
+//! Implemented here because it is a single MAC with a fixed header. A JWT library would add RSA, elliptic curves and
+//! algorithm selection, a known attack vector. Tokens with any other header are rejected.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -16,10 +16,9 @@ const HEADER: &str = "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9";
 /// The longest token accepted; ours have about 500 characters.
 const LENGTH_MAX: usize = 4096;
 
-/// Who a session belongs to.
+/// The owner of a session.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Subject {
-    /// Login.
     pub username: String,
     /// The administrator realm.
     pub realm: String,
@@ -28,7 +27,8 @@ pub struct Subject {
     /// Whether that resolver ignores case in logins.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) ignores_case: bool,
-    /// The id in that resolver. Empty for local administrators, whose id is their login, and in tokens of earlier versions.
+    /// The id in that resolver. Empty for local administrators, whose id is their login, and in tokens of earlier
+    /// versions.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub user_id: String,
 }
@@ -48,17 +48,15 @@ pub struct Claims {
     /// [`ACCESS`], [`PASSWORD`] or [`PLUGIN`].
     #[serde(rename = "type")]
     pub kind: String,
-    /// The administrator.
     pub(crate) sub: Subject,
     /// Not valid before.
     pub(crate) nbf: u64,
-    /// The CSRF value.
     pub csrf: String,
-    /// What the session rests on; once this changes, the session has ended.
+    /// A fingerprint of the account state. The session ends when it changes.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub standing: String,
-    /// The same for administrators from a user store, derived from what the store said when the session began. Empty if it said
-    /// nothing.
+    /// For administrators from a resolver, a fingerprint of the credential that it reported at login. Empty if it
+    /// reported none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub credential: String,
     /// Time of expiry; absent means never.
@@ -66,9 +64,9 @@ pub struct Claims {
     pub(crate) exp: Option<u64>,
 }
 
-/// A token that is not accepted. The reason is not disclosed.
+/// The token was rejected. The reason is deliberately not disclosed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("session token refused")]
+#[error("invalid session token")]
 pub struct Refused;
 
 fn mac(key: &[u8], signed: &str) -> Result<Hmac<Sha256>, Refused> {
@@ -77,10 +75,7 @@ fn mac(key: &[u8], signed: &str) -> Result<Hmac<Sha256>, Refused> {
     Ok(mac)
 }
 
-/// Signs claims.
-///
-/// # Errors
-/// None in practice: claims always serialize and HMAC takes keys of any length.
+/// Signs the claims. Never fails in practice: claims always serialize, and HMAC accepts keys of any length.
 pub(crate) fn sign(claims: &Claims, key: &[u8]) -> Result<String, Refused> {
     let mut token = String::with_capacity(640);
     token.push_str(HEADER);
@@ -92,7 +87,7 @@ pub(crate) fn sign(claims: &Claims, key: &[u8]) -> Result<String, Refused> {
     Ok(token)
 }
 
-/// The payload of a token signed with this key. The signature is compared in constant time.
+/// Verifies the signature in constant time and returns the payload.
 fn signed(token: &str, key: &[u8]) -> Result<Vec<u8>, Refused> {
     if token.len() > LENGTH_MAX {
         return Err(Refused);
@@ -107,40 +102,34 @@ fn signed(token: &str, key: &[u8]) -> Result<Vec<u8>, Refused> {
     URL_SAFE_NO_PAD.decode(payload).map_err(|_| Refused)
 }
 
-/// Whether a token was signed with this key, even if it has expired.
+/// Returns true if a token was signed with this key, even if it has expired.
 pub(crate) fn is_signed(token: &str, key: &[u8]) -> bool {
     signed(token, key).is_ok()
 }
 
-/// The kind of a session token.
+/// Token type for sessions.
 pub(crate) const ACCESS: &str = "access";
-/// The kind of a token that only proves a right password, while the second factor is missing.
+/// Token type that proves a correct password while the second factor is pending.
 pub(crate) const PASSWORD: &str = "password";
-/// The kind of a token for the service account of a plug-in.
+/// Token type for a plugin's service account.
 pub(crate) const PLUGIN: &str = "plugin";
 
-/// Checks signature, kind and times of a session token.
-///
-/// # Errors
-/// If anything is wrong with it.
+/// Verifies a session token's signature, type and validity period.
 pub(crate) fn verify(token: &str, key: &[u8], now: u64) -> Result<Claims, Refused> {
     verify_kind(token, key, now, ACCESS)
 }
 
-/// The same for a token of another kind.
-///
-/// # Errors
-/// If anything is wrong with it.
+/// Like [`verify`], for any token type.
 pub(crate) fn verify_kind(token: &str, key: &[u8], now: u64, kind: &str) -> Result<Claims, Refused> {
     let claims: Claims = serde_json::from_slice(&signed(token, key)?).map_err(|_| Refused)?;
-    // Cluster time may step back by the spread of the nodes' clocks when the leader changes; a token must not be refused for
-    // having been issued "in the future" by less than that.
+    // Cluster time may step back by the clock skew between nodes when the leader changes, so tolerate tokens issued
+    // that far in the future.
     let early = claims.nbf > now.saturating_add(CLOCK_SPREAD);
     let late = claims.exp.is_some_and(|end| end <= now);
     if early || late || claims.kind != kind { Err(Refused) } else { Ok(claims) }
 }
 
-/// Largest tolerated step back of the cluster time, in seconds.
+/// The largest tolerated backward step of cluster time, in seconds.
 const CLOCK_SPREAD: u64 = 5;
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! Checks that administrators from user stores still exist, with the password they logged in with.
+//! Checks that administrators from resolvers still exist and have not changed their password.
 //!
-//! What the cluster itself holds is checked on every call (`standing`). That would be too many questions for an external user
-//! store, so each node asks it about a session only now and then while the session is used (`ApiSettings::membership_age`).
+//! Replicated account state (`standing`) is checked on every call. That would overload an external resolver, so each
+//! node revalidates an active session only periodically (`ApiSettings::membership_age`).
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -15,18 +15,17 @@ use tessera_node::Node;
 use super::jwt::{Claims, Subject};
 use super::session::still_fits;
 
-/// Sessions remembered; beyond this, all are asked about again.
+/// Cache capacity. When it is exceeded, all sessions are revalidated.
 const SESSIONS_MAX: usize = 10_000;
 
-/// When user stores last confirmed sessions.
+/// Caches when a resolver last confirmed each session.
 #[derive(Debug)]
 pub struct MembershipCache {
-    /// How long an answer counts.
     age: Duration,
     asked: Mutex<HashMap<String, Answered>>,
 }
 
-/// A session as it was when last confirmed. An older copy of its cookies may say less, and is asked about again.
+/// A session's claims when it was last confirmed. An older cookie may lack some of them and is then revalidated.
 #[derive(Debug)]
 struct Answered {
     at: Instant,
@@ -39,8 +38,8 @@ impl MembershipCache {
         Self { age, asked: Mutex::default() }
     }
 
-    /// Whether a session may go on; it adopts what it was started without. A user store that does not answer gets the benefit
-    /// of the doubt, because the session was started with a password.
+    /// Returns true if the session may continue, and fills in missing claims. Fails open if the resolver is
+    /// unreachable, because the session was started with a password.
     pub(crate) async fn allows(&self, node: &Node, claims: &mut Claims) -> bool {
         let administrator = claims.administrator();
         if is_local_admins(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {

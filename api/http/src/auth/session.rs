@@ -1,4 +1,4 @@
-//! An administrator's session: created at login, checked on every call, renewed near its end.
+//! An administrator's session: created at login, checked on every call, renewed before it expires.
 //!
 //! The signing key and revocations are replicated, so a session is valid on every node and ends on every node.
 
@@ -19,47 +19,42 @@ use super::cookie::{self, Names};
 use super::jwt::{self, Claims, Refused, Subject};
 use super::lifetime::Lifetime;
 
-/// Header with the CSRF value.
 const CSRF_HEADER: &str = "x-csrf-token";
 
 /// A new pair of cookie values.
 pub struct Issued {
-    /// The session token.
     pub token: String,
-    /// The CSRF value.
     pub csrf: String,
     /// Stays the same when the session is renewed.
     pub id: String,
 }
 
-/// The key that signs sessions; `None` until the cluster's first start is complete.
+/// Returns the session signing key, or `None` until the cluster is bootstrapped.
 fn key(state: &dyn StateRead, keyring: &Keyring) -> Option<Zeroizing<Vec<u8>>> {
     match signing_key(state, keyring) {
         Ok(key) => key,
         Err(error) => {
-            tracing::error!(%error, "the key that signs administrators' sessions cannot be opened");
+            tracing::error!(%error, "failed to decrypt the signing key for administrator sessions");
             None
         }
     }
 }
 
-/// An administrator's session, as a request presents it.
+/// A validated administrator session.
 #[derive(Clone, Debug)]
 pub struct Session {
-    /// The claims of its token.
     pub claims: Claims,
-    /// The cookies that hold it.
     pub names: Names,
-    /// Whether the cookies say less than a user store has told us since.
+    /// Whether the resolver has supplied claims that the cookies lack.
     pub(crate) is_outdated: bool,
-    /// Whether the call may extend it: only if the administrator is known to still exist.
+    /// Whether this call may renew the session. True only if the administrator is known to still exist.
     pub(crate) renews: bool,
 }
 
-/// The session a request presents, on a state that contains every logout so far.
+/// Validates the request's session. `state` must include every logout so far.
 ///
-/// It has ended if its administrator was removed or signed out, or has a new password; for those from user stores,
-/// [`super::membership`] finds out.
+/// Fails if the administrator was removed, was signed out or has changed their password. For administrators from
+/// resolvers, [`super::membership`] checks this.
 pub(crate) fn resume(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -76,7 +71,7 @@ pub(crate) fn resume(
     if equal(standing.as_bytes(), session.claims.standing.as_bytes()) { Ok(session) } else { Err(Refused) }
 }
 
-/// Starts the session of an administrator who was admitted.
+/// Starts a session for an authenticated administrator.
 pub fn begin(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -89,7 +84,6 @@ pub fn begin(
     Ok((issue(&admitted.administrator, basis, &key, now, lifetime)?, Names::new(&key)))
 }
 
-/// What a new session rests on.
 fn basis(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -107,7 +101,7 @@ fn basis(
     })
 }
 
-/// The value of [`Subject::user_id`].
+/// Returns the value of [`Subject::user_id`].
 fn claimed_id(admitted: &Admitted) -> String {
     if is_local_admins(&admitted.administrator.resolver) {
         String::new()
@@ -116,7 +110,7 @@ fn claimed_id(admitted: &Admitted) -> String {
     }
 }
 
-/// A token that proves a sign-in for one purpose, without a session and without keeping anything here.
+/// A stateless token that proves a sign-in for a single purpose.
 #[derive(Clone, Copy, Debug)]
 pub struct Proof {
     kind: &'static str,
@@ -124,9 +118,9 @@ pub struct Proof {
 }
 
 impl Proof {
-    /// To the second step of a sign-in, that the password was right.
+    /// Proves to the second sign-in step that the password was correct.
     pub const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: 300 };
-    /// To the calls for privacyIDEA's plug-ins.
+    /// Authenticates privacyIDEA plugins.
     pub const PLUGIN: Self = Self { kind: jwt::PLUGIN, seconds: 3600 };
 
     pub fn issue(
@@ -144,7 +138,7 @@ impl Proof {
         jwt::sign(&claims, &key)
     }
 
-    /// Who has shown the right password, and still has it.
+    /// Verifies the token and checks that the administrator's password has not changed.
     pub fn check(
         self,
         state: &dyn StateRead,
@@ -162,12 +156,12 @@ impl Proof {
     }
 }
 
-/// The names of this cluster's cookies.
+/// Returns the names of this cluster's cookies.
 pub fn names(state: &dyn StateRead, keyring: &Keyring) -> Result<Names, Refused> {
     Ok(Names::new(&key(state, keyring).ok_or(Refused)?))
 }
 
-/// Extends a session, which stays the same one.
+/// Extends a session, keeping its ID.
 pub fn renew(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -181,20 +175,19 @@ pub fn renew(
     issue(&claims.administrator(), basis, &key, now, lifetime)
 }
 
-/// The token of a session with its current claims. It expires when the previous one would have, and pages keep their CSRF
-/// value.
+/// Reissues the token with updated claims, keeping its expiry and CSRF token.
 pub(crate) fn rewrite(state: &dyn StateRead, keyring: &Keyring, claims: &Claims) -> Result<Issued, Refused> {
     let key = key(state, keyring).ok_or(Refused)?;
     Ok(Issued { token: jwt::sign(claims, &key)?, csrf: claims.csrf.clone(), id: claims.jti.clone() })
 }
 
-/// What a session keeps of a user store's answer: enough to compare it, without revealing anything.
+/// Computes a keyed fingerprint that allows comparing a resolver credential without revealing it.
 fn sealed_credential(key: &[u8], text: &SecretText) -> String {
     let [a, b, c, d, e, f, g, h, ..] = hmac_sha256(key, &[b"credential", text.expose().as_bytes()]);
     format!("{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h]))
 }
 
-/// Whether the user store's current answer fits a session. The session adopts what it was started without.
+/// Returns true if the session still matches the resolver's data, and fills in missing claims.
 pub(crate) fn still_fits(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -204,7 +197,7 @@ pub(crate) fn still_fits(
     key(state, keyring).is_some_and(|key| claims.take_over(&key, now)) && !claims.is_signed_out(state)
 }
 
-/// What all tokens of a session have in common, besides the administrator.
+/// The claims that stay the same across renewals, apart from the administrator.
 struct Basis {
     jti: String,
     standing: String,
@@ -213,7 +206,6 @@ struct Basis {
     began_at: UnixMillis,
 }
 
-/// A new token.
 fn issue(
     admin: &Administrator,
     basis: Basis,
@@ -247,24 +239,23 @@ fn claims(admin: &Administrator, basis: Basis, now: UnixMillis, lifetime: Lifeti
     }
 }
 
-/// What a request presents.
+/// The parts of a request that carry session credentials.
 #[derive(Clone, Copy, Debug)]
 pub struct Presented<'a> {
-    /// The request's method: all but GET and HEAD need the CSRF value.
+    /// All methods except GET and HEAD require the CSRF token.
     pub method: &'a Method,
-    /// The request's headers.
     pub headers: &'a HeaderMap,
-    /// The form field with the CSRF value, if forms may carry it.
+    /// The form field with the CSRF token, if forms may carry it.
     pub(crate) form_csrf: Option<&'a str>,
-    /// What clients of `/admin/getsession` send instead: the session's id, because they miss renewals of the CSRF value.
+    /// The session ID, which `/admin/getsession` clients send instead because they do not track CSRF token renewals.
     pub(crate) legacy: Option<&'a str>,
 }
 
 impl Presented<'_> {
-    /// Checks the session on a state that contains every logout so far.
+    /// Validates the session. `state` must include every logout so far.
     ///
-    /// Of two valid sessions the newest counts. A node that knows only the common names leaves the other cookies as they are,
-    /// and a page finds the newest CSRF value; otherwise reading calls would run as somebody else than writing ones.
+    /// If two sessions are valid, the newer one wins. An older node updates only the common cookies, and pages read the
+    /// newest CSRF token, so reads and writes could otherwise run as different administrators.
     pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, Refused> {
         let mut names = Names::new(key);
         let tokens = names.tokens(self.headers);
@@ -303,10 +294,10 @@ impl Presented<'_> {
         Ok(claims)
     }
 
-    /// Whether one of our pages made the request.
+    /// Returns true if the request came from one of our pages.
     ///
-    /// If another cluster on this host holds the common cookies, a page finds that cluster's value. Having read it and set a
-    /// header is then the proof, which a form cannot give.
+    /// If another cluster on this host holds the common cookies, a page reads that cluster's token. Echoing it in a
+    /// header is still proof, because a cross-site form cannot do that.
     fn csrf_matches(self, expected: &str, names: &Names) -> bool {
         let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
         match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {
@@ -321,9 +312,9 @@ impl Presented<'_> {
 }
 
 impl Claims {
-    /// Adopts what a user store now says about the administrator; `false` if they are somebody else or have a new password.
+    /// Updates the claims from the resolver. Returns false if the account or its password has changed.
     ///
-    /// Sessions of version 0.1.0 hold the login as typed instead of the one that rights apply to.
+    /// Sessions from version 0.1.0 hold the username as typed, not the canonical one that permissions apply to.
     fn take_over(&mut self, key: &[u8], now: &Admitted) -> bool {
         if let Some(text) = &now.credential {
             let credential = sealed_credential(key, text);
@@ -339,7 +330,7 @@ impl Claims {
         true
     }
 
-    /// The session as decisions see it. The owner's id is empty until a token of an earlier version has adopted it.
+    /// Converts to the core's session type. For tokens from earlier versions, the owner ID is empty until revalidation.
     pub fn session(&self) -> AdminSession {
         let resolver = ResolverSpec::from(self.sub.resolver.as_str());
         let user_id = if is_local_admins(&resolver) { &self.sub.username } else { &self.sub.user_id };
@@ -351,7 +342,6 @@ impl Claims {
         is_signed_out(state, &self.session())
     }
 
-    /// The administrator the session belongs to.
     pub fn administrator(&self) -> Administrator {
         Administrator {
             login: self.sub.username.clone(),

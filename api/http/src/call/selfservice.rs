@@ -13,16 +13,16 @@ use crate::error::Failure;
 use crate::reply::{Reply, date};
 use crate::user_session::{UserCookie, portal_cookie_name};
 
-/// A refused password is answered no sooner than this, so that the time does not tell whether there was a user to check it for.
+/// The minimum duration of a failed sign-in, so that timing does not reveal whether the user exists.
 const REFUSAL_TIME: Duration = Duration::from_millis(500);
 
 impl Call {
-    /// The session that the request has come with.
+    /// Returns the request's self-service session credentials.
     pub fn presented(&self) -> Option<Presented> {
         self.user_cookie.as_ref().filter(|cookie| cookie.is_repeated).map(|cookie| cookie.presented.clone())
     }
 
-    /// Runs an errand in that session, under the name that its call has below `/userservice`.
+    /// Runs a self-service action in the user's session, audited as `userservice/{name}`.
     pub async fn run_in_session<E: Errand + 'static>(
         &self,
         name: &str,
@@ -32,7 +32,7 @@ impl Call {
         self.run_as(&format!("userservice/{name}"), InSession(presented, errand)).await
     }
 
-    /// Goes on in a session that has just begun.
+    /// Attaches a newly created session to this call.
     pub fn enter(&mut self, door: Door, issued: &Issued) {
         self.user_cookie = Some(UserCookie {
             presented: Presented { door, secret: issued.secret.clone() },
@@ -40,7 +40,7 @@ impl Call {
         });
     }
 
-    /// Begins a session; `None` whatever was wrong.
+    /// Starts a session. Returns `None` if the sign-in is rejected for any reason.
     pub async fn sign_in(
         &mut self,
         name: &str,
@@ -60,13 +60,13 @@ impl Call {
         }
     }
 
-    /// Sets one of LinOTP's cookies, or clears it. Its application reads them.
+    /// Sets or clears one of LinOTP's cookies, which its self-service application reads.
     pub fn with_linotps_cookie(&self, reply: Reply, name: &str, issued: Option<&Issued>) -> Reply {
         let expires = issued.map(|issued| format!("Expires={}; ", date::http_date(issued.expires_at)));
         self.with_user_cookie(reply, name, issued, &format!("{}SameSite=Strict", expires.unwrap_or_default()))
     }
 
-    /// Sets the portal's cookie, or clears it. It ends with the browser, which may be a shared one.
+    /// Sets or clears the portal cookie. It is a session cookie because the browser may be shared.
     pub fn with_portal_cookie(&self, reply: Reply, issued: Option<&Issued>) -> Reply {
         self.with_user_cookie(
             reply,

@@ -1,8 +1,9 @@
-//! Runs a request under the limits. Every request of a client reaches the node through [`run`], so no endpoint can leave them out.
+//! Runs a request under the rate limits. All client requests reach the node through [`run`], so no endpoint can bypass
+//! them.
 //!
-//! | the decision | beyond the limit |
+//! | request | when over the limit |
 //! |---|---|
-//! | is an administrator's, or a successful login with a verified credential | has none |
+//! | comes from an administrator, or logs in with a verified credential | is never limited |
 //! | writes only an audit row | is answered as usual, without the row |
 //! | changes the state | is discarded, and the client has to wait |
 
@@ -21,7 +22,7 @@ use crate::rate_limit::writes::Write;
 use crate::rate_limit::{self, LimitKey};
 use crate::state::Shared;
 
-/// Runs a request on the node, and adds what it shows to the findings.
+/// Runs a request on the node and updates `limit_state`.
 pub async fn run<R: Request>(
     shared: &Shared,
     limit_state: &LimitState,
@@ -39,9 +40,9 @@ pub async fn run<R: Request>(
     Ok(reply)
 }
 
-/// A request that stays undecided if it turns out to be about a user beyond a limit.
+/// Wraps a request and aborts it if its user turns out to be over a limit.
 ///
-/// So the caller does not learn whether a guess was right, and no OTP is used up for a withheld answer.
+/// The caller then cannot learn whether a guess was correct, and no OTP is consumed.
 struct Guarded<'a, R> {
     request: R,
     shared: &'a Shared,
@@ -49,29 +50,28 @@ struct Guarded<'a, R> {
     last: Mutex<Attempt>,
 }
 
-/// What the latest attempt to decide has shown. A request is decided again after each question and each conflict.
+/// Observations from the latest attempt. A request is decided again after each question and each conflict.
 #[derive(Default)]
 struct Attempt {
     about: Vec<LimitKey>,
     verified: Option<LimitKey>,
     issues_challenge: bool,
     stopped: Option<Stopped>,
-    /// The write that an attempt was counted as, and whether it was within the limit. A request counts once.
+    /// The write that was counted, and whether it was within the limit. Each request is counted once.
     counted: Option<(Write, bool)>,
     is_refunded: bool,
 }
 
-/// How an attempt has ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
     Replied,
-    /// Its writes are discarded.
+    /// The writes are discarded.
     Refused,
-    /// With a question or a defect; nothing is committed.
+    /// Ended with a question or an internal error; nothing is committed.
     Open,
 }
 
-// The request supplies whatever the trait has a default for. A test checks the constants.
+// Every defaulted trait item must be forwarded to the inner request. A test checks the constants.
 #[deny(clippy::missing_trait_methods)]
 impl<R: Request> Request for Guarded<'_, R> {
     type Reply = R::Reply;
@@ -104,7 +104,7 @@ impl<R: Request> Request for Guarded<'_, R> {
 }
 
 impl Attempt {
-    /// Applies the limits to a decision. It is not generic, because there are more than a hundred types of requests.
+    /// Applies the limits to a decision. Not generic, because there are over a hundred request types.
     fn check(
         &mut self,
         shared: &Shared,
@@ -123,7 +123,7 @@ impl Attempt {
             let known = cx.about.iter().zip(&self.about).find(|(subject, _)| *subject == verified);
             known.map_or_else(|| rate_limit::decided(verified), |(_, who)| *who)
         });
-        // This also applies if the result is only a question: a server asked about a password or an OTP considers it used.
+        // This also applies to questions: an upstream server consumes any password or OTP that it is asked to check.
         let waits = if limit_state.is_guarded { shared.refusals.waiting(&self.about) } else { None };
         self.stopped = waits.map(|(who, time)| Stopped::Refusals(who, time));
         if cx.facts.caller.administrator.is_none() {
@@ -146,19 +146,20 @@ impl Attempt {
     ) {
         let user = self.about.first().copied().or(self.verified);
         let (change, changes_state) = (Write::Change(user), end == End::Replied && cx.changes_state());
-        // For a user this must not depend on the result. If only wrong codes had to wait, they would escape the fail counter.
+        // For a user, this must not depend on the result. If only wrong codes were throttled, they would bypass the
+        // fail counter.
         let may_wait = changes_state || (user.is_some() && is_audited);
         if may_wait && self.stopped.is_none() && self.counted != Some((change, true)) {
             self.stopped = shared.writes.waiting(&limit_state.client, change).map(Stopped::Writes);
         }
         let end = if self.stopped.is_some() { End::Refused } else { end };
         let is_success = end == End::Replied && cx.audit.success;
-        // A sign-in to the self-service names no subject. It may take only a password, and stores a session each time.
+        // A self-service sign-in has no subject. It may need only a password, and it stores a session each time.
         let is_login = self.verified.is_some_and(|owner| self.about.contains(&owner));
         let write = match end {
             End::Open => return,
             End::Replied if is_success && is_login => {
-                // The challenge that this login answers has been counted.
+                // Refund the write that was counted for this login's challenge.
                 if !std::mem::replace(&mut self.is_refunded, true) {
                     shared.writes.refund(&limit_state.client, change);
                 }
@@ -185,7 +186,7 @@ impl Attempt {
         if let Some((_, is_allowed)) = self.counted.filter(|(counted, _)| *counted == write) {
             return is_allowed;
         }
-        // A change that gets here was allowed a moment ago.
+        // A change that gets here has already passed the limit.
         let is_allowed = matches!(write, Write::Change(_)) || shared.writes.waiting(client, write).is_none();
         if is_allowed {
             shared.writes.count(client, write);
@@ -201,7 +202,7 @@ impl Attempt {
 mod tests {
     use std::collections::BTreeSet;
 
-    /// A constant not taken from the request would keep the trait's default.
+    /// A constant that is not forwarded would silently keep the trait's default.
     #[test]
     fn a_guarded_request_has_all_constants_of_its_own() {
         let constants = |text: &str, head: &str| -> BTreeSet<String> {

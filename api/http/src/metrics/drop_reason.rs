@@ -1,30 +1,27 @@
-//! Why a RADIUS packet got no answer, in words.
+//! Reasons for dropping a RADIUS packet.
 
 use crate::language::Language;
 
-/// Why a packet was dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DropReason {
-    /// It is from no known gateway.
     Stranger,
-    /// Its Message-Authenticator is wrong.
+    /// The Message-Authenticator is wrong.
     WrongSecret,
-    /// It has none.
+    /// The Message-Authenticator is missing.
     Unsigned,
-    /// It is not RADIUS.
+    /// Not a valid RADIUS packet.
     Malformed,
-    /// It is neither a login nor a health check.
+    /// Neither a login nor a health check.
     NoLogin,
-    /// TLS could not be set up.
+    /// The TLS handshake failed.
     Handshake,
-    /// The node cannot take it now.
+    /// The node is overloaded or shutting down.
     Busy,
-    /// The same packet is being answered.
+    /// An identical packet is already being processed.
     Duplicate,
 }
 
 impl DropReason {
-    /// All reasons.
     pub const ALL: [Self; 8] = [
         Self::Stranger,
         Self::WrongSecret,
@@ -36,7 +33,7 @@ impl DropReason {
         Self::Duplicate,
     ];
 
-    /// Its name in metrics.
+    /// Returns the metric label.
     #[must_use]
     pub const fn label(self) -> &'static str {
         match self {
@@ -51,30 +48,30 @@ impl DropReason {
         }
     }
 
-    /// What an administrator is told.
+    /// Returns the explanation shown to administrators.
     #[must_use]
     pub const fn words(self, language: Language) -> &'static str {
         let (english, german) = match self {
             Self::Stranger => (
-                "no RADIUS client has this address, or this certificate",
+                "no RADIUS client matches this address or certificate",
                 "kein RADIUS-Client hat diese Adresse oder dieses Zertifikat",
             ),
             Self::WrongSecret => {
-                ("the gateway uses another secret", "das Gateway verwendet ein anderes Geheimnis")
+                ("the shared secret does not match", "das Shared Secret stimmt nicht überein")
             }
-            Self::Unsigned => ("it has no Message-Authenticator", "es hat keinen Message-Authenticator"),
-            Self::Malformed => ("it is damaged", "es ist beschädigt"),
+            Self::Unsigned => ("the Message-Authenticator is missing", "der Message-Authenticator fehlt"),
+            Self::Malformed => ("the packet is malformed", "das Paket ist fehlerhaft"),
             Self::NoLogin => (
-                "it is no login; accounting is not served",
-                "es ist keine Anmeldung; Accounting gibt es nicht",
+                "not a login request; accounting is not supported",
+                "keine Anmeldeanfrage; Accounting wird nicht unterstützt",
             ),
             Self::Handshake => (
-                "the TLS handshake failed; check the certificates of both sides",
-                "der TLS-Handshake scheiterte; prüfen Sie die Zertifikate beider Seiten",
+                "the TLS handshake failed; check the certificates on both sides",
+                "der TLS-Handshake ist fehlgeschlagen; prüfen Sie die Zertifikate beider Seiten",
             ),
-            Self::Busy => ("the node is overloaded or stopping", "der Knoten ist überlastet oder hält an"),
+            Self::Busy => ("the node is overloaded or stopping", "der Knoten ist überlastet oder wird beendet"),
             Self::Duplicate => {
-                ("the same packet is being answered", "dasselbe Paket wird gerade beantwortet")
+                ("an identical packet is already being processed", "dasselbe Paket wird gerade beantwortet")
             }
         };
         language.say(english, german)

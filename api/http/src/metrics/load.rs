@@ -1,4 +1,4 @@
-//! How busy this node is with logins, for people who look at a page. A monitoring has the numbers themselves.
+//! Login rate and latency for the admin UI. Monitoring systems use the raw metrics instead.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -7,7 +7,6 @@ use prometheus::core::Metric as _;
 
 use super::{BUCKETS, Metrics};
 
-/// The calls that let somebody in.
 const LOGINS: [&str; 9] = [
     "/privacyidea/validate/check",
     "/privacyidea/validate/radiuscheck",
@@ -20,30 +19,30 @@ const LOGINS: [&str; 9] = [
     "/validate/samlcheck",
 ];
 
-/// Numbers that are compared with earlier ones are at least this far apart.
+/// The minimum interval between readings that are compared.
 const APART: Duration = Duration::from_secs(15);
 
-/// Logins since the start of the node: how many took at most as long as each of the [`BUCKETS`], and all.
+/// Login counts since the node started: cumulative for each of the [`BUCKETS`], and in total.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Reading {
     within: [u64; BUCKETS.len()],
     all: u64,
 }
 
-/// Earlier readings, so that a page can tell what happened lately.
+/// The last two readings, used to compute recent load.
 #[derive(Debug, Default)]
 pub(super) struct Readings(Mutex<[Option<(Instant, Reading)>; 2]>);
 
-/// The logins of a stretch of time.
+/// Login statistics for a time window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
-    /// How long it was; `None` if it began with the node.
+    /// The window length, or `None` if the window starts at node startup.
     pub lately: Option<Duration>,
     reading: Reading,
 }
 
 impl Readings {
-    /// Notes a reading, and returns the one to compare it with.
+    /// Records a reading and returns the baseline to compare it with.
     fn note(&self, now: Instant, reading: Reading) -> Option<(Instant, Reading)> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let [before, last] = *known;
@@ -56,7 +55,7 @@ impl Readings {
 }
 
 impl Metrics {
-    /// The logins since somebody looked before, but for those who did so a moment ago.
+    /// Returns the load since the latest reading that is old enough to serve as a baseline.
     pub fn load(&self) -> Load {
         let mut reading = Reading::default();
         for path in LOGINS {
@@ -88,13 +87,14 @@ impl Reading {
 }
 
 impl Load {
-    /// Logins a minute; `running` is the age of the node.
+    /// Returns logins per minute.
     pub fn per_minute(&self, running: Duration) -> u64 {
         let millis = self.lately.unwrap_or(running).as_millis().max(1);
         u64::try_from(u128::from(self.reading.all) * 60_000 / millis).unwrap_or(u64::MAX)
     }
 
-    /// So many of a hundred logins were answered within this time, and none later than `longest`. `None` without logins.
+    /// Returns an upper bound for a latency percentile, using `longest` beyond the last bucket. Returns `None` if there
+    /// were no logins.
     pub fn within(&self, percent: u64, longest: Duration) -> Option<Duration> {
         let Reading { within, all } = self.reading;
         let enough = |count: u64| count.saturating_mul(100) >= all.saturating_mul(percent);

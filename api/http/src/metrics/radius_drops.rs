@@ -1,4 +1,4 @@
-//! Packets that get no answer. The gateway only sees silence, so the reason has to be found here.
+//! Tracks dropped RADIUS packets. The client only sees a timeout, so the reason must be visible here.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,9 +10,9 @@ use tessera_core::time::UnixMillis;
 use super::drop_reason::DropReason;
 use crate::language::Language;
 
-/// Each reason is logged at most once in so many seconds: anybody can send packets.
+/// The minimum interval between log lines per reason, because anyone can send packets.
 const LOG_SECONDS: u64 = 10;
-/// For how long administrators are told about a packet.
+/// How long a dropped packet is shown to administrators.
 const TOLD_SECONDS: u64 = 600;
 
 /// The packets that this node has dropped.
@@ -31,7 +31,7 @@ impl Drops {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let about = Opts::new(
             "tessera_radius_dropped_total",
-            "RADIUS packets that were dropped undecided, by reason.",
+            "RADIUS packets dropped without processing, by reason.",
         );
         let all = IntCounterVec::new(about, &["reason"])?;
         registry.register(Box::new(all.clone()))?;
@@ -53,11 +53,11 @@ impl Drops {
         last.insert(reason, Last { from, at: now, logged_at: logged_at.unwrap_or(now) });
         drop(last);
         if logged_at.is_none() {
-            tracing::warn!(%from, "a RADIUS packet was dropped: {}", reason.words(Language::English));
+            tracing::warn!(%from, "dropped a RADIUS packet: {}", reason.words(Language::English));
         }
     }
 
-    /// The last packet for each reason, if it is recent.
+    /// Returns the last packet for each reason, if it is recent.
     pub fn recent(&self, now: UnixMillis) -> Vec<(DropReason, IpAddr, UnixMillis)> {
         let last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let recent = last.iter().filter(|(_, last)| now < last.at.plus_seconds(TOLD_SECONDS));

@@ -1,6 +1,6 @@
-//! Conversions of parameter text.
+//! Parsing of parameter values.
 
-/// A boolean-like word: `1`, `yes`, `true` or `0`, `no`, `false` in any case.
+/// Parses `1`, `yes`, `true`, `0`, `no` or `false`, ignoring case.
 pub(crate) fn parse_bool(text: &str) -> Option<bool> {
     match text.trim().to_ascii_lowercase().as_str() {
         "1" | "yes" | "true" => Some(true),

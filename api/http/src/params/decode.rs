@@ -1,4 +1,4 @@
-//! From the bytes of a request to its parameters.
+//! Decodes parameters from the query string and body.
 
 use std::borrow::Cow;
 
@@ -8,10 +8,10 @@ use zeroize::Zeroizing;
 
 use super::{Control, MAX_PARAMETERS, Params, Value};
 
-/// What the request's body is.
+/// The encoding of a request body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BodyKind {
-    /// Nothing that carries parameters.
+    /// No body, or one that carries no parameters.
     None,
     /// `application/x-www-form-urlencoded`.
     Form,
@@ -21,13 +21,11 @@ pub enum BodyKind {
     Multipart(String),
 }
 
-/// Why a request's parameters cannot be read at all.
+/// An error decoding a request's parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
-    /// The body is not a JSON object.
     #[error("the body is not a JSON object")]
     Json,
-    /// The body is not a multipart form.
     #[error("the body is not a multipart form")]
     Multipart,
     /// More than [`MAX_PARAMETERS`] parameters.
@@ -36,7 +34,6 @@ pub enum Malformed {
 }
 
 impl BodyKind {
-    /// The kind that a `Content-Type` header announces.
     #[must_use]
     pub fn of(content_type: Option<&str>) -> Self {
         let Some(header) = content_type else { return Self::None };
@@ -108,7 +105,7 @@ impl Collector {
         Ok(())
     }
 
-    /// A name or value of a form. Most have nothing to decode.
+    /// Decodes a form name or value, borrowing when there is nothing to unescape.
     fn form_text<'a>(&mut self, bytes: &'a [u8]) -> Cow<'a, str> {
         if bytes.iter().any(|byte| matches!(byte, b'+' | b'%')) {
             return self.text(&form_decoded(bytes)).into();
@@ -116,14 +113,14 @@ impl Collector {
         std::str::from_utf8(bytes).map_or_else(|_| self.text(bytes).into(), Cow::Borrowed)
     }
 
-    /// Text of the request. If it is not UTF-8, that is noted, and it is read as old programs mean it.
+    /// Decodes UTF-8, falling back to Latin-1 and recording that it did.
     fn text(&mut self, bytes: &[u8]) -> String {
         let (text, is_utf8) = readable(bytes);
         self.latin1 |= !is_utf8;
         text
     }
 
-    /// Adds a named value. U+FFFD in it comes from a program that could not read its own text.
+    /// Adds a parameter. U+FFFD indicates that an upstream program failed to decode it.
     fn add(&mut self, name: &str, value: String) -> Result<(), Malformed> {
         self.garbled |= is_garbled(name) || is_garbled(&value);
         match name.strip_suffix("[]") {
@@ -195,7 +192,7 @@ impl Collector {
         while !rest.starts_with(b"--") {
             let (_, part) = split_once(rest, b"\r\n").ok_or(Malformed::Multipart)?;
             let (part, next) = split_once(part, separator.as_bytes()).ok_or(Malformed::Multipart)?;
-            // Without the empty line there is no body: RFC 2046 section 5.1.1 lets both be left out together.
+            // No empty line means no body: RFC 2046 section 5.1.1 allows omitting both.
             let (head, content) = split_once(part, b"\r\n\r\n").unwrap_or((part, b""));
             // Only the content of a file matters, so its name may have any encoding.
             let (head, is_utf8) = readable(head);
@@ -218,24 +215,24 @@ impl Collector {
     fn finish(self) -> Params {
         let Self { entries, files, mut control, last_httperror, latin1, garbled } = self;
         if latin1 || garbled {
-            // As LinOTP does: it then reads the query string in another way, in which the last value counts.
+            // Matches LinOTP, whose fallback parser lets the last value win.
             control.httperror = last_httperror;
         }
         Params { entries, files, control, latin1, garbled, doc: None }
     }
 }
 
-/// The bytes of a name or value in a form, where `+` is a blank and `%` with two digits is any byte.
+/// Decodes `+` and percent escapes in a form name or value.
 fn form_decoded(text: &[u8]) -> Zeroizing<Vec<u8>> {
     let text: Zeroizing<Vec<u8>> =
         Zeroizing::new(text.iter().map(|byte| if *byte == b'+' { b' ' } else { *byte }).collect());
-    // As long as the text, because growing would leave copies of a password behind.
+    // Preallocate, because reallocation would leave copies of a password in memory.
     let mut decoded = Zeroizing::new(Vec::with_capacity(text.len()));
     decoded.extend(percent_decode(&text));
     decoded
 }
 
-/// The text as it is meant, and whether it is UTF-8. Old programs send Latin-1.
+/// Decodes UTF-8, or Latin-1 for old clients. The flag is true for UTF-8.
 fn readable(bytes: &[u8]) -> (String, bool) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (text.to_owned(), true),
@@ -243,7 +240,7 @@ fn readable(bytes: &[u8]) -> (String, bool) {
     }
 }
 
-/// The characters 0x80 to 0x9f of Windows-1252, which browsers and programs mean by Latin-1 (WHATWG Encoding Standard).
+/// Windows-1252 characters 0x80 to 0x9f. In practice, "Latin-1" means Windows-1252 (WHATWG Encoding Standard).
 const WINDOWS_1252: [char; 32] = [
     '\u{20ac}', '\u{81}', '\u{201a}', '\u{192}', '\u{201e}', '\u{2026}', '\u{2020}', '\u{2021}', '\u{2c6}',
     '\u{2030}', '\u{160}', '\u{2039}', '\u{152}', '\u{8d}', '\u{17d}', '\u{8f}', '\u{90}', '\u{2018}',
@@ -252,7 +249,7 @@ const WINDOWS_1252: [char; 32] = [
 ];
 
 fn latin1(bytes: &[u8]) -> String {
-    // One byte becomes three at most; a text that grew would leave copies behind.
+    // Each byte expands to at most three. Reallocation would leave copies in memory.
     let mut text = String::with_capacity(bytes.len().saturating_mul(3));
     text.extend(bytes.iter().map(|byte| {
         let place = byte.checked_sub(0x80).and_then(|place| WINDOWS_1252.get(usize::from(place)));
@@ -261,7 +258,7 @@ fn latin1(bytes: &[u8]) -> String {
     text
 }
 
-/// The text of a JSON value as LinOTP's string conversion gives it.
+/// Converts a JSON value to a string the way LinOTP does.
 fn json_text(value: serde_json::Value) -> String {
     match value {
         serde_json::Value::String(text) => text,
@@ -280,7 +277,7 @@ fn split_once<'a>(bytes: &'a [u8], separator: &[u8]) -> Option<(&'a [u8], &'a [u
     rest.split_at_checked(separator.len()).map(|(_, after)| (before, after))
 }
 
-/// The field name of a part, and the name of the file if it is one. Files are not parameters (RFC 7578 section 4.2).
+/// Returns a part's field name and file name, if any. Files are not parameters (RFC 7578 section 4.2).
 fn field_of(head: &str) -> Option<(String, Option<String>)> {
     let disposition = head.lines().find_map(|line| {
         let (name, value) = line.split_once(':')?;
@@ -383,7 +380,7 @@ mod tests {
         assert_eq!((mixed.text("user"), mixed.text("pass")), (Some("m\u{fc}ller"), Some("h\u{fc}")));
     }
 
-    /// Old browsers and Windows send file names unencoded. The content is not text to us.
+    /// Old browsers and Windows send file names unencoded. File content is treated as bytes.
     #[test]
     fn names_of_files_may_be_written_in_any_way() {
         let part = |head: &[u8], content: &[u8]| {

@@ -21,7 +21,7 @@ use crate::uploads::{BodyBuffer, Reservation, by_length};
 /// How much of an oversized body is read and discarded before the reply.
 const DISCARDED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// The path elements and parameters of a request and the room they take, or an error page if they cannot be read.
+/// Returns the path parameters, request parameters and memory reservation, or an error page.
 pub(super) async fn read(
     shared: &Shared,
     endpoint: &Endpoint,
@@ -47,7 +47,7 @@ pub(super) async fn read(
     Ok((path, params.map_err(error::malformed)?, room))
 }
 
-/// The path elements named by the route, or an error page if they are not text.
+/// Returns the path parameters, or an error page if they are not UTF-8.
 async fn path_elements(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(String, String)>, Reply> {
     if !endpoint.has_pattern {
         return Ok(Vec::new());
@@ -60,8 +60,8 @@ async fn path_elements(endpoint: &Endpoint, parts: &mut Parts) -> Result<Vec<(St
 
 /// Reads the body up to the limit.
 ///
-/// The excess is read and discarded, up to another limit: a client still sending when the server closes the connection loses
-/// the reply. A client that asks first (`Expect: 100-continue`) with too large a length is refused at once.
+/// Excess data is drained, up to a second limit, because a client that is still sending when the connection closes
+/// loses the reply. An oversized request with `Expect: 100-continue` is rejected immediately.
 async fn collect(
     mut body: Body,
     headers: &HeaderMap,

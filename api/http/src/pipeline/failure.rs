@@ -1,4 +1,4 @@
-//! The reply to a handler's failure, and the audit row of a refusal that never reached the node.
+//! Renders handler errors and audits rejections that never reached the node.
 
 use std::sync::Arc;
 
@@ -16,18 +16,18 @@ use crate::page::PageRequest;
 use crate::reply::Reply;
 use crate::state::Shared;
 
-/// What it takes to record a refusal after the handler has consumed the call.
+/// The data needed to audit a rejection after the handler has consumed the call.
 pub(super) struct FailureContext {
     limit_state: Arc<LimitState>,
     caller: Caller,
     serial: String,
     user: UserParams,
-    /// Whether the call belongs to `/api/v2`, where a missing right has its own status.
+    /// `/api/v2` returns 403 for a missing permission.
     modern: bool,
 }
 
 impl FailureContext {
-    /// Empty for calls whose parameters cannot be refused, which are the frequent ones.
+    /// Captures the context. Skips the copies for endpoints without a session, which are the hot path.
     pub(super) fn of(call: &Call, endpoint: &Endpoint) -> Self {
         let limit_state = Arc::clone(&call.limit_state);
         if !endpoint.access.needs_session() {
@@ -39,8 +39,8 @@ impl FailureContext {
         Self { limit_state, caller: call.caller.clone(), serial, user: call.audited_user(), modern }
     }
 
-    /// The refusal with the `id` and status of its reply; one that never reached the node is audited first. Other failures are
-    /// replies already.
+    /// Returns the refusal with its reply `id` and status, auditing it first if it never reached the node. Other
+    /// failures are returned as finished replies.
     async fn refused(
         &self,
         shared: &Shared,
@@ -59,7 +59,6 @@ impl FailureContext {
         }
     }
 
-    /// The reply to a failure of a page.
     pub(crate) async fn failed_page(
         self,
         shared: &Shared,
@@ -72,7 +71,6 @@ impl FailureContext {
         }
     }
 
-    /// The reply to a failure of a call.
     pub(super) async fn failed(self, shared: &Shared, failure: Failure, errors: HttpErrors<'_>) -> Reply {
         let (refusal, id, status) = match self.refused(shared, failure).await {
             Ok(refused) => refused,

@@ -1,33 +1,34 @@
-//! Which refusals a verified credential takes back.
+//! Decides which failures a successful login refunds.
 //!
-//! An address or a name is shared by several users, and one of them must not buy guesses at the others with successful logins of
-//! their own. So a login takes back only refusals that were about its owner.
+//! Several users can share an address or name, and one of them must not earn guesses at the others by logging in. A
+//! login therefore refunds only failures that concerned the same user.
 //!
-//! The exception is one refusal of the address per owner and minute. A login server also passes on mistyped names, and the
-//! answer to a challenge may reach another node than the request for it; its many users make up for that.
+//! As an exception, each user may refund one other failure per address and minute. A login server also forwards
+//! mistyped names, and a challenge response may reach a different node than the request did; the server's many users
+//! offset those failures.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::{LimitKey, MINUTE_MICROS, REMEMBERED_MAX};
 
-/// What each owner may take back from each address and name.
+/// Refundable failures per user and key.
 #[derive(Debug, Default)]
 pub(super) struct Refunds(Mutex<Accounts>);
 
 type Accounts = BTreeMap<(LimitKey, LimitKey), Account>;
 
-/// One owner at one address or name, for a minute.
+/// One user's balance for one address or name. Lasts a minute.
 #[derive(Clone, Copy, Debug)]
 struct Account {
-    /// Refusals about the owner that were not taken back yet.
+    /// The user's failures that have not been refunded yet.
     refusals: u32,
     has_used_exception: bool,
     ends_at: u64,
 }
 
 impl Refunds {
-    /// Notes that a refusal about these owners was counted against `counted`.
+    /// Records that a failure concerning `owners` was counted against `counted`.
     pub(super) fn note_refusal(&self, counted: LimitKey, owners: &[LimitKey], now: u64) {
         if matches!(counted, LimitKey::User(_)) {
             return;
@@ -39,7 +40,7 @@ impl Refunds {
         }
     }
 
-    /// Returns true if a login of `owner` takes back a refusal of `counted`, and books that.
+    /// Claims a refund on `counted` for a login by `owner`. Returns false if none is due.
     pub(super) fn claim(&self, counted: LimitKey, owner: LimitKey, now: u64) -> bool {
         if matches!(counted, LimitKey::User(_)) {
             return counted == owner;

@@ -36,7 +36,6 @@ fn settings() -> Settings {
     settings
 }
 
-/// Whom a request is about by its text.
 fn about(path: &str, query: &str) -> Option<LimitKey> {
     named(path, &params(query), &user(query), &settings())
 }
@@ -96,7 +95,7 @@ fn owner(id: u32) -> LimitKey {
     LimitKey::User(hash("owner", &["files", &id.to_string()]))
 }
 
-/// How many of a thousand refusals are decided if each is followed by a success.
+/// Counts how many of 1000 failures get through if each is followed by a success.
 fn decided_of_1000(
     refusals: &FailureLimiter,
     all: &[LimitKey],
@@ -178,7 +177,7 @@ fn sites_count_as_one_and_the_trusted_not_at_all() {
     }
 }
 
-/// Six a minute for each network of a client, four times as many for the 256 of a small site.
+/// Six a minute per /64, and four times that for a whole /56.
 #[test]
 fn a_site_does_not_escape_by_its_other_networks() {
     let refusals = refusals(6, 0);

@@ -1,7 +1,8 @@
-//! Limits what requests write to the replicated log, unless an administrator sends them or they verify a credential.
+//! Rate limits writes to the replicated log by requests that neither come from an administrator nor verify a
+//! credential.
 //!
-//! Each kind of write has an allowance of its own, so that a flood of cheap calls neither hides failed logins nor blocks changes
-//! that come from the same address.
+//! Each kind of write has its own allowance, so that a flood of cheap calls neither hides failed logins nor blocks
+//! changes that come from the same address.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -10,22 +11,22 @@ use std::time::{Duration, Instant};
 use super::{LimitKey, Limits, MINUTE_MICROS, REMEMBERED_MAX, multiple, too_many};
 use crate::reply::Reply;
 
-/// The allowance of a user per minute, however few refusals are allowed: a login page polls about once a second.
+/// The minimum per-user allowance per minute, regardless of the failure limit. A login page polls about once a second.
 const USER_WRITES_MIN: u64 = 120;
 
-/// A kind of write, with the user it is about if one was found.
+/// A kind of write, with the affected user if known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Write {
-    /// Only the audit row of a failed login. The limit on refusals normally stops these earlier, but it does not apply to RADIUS
-    /// clients, or to clients that disconnect before the reply.
+    /// Only the audit row of a failed login. The failure limit normally stops these earlier, but it does not cover
+    /// RADIUS clients or clients that disconnect before the reply.
     FailedLogin,
     /// Only an audit row.
     Row(Option<LimitKey>),
-    /// A change of the state.
+    /// A state change.
     Change(Option<LimitKey>),
 }
 
-/// For each allowance the time at which it is whole again, in microseconds since the start.
+/// Stores the time at which each allowance is fully replenished, in microseconds since startup.
 #[derive(Debug)]
 pub(crate) struct WriteLimiter {
     limits: Limits,
@@ -38,7 +39,7 @@ impl WriteLimiter {
         Self { limits, started: Instant::now(), whole_at: Mutex::default() }
     }
 
-    /// The allowances that a write from a client's networks counts against, each with the microseconds that it takes there.
+    /// Returns the allowances that a write counts against, each with the write's cost in microseconds.
     fn allowances(
         &self,
         client: &[LimitKey],
@@ -63,7 +64,7 @@ impl WriteLimiter {
         u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 
-    /// How long the client has to wait until such a write is allowed; `None` if it is now.
+    /// Returns the time until the write is allowed, or `None` if it is allowed now.
     pub(crate) fn waiting(&self, client: &[LimitKey], write: Write) -> Option<Duration> {
         let whole_at = self.whole_at.lock().unwrap_or_else(PoisonError::into_inner);
         self.allowances(client, write).find_map(|(key, weight)| {
@@ -73,11 +74,10 @@ impl WriteLimiter {
         })
     }
 
-    /// Counts a write.
     pub(crate) fn count(&self, client: &[LimitKey], write: Write) {
         let (mut whole_at, now) = (self.whole_at.lock().unwrap_or_else(PoisonError::into_inner), self.now());
         if whole_at.len() >= REMEMBERED_MAX {
-            // Many go at once, so that this walk is rare. Allowances that are mostly used stay if there is room.
+            // Evict in bulk to keep this scan rare. Nearly exhausted allowances are kept if there is room.
             whole_at.retain(|_, whole| *whole > now.saturating_add(MINUTE_MICROS / 2));
             if whole_at.len() >= REMEMBERED_MAX / 2 {
                 whole_at.clear();
@@ -89,7 +89,6 @@ impl WriteLimiter {
         }
     }
 
-    /// Takes a write back.
     pub(crate) fn refund(&self, client: &[LimitKey], write: Write) {
         let mut whole_at = self.whole_at.lock().unwrap_or_else(PoisonError::into_inner);
         for (key, weight) in self.allowances(client, write) {
@@ -100,7 +99,7 @@ impl WriteLimiter {
     }
 }
 
-/// 429 with the time to wait.
+/// Builds a 429 reply with `Retry-After`.
 pub(crate) fn wait(time: Duration) -> Reply {
     too_many("requests from this address", time)
 }

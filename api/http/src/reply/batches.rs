@@ -1,13 +1,13 @@
-//! The channel from asynchronous work, which produces items in batches, to the thread that writes them.
+//! A channel that passes batches from an async producer to a blocking writer.
 
 use std::io;
 
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
-/// Takes batches; waits until the previous one is being written.
+/// The sending half. Waits until the writer has taken the previous batch.
 pub struct BatchSender<T>(Sender<Option<Vec<T>>>);
 
-/// The items one by one, for a thread for blocking work. Ends with an error unless the sender said that there are no more.
+/// A blocking iterator over the items. Ends with an error if the sender is dropped without calling `finish`.
 pub struct Batches<T> {
     batches: Receiver<Option<Vec<T>>>,
     next: std::vec::IntoIter<T>,
@@ -20,12 +20,12 @@ pub fn batches<T>() -> (BatchSender<T>, Batches<T>) {
 }
 
 impl<T: Send> BatchSender<T> {
-    /// False if nobody is reading any more.
+    /// Returns false if the receiver was dropped.
     pub async fn send(&self, items: Vec<T>) -> bool {
         self.0.send(Some(items)).await.is_ok()
     }
 
-    /// Says that there are no more items.
+    /// Signals the end of the items.
     pub async fn finish(self) {
         let _ = self.0.send(None).await;
     }
@@ -47,7 +47,7 @@ impl<T> Iterator for Batches<T> {
                 Some(None) => self.has_ended = true,
                 None => {
                     self.has_ended = true;
-                    return Some(Err(io::Error::other("the rest of it could not be made")));
+                    return Some(Err(io::Error::other("failed to produce the remaining items")));
                 }
             }
         }

@@ -3,7 +3,7 @@
 use tessera_core::calendar::DateTime;
 use tessera_core::time::UnixMillis;
 
-/// The date form of RFC 1123, as in HTTP: `Sat, 21 Nov 2026 20:30:16 GMT`.
+/// Formats an RFC 1123 date: `Sat, 21 Nov 2026 20:30:16 GMT`.
 pub fn http_date(at: UnixMillis) -> String {
     const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     const MONTHS: [&str; 12] =

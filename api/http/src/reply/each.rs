@@ -11,7 +11,7 @@ use tessera_node::Turns;
 
 type Items<T> = Box<dyn Iterator<Item = io::Result<T>> + Send>;
 
-/// A list that is written once, just as a `Vec` would be. An item that cannot be built ends the reply with an error.
+/// A list that serializes like a `Vec`, but only once. An item error aborts the reply.
 pub struct Each<T>(RefCell<Items<T>>);
 
 impl<T> Each<T> {
@@ -19,7 +19,7 @@ impl<T> Each<T> {
         Self(RefCell::new(Box::new(items)))
     }
 
-    /// A list of items that are all there. The turns that the list has taken end with it.
+    /// Wraps infallible items and holds the permits until the list is dropped.
     pub fn of(items: impl Iterator<Item = T> + Send + 'static, turns: Turns) -> Self
     where
         T: 'static,
@@ -30,7 +30,7 @@ impl<T> Each<T> {
 
 impl<T> fmt::Debug for Each<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Each")
+        f.write_str("LazyList")
     }
 }
 

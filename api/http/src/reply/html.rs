@@ -1,4 +1,4 @@
-//! HTML: the frame of the web pages, and the bare ones for errors below the API (404, 405, 400, 413) and `httperror`.
+//! HTML replies: headers for UI pages, and minimal error pages for 400, 404, 405, 413 and `httperror`.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -8,8 +8,7 @@ use http::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, LOCATION, R
 
 use super::{PRODUCT, Reply, ReplyOutcome};
 
-/// What the web pages may load and do: their own style and script, forms to this server, and only one script that may turn text
-/// into elements.
+/// The UI's Content Security Policy: same-origin styles, scripts and forms, and a single Trusted Types policy.
 const POLICY: HeaderValue = HeaderValue::from_static(
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
      form-action 'self'; frame-ancestors 'none'; base-uri 'none'; require-trusted-types-for 'script'; trusted-types part",
@@ -17,7 +16,8 @@ const POLICY: HeaderValue = HeaderValue::from_static(
 const OPENER: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
 const PERMISSIONS: HeaderName = HeaderName::from_static("permissions-policy");
 
-/// A web page. Browsers send `Origin: null` with its forms if they may not name the page at all, so they may name it to us.
+/// Wraps a UI page. The referrer policy is `same-origin` because with `no-referrer`, browsers submit forms with
+/// `Origin: null`.
 pub fn web_page(body: String) -> Reply {
     Reply::html(body)
         .header(CONTENT_SECURITY_POLICY, POLICY)
@@ -27,7 +27,7 @@ pub fn web_page(body: String) -> Reply {
         .header(VARY, HeaderValue::from_static("Cookie, Accept-Language"))
 }
 
-/// Sends the browser to another page of ours, as after a form (303).
+/// Redirects with 303 See Other.
 pub fn see_other(address: &str) -> Reply {
     let reply = Reply::empty(StatusCode::SEE_OTHER, ReplyOutcome::Ok);
     match HeaderValue::from_str(address) {
@@ -36,7 +36,7 @@ pub fn see_other(address: &str) -> Reply {
     }
 }
 
-/// Text made safe for HTML element content and quoted attributes.
+/// Escapes text for HTML element content and quoted attributes.
 pub fn escape(text: &str) -> Cow<'_, str> {
     if !text.contains(['&', '<', '>', '"', '\'']) {
         return Cow::Borrowed(text);
@@ -67,13 +67,13 @@ fn page(status: StatusCode, title: &str, text: &str) -> Reply {
     Reply::html(body).status(status).ending(ReplyOutcome::Refused)
 }
 
-/// A page for requests that never reached an endpoint: unknown path, wrong method, unreadable body.
+/// Renders an error for requests that never reached an endpoint: unknown path, wrong method, unreadable body.
 pub fn plain_page(status: StatusCode, text: &str) -> Reply {
     page(status, &format!("{} {}", status.as_u16(), status.canonical_reason().unwrap_or("Error")), text)
 }
 
-/// The page that replaces an error envelope if the client asked for a status. The heading names `shown`; `status` is what is
-/// sent.
+/// Renders the page that replaces an error envelope under `httperror`. The heading shows `requested`; the reply has
+/// `status`.
 pub(crate) fn error_page(status: StatusCode, shown: StatusCode, code: i32, message: &str) -> Reply {
     let number = shown.as_u16();
     let reason = match number {

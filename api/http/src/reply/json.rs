@@ -1,28 +1,26 @@
-//! JSON text as LinOTP writes it: indented by three blanks, everything beyond ASCII escaped; and the one-line form of streamed
-//! replies.
+//! JSON formatting that matches LinOTP: three-space indentation and escaped non-ASCII characters, or a single line for
+//! streamed replies.
 
 use std::io;
 
 use serde::Serialize;
 use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 
-/// Pretty-printed JSON.
 pub(super) fn pretty<T: Serialize>(value: &T) -> Vec<u8> {
     write(value, Ascii(PrettyFormatter::with_indent(b"   ")), 512)
 }
 
-/// The same, written to `out`.
 pub(super) fn write_pretty<T: Serialize>(out: &mut dyn io::Write, value: &T) -> io::Result<()> {
     value.serialize(&mut Serializer::with_formatter(out, Ascii(PrettyFormatter::with_indent(b"   "))))?;
     Ok(())
 }
 
-/// JSON on one line with blanks after `,` and `:`.
+/// Serializes to a single line with spaces after `,` and `:`.
 pub fn one_line<T: Serialize>(value: &T) -> Vec<u8> {
     write(value, Ascii(OneLine), 128)
 }
 
-/// Serialization fails only for maps whose keys are not text, and no reply has one; an empty text would then be sent.
+/// Returns an empty buffer on error. Only maps with non-string keys can fail, and no reply has one.
 fn write<T: Serialize, F: Formatter>(value: &T, formatter: F, capacity: usize) -> Vec<u8> {
     let mut out = Vec::with_capacity(capacity);
     if value.serialize(&mut Serializer::with_formatter(&mut out, formatter)).is_err() {

@@ -1,4 +1,4 @@
-//! Replies that grow while the work goes on, with one JSON object per line.
+//! Streams progress as newline-delimited JSON.
 
 use std::io;
 use std::pin::Pin;
@@ -12,11 +12,10 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::json;
 
-/// The lines of a reply, as a body.
 #[derive(Debug)]
 pub struct Lines(UnboundedReceiver<Bytes>);
 
-/// Takes the lines. The queue is bounded by what the sender has in memory anyway.
+/// The sending half. The queue is unbounded, but never larger than the data that the sender already holds.
 #[derive(Debug)]
 pub struct LineSender(UnboundedSender<Bytes>);
 
@@ -28,7 +27,7 @@ impl Lines {
 }
 
 impl LineSender {
-    /// Adds a line. The work goes on even if nobody is reading any more.
+    /// Sends a line. Ignores a disconnected client so that the work continues.
     pub fn send<T: Serialize>(&self, value: &T) {
         let mut line = json::one_line(value);
         line.push(b'\n');

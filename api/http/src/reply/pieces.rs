@@ -1,4 +1,4 @@
-//! Replies that are built in pieces while they are sent.
+//! Chunked replies that are generated while they are sent.
 
 use std::io;
 use std::pin::Pin;
@@ -16,24 +16,20 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 use tracing::Instrument as _;
 
-/// Pieces waiting for the client.
 const WAITING_MAX: usize = 2;
-/// A client that takes nothing for this long gets no more.
+/// The reply is aborted if the client reads nothing for this long.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The longest that writing a reply may take: others wait for their turn meanwhile.
+/// The time limit for a whole reply, because other lists wait for its permit.
 const TIME_MAX: Duration = Duration::from_secs(3600);
-/// Size of a piece that is written.
 const PIECE_BYTES: usize = 64 * 1024;
 
-/// The pieces of a reply, as a body. It ends with an error unless the sender says that it is complete, so that nobody takes a
-/// part for the whole.
+/// A chunked body. Ends with an error unless the sender calls `finish`, so a truncated reply never looks complete.
 #[derive(Debug)]
 pub struct Pieces {
     pieces: Receiver<Bytes>,
     is_whole: Arc<AtomicBool>,
 }
 
-/// Takes the pieces.
 #[derive(Debug)]
 pub struct PieceSender {
     pieces: Sender<Bytes>,
@@ -47,7 +43,7 @@ impl Pieces {
         (PieceSender { pieces: sender, is_whole: Arc::clone(&is_whole) }, Self { pieces: receiver, is_whole })
     }
 
-    /// Writes on its own thread, no faster than the client reads. Writing fails once nobody is reading any more.
+    /// Runs `write` on a blocking thread, with backpressure. Writes fail once the client disconnects.
     pub fn written<W>(write: W) -> Self
     where
         W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
@@ -69,8 +65,8 @@ impl Pieces {
             }
             match writing.await {
                 Ok(Ok(())) => sender.finish(),
-                Ok(Err(error)) => tracing::warn!(%error, "a list could not be sent as a whole"),
-                Err(error) => tracing::error!(%error, "a list could not be sent as a whole"),
+                Ok(Err(error)) => tracing::warn!(%error, "failed to write a list; the reply is truncated"),
+                Err(error) => tracing::error!(%error, "list writer task failed; the reply is truncated"),
             }
         };
         tokio::spawn(pass_on.instrument(request_span()));
@@ -79,18 +75,18 @@ impl Pieces {
 }
 
 impl PieceSender {
-    /// Waits until the client has taken the previous pieces, then adds one; false if nobody is reading any more.
+    /// Sends a chunk, waiting for queue space. Returns false if the client has disconnected or timed out.
     pub async fn send(&self, piece: impl Into<Bytes> + Send) -> bool {
         matches!(timeout(PATIENCE, self.pieces.send(piece.into())).await, Ok(Ok(())))
     }
 
-    /// Says that the reply is complete.
+    /// Marks the reply as complete.
     pub fn finish(self) {
         self.is_whole.store(true, Ordering::Release);
     }
 }
 
-/// Cuts what is written into pieces.
+/// Splits written data into chunks.
 struct PieceWriter {
     pieces: Sender<Bytes>,
     piece: Vec<u8>,

@@ -1,4 +1,4 @@
-//! QR codes: the image inside enrolment details and the `qr` reply form.
+//! QR codes for enrollment details and for the `qr` reply format.
 
 use std::fmt::Write as _;
 
@@ -21,7 +21,7 @@ const BORDER: usize = 4;
 #[error("the text does not fit into a QR code")]
 pub(super) struct TooLong;
 
-/// How the `qr` parameter wants the code.
+/// The reply format selected by the `qr` parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QrForm {
     /// An `<img>` element alone.
@@ -33,7 +33,6 @@ pub enum QrForm {
 }
 
 impl QrForm {
-    /// The form a value of the `qr` parameter asks for.
     pub fn parse(value: &str) -> Self {
         match value {
             "img" | "embed" => Self::Image,
@@ -43,7 +42,7 @@ impl QrForm {
     }
 }
 
-/// One line of the image, one bit per pixel, white is 1; `None` is a line of the quiet zone.
+/// Renders one scan line at one bit per pixel, where 1 is white. `None` yields a line of the quiet zone.
 fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
     let mut line = vec![0xff; pixels.div_ceil(8)];
     for (column, color) in modules.unwrap_or_default().iter().enumerate() {
@@ -59,7 +58,7 @@ fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
     line
 }
 
-/// The text as PNG: error correction level M, smallest version that fits.
+/// Encodes a PNG with error correction level M and the smallest version that fits.
 pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
     let width = code.width();
@@ -85,7 +84,7 @@ pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     Ok(file)
 }
 
-/// The text as SVG, which stays sharp at every size: error correction level M, one unit for each module.
+/// Encodes an SVG with error correction level M and one unit per module.
 fn svg(text: &str) -> Result<String, TooLong> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
     let width = code.width();
@@ -108,7 +107,7 @@ fn svg(text: &str) -> Result<String, TooLong> {
     ))
 }
 
-/// The data URI of the SVG; an empty text if the code cannot be made.
+/// Returns an SVG data URI, or an empty string if the text is too long.
 pub fn svg_uri(text: &str) -> String {
     let Ok(svg) = svg(text) else { return String::new() };
     let mut uri = String::from("data:image/svg+xml;base64,");
@@ -116,7 +115,7 @@ pub fn svg_uri(text: &str) -> String {
     uri
 }
 
-/// The `<img>` element with the code of a text as data URI; an empty text if the code cannot be made.
+/// Returns an `<img>` element with an inline QR code, or an empty string if the text is too long.
 pub fn image_tag(text: &str, width: Option<u32>, alt: Option<&str>) -> String {
     let Some(uri) = png_uri(text) else { return String::new() };
     let mut tag = String::from("<img id=\"challenge_qrcode\"");
@@ -130,12 +129,12 @@ pub fn image_tag(text: &str, width: Option<u32>, alt: Option<&str>) -> String {
     format!("{tag} src=\"{uri}\"/>")
 }
 
-/// The code of a text as a data URI; `None` if it cannot be made.
+/// Returns a PNG data URI, or `None` if the text is too long.
 pub fn png_uri(text: &str) -> Option<String> {
     Some(format!("data:image/png;base64,{}", STANDARD.encode(png(text).ok()?)))
 }
 
-/// The `qr` reply form: `text` is encoded, `details` are listed on the page.
+/// Renders `text` as a QR code. The page format also lists `details`.
 pub fn qr_reply(
     form: QrForm,
     text: &str,
@@ -168,7 +167,7 @@ mod tests {
 
     #[test]
     fn image_has_the_size_of_symbol_and_border() {
-        // Version 1 has 21 modules: (21 + 2 * 4) * 10 pixels. The size stands in the IHDR chunk (PNG 11.2.2).
+        // Version 1 has 21 modules: (21 + 2 * 4) * 10 pixels. The size is in the IHDR chunk (PNG 11.2.2).
         let file = png("A").unwrap();
         assert_eq!(&file[..8], b"\x89PNG\r\n\x1a\n");
         assert_eq!(file[16..24], [290_u32.to_be_bytes(), 290_u32.to_be_bytes()].concat());
@@ -196,7 +195,7 @@ mod tests {
         assert!(length < 3 * 1024, "{length} bytes");
     }
 
-    /// The dark modules of the SVG are those of the symbol, with the edge of the finder pattern behind the border.
+    /// The SVG's dark modules must match the symbol, and the finder pattern must start right after the border.
     #[test]
     fn the_svg_has_the_modules_of_the_symbol() {
         let symbol = QrCode::with_error_correction_level("A", EcLevel::M).unwrap().into_colors();

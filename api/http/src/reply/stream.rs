@@ -1,4 +1,4 @@
-//! Streamed lists: one line, no `versionNumber`, extra members inside `result`.
+//! Streamed lists: one line, no `versionNumber`, extra fields inside `result`.
 
 use std::io;
 
@@ -13,17 +13,16 @@ use crate::reply;
 
 /// Records per page when only `page` is given.
 const DEFAULT_PAGE_SIZE: usize = 16;
-/// The error number of a `page` that is not a number.
+/// The error code for a non-numeric `page`.
 const BAD_PAGE: i32 = 9876;
 
-/// The page of a list that a client asked for.
+/// The requested page of a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Page {
     /// Everything; `rp` alone has no effect.
     All,
     /// A zero-based page.
     One {
-        /// Its number.
         number: usize,
         /// Records per page.
         size: usize,
@@ -46,7 +45,7 @@ impl Page {
         })
     }
 
-    /// As [`Self::read`], but `rp` alone asks for the first page.
+    /// Like [`Self::read`], but `rp` without `page` selects the first page.
     ///
     /// # Errors
     /// If `rp` is not a number.
@@ -57,8 +56,8 @@ impl Page {
         }
     }
 
-    /// The one-line reply with the rows of this page. `queried` counts the rows up to the end of the page. The turns that the
-    /// list has taken end with the reply.
+    /// Renders this page on a single line, holding the permits until the reply is sent. `queried` counts the rows up to
+    /// the end of the page.
     pub fn render<R, T>(self, rows: Vec<R>, form: fn(&R) -> T, turns: Turns) -> Reply
     where
         R: Send + 'static,
@@ -86,7 +85,7 @@ fn bad_page() -> Reply {
     Reply::new(JSON, body).ending(ReplyOutcome::Refused)
 }
 
-/// A streamed list with details about itself; `page` is repeated if it was asked for.
+/// Streams a list followed by a `detail`. Echoes `page` if it was requested.
 pub fn listed<T, D>(
     count: usize,
     rows: impl Iterator<Item = io::Result<T>> + Send + 'static,
@@ -105,7 +104,7 @@ where
     })
 }
 
-/// Up to the end of `result`.
+/// Writes the envelope up to the end of `result`.
 fn write_rows<T: Serialize>(
     out: &mut dyn io::Write,
     rows: impl Iterator<Item = io::Result<T>>,

@@ -6,7 +6,7 @@ use super::{PRODUCT, Reply, ReplyOutcome, escape};
 
 const XML: HeaderValue = HeaderValue::from_static("text/xml; charset=utf-8");
 
-/// A success: the value and members beside it.
+/// Renders a success with optional extra fields.
 pub fn xml_success(value: &str, options: &[(&str, String)]) -> Reply {
     let mut members = String::new();
     for (name, text) in options {
@@ -17,7 +17,6 @@ pub fn xml_success(value: &str, options: &[(&str, String)]) -> Reply {
     document("2.0", &result, &options)
 }
 
-/// A failure.
 pub fn xml_failure(code: i32, message: &str) -> Reply {
     let result = format!(
         "<status>False</status>\n        <error>\n            <code>{code}</code>\n            \

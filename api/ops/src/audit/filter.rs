@@ -1,5 +1,5 @@
-//! Searches as people make them: one text for all columns, a kind of rows, a span of days. The page about the audit trail and
-//! `/audit/search` take the same parameters, so that a page can be exported.
+//! Audit log filters: free text, event type and date range. The audit page and `/audit/search` take the same
+//! parameters, so that the page can be exported.
 
 use tessera_api_http::describe::{Param, ParamType, optional};
 use tessera_api_http::params::{Params, invalid};
@@ -20,20 +20,20 @@ pub const PARAMS: &[Param] = &[
     optional(
         "q",
         ParamType::Text,
-        "ours: text in any of login, serial, address, action, notes; `*` is any text",
+        "Tessera extension: searches user, serial, address, action and details; `*` is a wildcard",
     ),
-    optional("show", ParamType::OneOf(&["refused", "changes", "logins"]), "ours: only rows of this kind"),
+    optional("show", ParamType::OneOf(&["refused", "changes", "logins"]), "Tessera extension: event type"),
     optional(
         "time",
         ParamType::OneOf(&["today", "7", "30", "days"]),
-        "ours: only today, or the last 7 or 30 days",
+        "Tessera extension: only today, or the last 7 or 30 days",
     ),
-    optional("from", ParamType::Text, "ours: the first day in the zone of the site, such as `2026-11-21`"),
-    optional("to", ParamType::Text, "ours: the last day"),
-    optional("looked", ParamType::Flag, "ours: `false` leaves out calls that only looked at something"),
+    optional("from", ParamType::Text, "Tessera extension: first day, in the site's time zone, such as `2026-11-21`"),
+    optional("to", ParamType::Text, "Tessera extension: last day"),
+    optional("looked", ParamType::Flag, "Tessera extension: `false` omits read-only events"),
 ];
 
-/// Calls that change nothing and tell no secret.
+/// Actions that change nothing and reveal no secrets.
 const LOOKS: [&str; 35] = [
     "admin/show",
     "admin/userlist",
@@ -75,15 +75,15 @@ const LOOKS: [&str; 35] = [
 /// Signing in and out.
 const SIGN_IN: [&str; 2] = ["admin/login", "admin/logout"];
 
-/// Reads the search. `looked` is whether calls that only look are wanted unless the request says something else.
+/// Parses the search. `include_reads` is the default for the `looked` parameter.
 pub fn read(params: &Params, looked: bool) -> Result<Search, Refusal> {
     let text = |name| params.text(name).unwrap_or_default().trim().to_owned();
     let (show, time) = (text("show"), text("time"));
-    let unknown = |name| invalid(name, "there is no such choice");
+    let unknown = |name| invalid(name, "unknown value");
     let (from, to) = (text("from"), text("to"));
     for (name, day) in [("from", &from), ("to", &to)] {
         if !day.is_empty() && date(day).is_none() {
-            return Err(invalid(name, "a day is needed, such as 2026-11-21"));
+            return Err(invalid(name, "expected a date such as 2026-11-21"));
         }
     }
     Ok(Search {
@@ -96,7 +96,7 @@ pub fn read(params: &Params, looked: bool) -> Result<Search, Refusal> {
     })
 }
 
-/// The query with what people look for added to its conditions.
+/// Adds the search's filters to the query.
 pub fn narrowed(query: Query, search: &Search, node: &Node) -> Query {
     let written = written(search, &node.configuration().zone, node.store().now());
     Query { filter: filter(search), written, ..query }
@@ -111,7 +111,7 @@ fn filter(search: &Search) -> Filter {
         Show::All => {}
         Show::Refused => {
             all.push(succeeded(false));
-            // Asking for a code is no refusal.
+            // Issuing a challenge is not a rejection.
             all.push(Filter::except(globs(Column::ActionDetail, &["*challenge created"])));
             all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
         }
@@ -129,13 +129,13 @@ fn filter(search: &Search) -> Filter {
         }
     }
     if !search.looked {
-        // Somebody who may not look is worth a row.
+        // Denied reads are still shown.
         all.push(Filter::except(Filter::All(vec![succeeded(true), globs(Column::Action, &LOOKS)])));
     }
     Filter::All(all)
 }
 
-/// Rows with a text in any column that people know, or in the words that pages have for the row.
+/// Matches rows that contain `text` in a searchable column or in their UI label.
 fn mentions(text: &str) -> Filter {
     let anywhere = |column, text: &str| {
         Filter::is(column, patterns(column, text, |text| Pattern::glob(&format!("*{text}*"))))
@@ -170,7 +170,6 @@ fn globs(column: Column, texts: &[&str]) -> Filter {
     Filter::is(column, texts.iter().map(|text| Pattern::glob(text)).collect())
 }
 
-/// When the rows must have been written.
 fn written(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<UnixMillis> {
     let ago = |days: u64| UnixMillis::from_seconds(now.seconds().saturating_sub(days * DAY));
     let ever = UnixMillis(u64::MAX);
@@ -191,7 +190,7 @@ fn written(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<Uni
     begin..ever
 }
 
-/// A day as fields for dates send it.
+/// Parses `YYYY-MM-DD`, as sent by date inputs.
 fn date(text: &str) -> Option<DateTime> {
     let mut parts = text.split('-').map(|part| part.parse().ok());
     let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
@@ -203,14 +202,14 @@ fn next(day: DateTime) -> Option<DateTime> {
     Some(DateTime::of(UnixMillis::from_seconds(day.instant()?.seconds() + DAY)))
 }
 
-/// When a day begins at the site.
+/// Returns the start of a day in the site's time zone.
 fn midnight(zone: &Zone, day: DateTime) -> UnixMillis {
     let wanted = day.instant().unwrap_or(UnixMillis(0)).seconds();
     let shown_at = |at: u64| {
         let Moment { year, month, day, hour, minute, .. } = zone.moment(UnixMillis::from_seconds(at));
         DateTime { year, month, day, hour, minute, second: 0 }.instant().unwrap_or(UnixMillis(0)).seconds()
     };
-    // The second step matters if clocks change between midnight there and in UTC.
+    // The second step handles a DST change between local midnight and UTC midnight.
     let step = |at: u64| (at + wanted).saturating_sub(shown_at(at));
     UnixMillis::from_seconds(step(step(wanted)))
 }

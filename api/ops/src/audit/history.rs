@@ -9,10 +9,10 @@ use tessera_node::audit::TrailRow;
 
 use super::{patterns, unreadable};
 
-/// The most rows in one reply.
+/// The maximum number of rows per reply.
 const ROWS_MAX: u64 = 500;
 
-/// The rows of the session's user that a search finds, and how many there are on all pages.
+/// Returns the session user's matching rows and the total across all pages.
 pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<TrailRow>, u64), Failure> {
     let user = call.run_in_session("history", OpenHistory).await?;
     let exactly = |column, text| Filter::is(column, patterns(column, text, Pattern::exactly));
@@ -25,7 +25,7 @@ pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<TrailRow>, u64),
     let found =
         trail.search(Query { filter, take: query.take.min(ROWS_MAX), ..query }).await.map_err(unreadable)?;
     let mut rows = trail.rows(found.numbers).await.map_err(unreadable)?;
-    // Patterns ignore case, but for some user stores these are two people.
+    // Patterns ignore case, but some resolvers are case-sensitive.
     rows.retain(|found| user.folded.is_some() || composed(&found.row.user) == user.login);
     Ok((rows, found.total))
 }

@@ -1,174 +1,174 @@
-//! What the rows of the audit trail mean: calls and reasons of refusals in the words of people.
+//! UI labels for audit log actions and failure reasons.
 //!
-//! The trail names calls by their paths, and what pages do by the call that does only this.
+//! Actions are named by API path. Pages use the path of the equivalent API call.
 
 use tessera_api_http::language::Language;
 
-/// Calls by their paths in lower case, with what they do. A star stands for the rest of a path.
+/// Lowercase action paths with English and German labels. A trailing `*` matches any suffix.
 const CALLS: &[(&str, &str, &str)] = &[
     // Signing in.
-    ("admin/login", "Sign-in of an administrator", "Anmeldung eines Administrators"),
-    ("admin/getsession", "Sign-in of an administrator", "Anmeldung eines Administrators"),
+    ("admin/login", "Administrator sign-in", "Anmeldung eines Administrators"),
+    ("admin/getsession", "Administrator sign-in", "Anmeldung eines Administrators"),
     ("admin/logout", "Sign-out", "Abmeldung"),
     ("tools/setpassword", "Own password changed", "Eigenes Passwort geändert"),
-    ("validate/check_status", "Asked whether a login was confirmed", "Nach einer Bestätigung gefragt"),
+    ("validate/check_status", "Login status checked", "Anmeldestatus abgefragt"),
     ("ttype/push", "Confirmed or declined on the phone", "Am Handy bestätigt oder abgelehnt"),
     ("validate/accept_transaction", "Confirmed on the phone", "Am Handy bestätigt"),
     ("validate/reject_transaction", "Declined on the phone", "Am Handy abgelehnt"),
     ("validate/pair", "Phone paired", "Handy gekoppelt"),
-    ("validate/initialize", "Passkey asked for", "Nach einem Passkey gefragt"),
+    ("validate/initialize", "Passkey requested", "Passkey angefordert"),
     ("validate/offlinerefill", "Offline codes renewed", "Offline-Codes erneuert"),
-    ("privacyidea/*", "Call of a plug-in", "Aufruf eines Plug-ins"),
+    ("privacyidea/*", "Plugin request", "Plugin-Anfrage"),
     ("validate/smspin", "Code sent by SMS", "Code per SMS gesendet"),
     ("validate/*", "Login", "Anmeldung"),
     // Tokens.
-    ("admin/init", "Token set up", "Token eingerichtet"),
-    ("admin/verify", "New token tried out", "Neues Token ausprobiert"),
+    ("admin/init", "Token enrolled", "Token ausgerollt"),
+    ("admin/verify", "New token verified", "Neues Token bestätigt"),
     ("admin/loadtokens", "Token imported", "Token importiert"),
     ("admin/enable", "Token enabled", "Token aktiviert"),
     ("admin/disable", "Token disabled", "Token deaktiviert"),
     ("admin/remove", "Token deleted", "Token gelöscht"),
     ("admin/assign", "Token assigned", "Token zugewiesen"),
-    ("admin/unassign", "Token taken from its owner", "Token dem Besitzer entzogen"),
+    ("admin/unassign", "Token unassigned", "Token-Zuweisung aufgehoben"),
     ("admin/reset", "Token unlocked", "Token entsperrt"),
     ("admin/losttoken", "Lost token replaced", "Verlorenes Token ersetzt"),
     ("admin/set", "Token changed", "Token geändert"),
-    ("admin/setvalidity", "Limits of a token changed", "Grenzen eines Tokens geändert"),
+    ("admin/setvalidity", "Token validity changed", "Token-Gültigkeit geändert"),
     ("admin/setpin", "PIN set", "PIN gesetzt"),
-    ("admin/resync", "Token put right", "Token nachgestellt"),
-    ("admin/tokenrealm", "Realms of a token changed", "Realms eines Tokens geändert"),
+    ("admin/resync", "Token resynced", "Token synchronisiert"),
+    ("admin/tokenrealm", "Token realms changed", "Realms eines Tokens geändert"),
     ("admin/unpair", "Pairing removed", "Kopplung aufgehoben"),
     ("admin/endsessions", "Sessions ended", "Sitzungen beendet"),
     ("admin/copytokenpin", "PIN copied to another token", "PIN auf ein anderes Token kopiert"),
     ("admin/copytokenuser", "Owner copied to another token", "Besitzer auf ein anderes Token übertragen"),
-    ("gettoken/getotp", "Code read out", "Code ausgelesen"),
-    ("gettoken/getmultiotp", "Codes read out", "Codes ausgelesen"),
-    ("admin/show", "Tokens looked at", "Token angesehen"),
-    ("api/v2/tokens/*", "Tokens looked at", "Token angesehen"),
-    ("manage/tokenview_flexi", "Tokens looked at", "Token angesehen"),
-    ("manage/tokeninfo", "Token looked at", "Token angesehen"),
+    ("gettoken/getotp", "Code retrieved", "Code ausgelesen"),
+    ("gettoken/getmultiotp", "Codes retrieved", "Codes ausgelesen"),
+    ("admin/show", "Tokens viewed", "Token angesehen"),
+    ("api/v2/tokens/*", "Tokens viewed", "Token angesehen"),
+    ("manage/tokenview_flexi", "Tokens viewed", "Token angesehen"),
+    ("manage/tokeninfo", "Token viewed", "Token angesehen"),
     ("admin/check_serial", "Serial number checked", "Seriennummer geprüft"),
     ("admin/gettokenowner", "Owner looked up", "Besitzer nachgeschlagen"),
-    ("admin/checkstatus", "State of a login looked at", "Stand einer Anmeldung angesehen"),
-    ("admin/why", "Asked why a login fails", "Gefragt, woran eine Anmeldung scheitert"),
+    ("admin/checkstatus", "Login status viewed", "Anmeldestatus angesehen"),
+    ("admin/why", "Login diagnosed", "Anmeldung analysiert"),
     ("admin/getserialbyotp", "Token looked up by its code", "Token anhand des Codes gesucht"),
-    ("admin/totp_lookup", "Time of a code looked up", "Zeitpunkt eines Codes gesucht"),
-    // The self-service.
-    ("admin/invite", "Link for a new token made", "Link für ein neues Token erzeugt"),
-    ("userservice/login", "Sign-in to the self-service", "Anmeldung am Self-Service"),
-    ("userservice/auth", "Sign-in to the self-service", "Anmeldung am Self-Service"),
-    ("userservice/logout", "Sign-out of the self-service", "Abmeldung vom Self-Service"),
-    ("userservice/enroll", "Set-up of a token begun", "Einrichtung eines Tokens begonnen"),
-    ("userservice/link", "Link for a new token used", "Link für ein neues Token benutzt"),
-    ("userservice/verify", "Token tried out", "Token ausprobiert"),
-    ("userservice/activate*", "Phone asked to confirm", "Handy um Bestätigung gebeten"),
-    ("userservice/finishocra2token", "New token tried out", "Neues Token ausprobiert"),
+    ("admin/totp_lookup", "Code time looked up", "Zeitpunkt eines Codes gesucht"),
+    // Self-service.
+    ("admin/invite", "Enrollment link created", "Einrichtungslink erzeugt"),
+    ("userservice/login", "Self-service sign-in", "Anmeldung am Self-Service"),
+    ("userservice/auth", "Self-service sign-in", "Anmeldung am Self-Service"),
+    ("userservice/logout", "Self-service sign-out", "Abmeldung vom Self-Service"),
+    ("userservice/enroll", "Token setup started", "Einrichtung eines Tokens begonnen"),
+    ("userservice/link", "Enrollment link used", "Einrichtungslink verwendet"),
+    ("userservice/verify", "Token tested", "Token getestet"),
+    ("userservice/activate*", "Phone confirmation requested", "Bestätigung am Handy angefordert"),
+    ("userservice/finishocra2token", "New token verified", "Neues Token bestätigt"),
     ("userservice/fido2_*", "Passkey set up", "Passkey eingerichtet"),
     ("userservice/enable", "Token enabled", "Token aktiviert"),
     ("userservice/disable", "Token disabled", "Token deaktiviert"),
     ("userservice/delete", "Token deleted", "Token gelöscht"),
     ("userservice/reset", "Token unlocked", "Token entsperrt"),
-    ("userservice/resync", "Token put right", "Token nachgestellt"),
-    ("userservice/assign", "Token taken from stock", "Token aus dem Lager übernommen"),
-    ("userservice/unassign", "Token given back", "Token zurückgegeben"),
+    ("userservice/resync", "Token resynced", "Token synchronisiert"),
+    ("userservice/assign", "Token self-assigned", "Token selbst zugewiesen"),
+    ("userservice/unassign", "Token unassigned", "Token-Zuweisung aufgehoben"),
     ("userservice/setdescription", "Token renamed", "Token umbenannt"),
     ("userservice/set*", "PIN set", "PIN gesetzt"),
     ("userservice/getserialbyotp", "Token looked up by its code", "Token anhand des Codes gesucht"),
-    ("userservice/*", "Own account looked at", "Eigenes Konto angesehen"),
+    ("userservice/*", "Own account viewed", "Eigenes Konto angesehen"),
     ("selfservice/*", "Page opened", "Seite geöffnet"),
     ("auth/*", "Page opened", "Seite geöffnet"),
-    // Users and their stores.
-    ("admin/userlist", "Users looked at", "Benutzer angesehen"),
-    ("manage/userview_flexi", "Users looked at", "Benutzer angesehen"),
-    ("manage/context", "Own rights looked at", "Eigene Rechte angesehen"),
+    // Users and resolvers.
+    ("admin/userlist", "Users viewed", "Benutzer angesehen"),
+    ("manage/userview_flexi", "Users viewed", "Benutzer angesehen"),
+    ("manage/context", "Own permissions viewed", "Eigene Rechte angesehen"),
     ("manage/*", "Page opened", "Seite geöffnet"),
-    ("api/v2/realms/*", "Realms looked at", "Realms angesehen"),
-    ("api/v2/resolvers/*", "User stores looked at", "Benutzerquellen angesehen"),
-    ("admin/testresolver", "User store tested", "Benutzerquelle getestet"),
-    ("system/setresolver", "User store saved", "Benutzerquelle gespeichert"),
-    ("system/delresolver", "User store deleted", "Benutzerquelle gelöscht"),
-    ("system/getresolver*", "User stores looked at", "Benutzerquellen angesehen"),
+    ("api/v2/realms/*", "Realms viewed", "Realms angesehen"),
+    ("api/v2/resolvers/*", "Resolvers viewed", "Resolver angesehen"),
+    ("admin/testresolver", "Resolver tested", "Resolver getestet"),
+    ("system/setresolver", "Resolver saved", "Resolver gespeichert"),
+    ("system/delresolver", "Resolver deleted", "Resolver gelöscht"),
+    ("system/getresolver*", "Resolvers viewed", "Resolver angesehen"),
     ("system/setrealm", "Realm saved", "Realm gespeichert"),
     ("system/delrealm", "Realm deleted", "Realm gelöscht"),
-    ("system/setdefaultrealm", "Default realm chosen", "Standard-Realm gewählt"),
-    ("system/getrealms", "Realms looked at", "Realms angesehen"),
-    ("system/getdefaultrealm", "Realms looked at", "Realms angesehen"),
+    ("system/setdefaultrealm", "Default realm set", "Standard-Realm gewählt"),
+    ("system/getrealms", "Realms viewed", "Realms angesehen"),
+    ("system/getdefaultrealm", "Realms viewed", "Realms angesehen"),
     ("tools/import_users", "Users imported", "Benutzer importiert"),
     (
         "tools/migrate_resolver",
-        "Tokens moved to another user store",
-        "Token in eine andere Benutzerquelle übernommen",
+        "Tokens moved to another resolver",
+        "Token zu einem anderen Resolver verschoben",
     ),
     // Policies.
     ("system/setpolicy", "Policy saved", "Richtlinie gespeichert"),
     ("system/delpolicy", "Policy deleted", "Richtlinie gelöscht"),
     ("system/importpolicy", "Policies imported", "Richtlinien importiert"),
-    ("system/getpolicy*", "Policies looked at", "Richtlinien angesehen"),
-    ("system/policies_flexi", "Policies looked at", "Richtlinien angesehen"),
-    ("system/checkpolicy", "Policies tried out", "Richtlinien ausprobiert"),
-    ("system/explainpolicy", "Policies tried out", "Richtlinien ausprobiert"),
-    // Messages.
+    ("system/getpolicy*", "Policies viewed", "Richtlinien angesehen"),
+    ("system/policies_flexi", "Policies viewed", "Richtlinien angesehen"),
+    ("system/checkpolicy", "Policies tested", "Richtlinien getestet"),
+    ("system/explainpolicy", "Policies tested", "Richtlinien getestet"),
+    // RADIUS clients and message providers.
     ("system/setradiusclient", "RADIUS client saved", "RADIUS-Client gespeichert"),
     ("system/delradiusclient", "RADIUS client removed", "RADIUS-Client entfernt"),
-    ("system/getradiusclients", "RADIUS clients looked at", "RADIUS-Clients angesehen"),
+    ("system/getradiusclients", "RADIUS clients viewed", "RADIUS-Clients angesehen"),
     ("system/testradiusclient", "RADIUS client tested", "RADIUS-Client getestet"),
     ("system/setprovider", "Message provider saved", "Nachrichtenanbieter gespeichert"),
     ("system/delprovider", "Message provider deleted", "Nachrichtenanbieter gelöscht"),
-    ("system/setdefaultprovider", "Default message provider chosen", "Standard-Nachrichtenanbieter gewählt"),
-    ("system/getprovider", "Message providers looked at", "Nachrichtenanbieter angesehen"),
+    ("system/setdefaultprovider", "Default message provider set", "Standard-Nachrichtenanbieter gewählt"),
+    ("system/getprovider", "Message providers viewed", "Nachrichtenanbieter angesehen"),
     ("system/testprovider", "Message provider tested", "Nachrichtenanbieter getestet"),
     ("outbox", "Message sent", "Nachricht gesendet"),
     // Settings.
     ("system/setconfig", "Settings changed", "Einstellungen geändert"),
     ("system/setdefault", "Settings changed", "Einstellungen geändert"),
     ("system/delconfig", "Setting removed", "Einstellung entfernt"),
-    ("system/doctor", "Checked for weaknesses", "Auf Schwachstellen geprüft"),
-    ("system/getconfig", "Settings looked at", "Einstellungen angesehen"),
+    ("system/doctor", "Security check run", "Auf Schwachstellen geprüft"),
+    ("system/getconfig", "Settings viewed", "Einstellungen angesehen"),
     ("system/setsupport", "Subscription installed", "Subskription eingespielt"),
-    ("system/getsupportinfo", "Subscription looked at", "Subskription angesehen"),
-    ("system/issupportvalid", "Subscription looked at", "Subskription angesehen"),
+    ("system/getsupportinfo", "Subscription viewed", "Subskription angesehen"),
+    ("system/issupportvalid", "Subscription viewed", "Subskription angesehen"),
     ("system/setupsecuritymodule", "Security module set up", "Sicherheitsmodul eingerichtet"),
-    ("maintenance/setloglevel", "Log level changed", "Ausführlichkeit des Logs geändert"),
-    ("maintenance/check_status", "State of the store looked at", "Zustand des Speichers angesehen"),
+    ("maintenance/setloglevel", "Log level changed", "Log-Level geändert"),
+    ("maintenance/check_status", "Storage status viewed", "Zustand des Speichers angesehen"),
     // Administrators.
     ("admins/add", "Administrator added", "Administrator angelegt"),
-    ("admins/password", "Password of an administrator set", "Passwort eines Administrators gesetzt"),
+    ("admins/password", "Administrator password set", "Passwort eines Administrators gesetzt"),
     ("admins/remove", "Administrator removed", "Administrator entfernt"),
-    ("admins/keys/create", "API key made", "API-Schlüssel angelegt"),
+    ("admins/keys/create", "API key created", "API-Schlüssel angelegt"),
     ("admins/keys/revoke", "API key revoked", "API-Schlüssel widerrufen"),
-    ("admins/list", "Administrators looked at", "Administratoren angesehen"),
-    ("admins/keys", "API keys looked at", "API-Schlüssel angesehen"),
-    // The audit trail and numbers.
-    ("audit/retention", "Old rows of the audit trail removed", "Alte Zeilen des Protokolls entfernt"),
-    ("audit/seal", "Audit trail signed", "Protokoll signiert"),
-    ("audit/*", "Audit trail looked at", "Protokoll angesehen"),
-    ("api/v2/auditlog/*", "Audit trail looked at", "Protokoll angesehen"),
-    ("monitoring/*", "Numbers looked at", "Zahlen angesehen"),
+    ("admins/list", "Administrators viewed", "Administratoren angesehen"),
+    ("admins/keys", "API keys viewed", "API-Schlüssel angesehen"),
+    // Audit log and statistics.
+    ("audit/retention", "Old audit log entries removed", "Alte Audit-Log-Einträge entfernt"),
+    ("audit/seal", "Audit log signed", "Audit-Log signiert"),
+    ("audit/*", "Audit log viewed", "Audit-Log angesehen"),
+    ("api/v2/auditlog/*", "Audit log viewed", "Audit-Log angesehen"),
+    ("monitoring/*", "Statistics viewed", "Statistiken angesehen"),
     ("reporting/delete_*", "Reports deleted", "Berichte gelöscht"),
-    ("reporting/*", "Reports looked at", "Berichte angesehen"),
-    ("system/getreportedstatuses", "Reports looked at", "Berichte angesehen"),
-    ("metrics", "Metrics looked at", "Metriken angesehen"),
+    ("reporting/*", "Reports viewed", "Berichte angesehen"),
+    ("system/getreportedstatuses", "Reports viewed", "Berichte angesehen"),
+    ("metrics", "Metrics viewed", "Metriken angesehen"),
     // The cluster.
     ("cluster/token", "Node invited", "Knoten eingeladen"),
     ("cluster/join", "Node joined", "Knoten aufgenommen"),
     ("cluster/remove", "Node removed", "Knoten entfernt"),
     ("cluster/leave", "Node left", "Knoten ausgetreten"),
-    ("cluster/transfer", "Leadership handed over", "Führung übergeben"),
+    ("cluster/transfer", "Leadership transferred", "Leader gewechselt"),
     ("cluster/snapshot", "Snapshot taken", "Snapshot erstellt"),
     ("cluster/compare", "Nodes compared", "Knoten verglichen"),
     ("cluster/backup", "Backup taken", "Sicherung erstellt"),
-    ("cluster/keys/rotate", "Cluster key changed", "Cluster-Schlüssel gewechselt"),
-    ("cluster/autopilot", "Members of the cluster adjusted", "Mitglieder des Clusters angepasst"),
-    ("cluster/*", "Cluster looked at", "Cluster angesehen"),
-    ("bootstrap", "Cluster made", "Cluster angelegt"),
+    ("cluster/keys/rotate", "Cluster key rotated", "Cluster-Schlüssel gewechselt"),
+    ("cluster/autopilot", "Cluster membership adjusted", "Mitglieder des Clusters angepasst"),
+    ("cluster/*", "Cluster viewed", "Cluster angesehen"),
+    ("bootstrap", "Cluster created", "Cluster angelegt"),
     ("restore", "Backup restored", "Sicherung eingespielt"),
-    ("upgrade", "Data brought up to date", "Daten auf den neuen Stand gebracht"),
+    ("upgrade", "Data migrated", "Daten migriert"),
     ("format-level", "Upgrade completed", "Aktualisierung abgeschlossen"),
-    ("reseal", "Secrets sealed with the new key", "Geheimnisse mit dem neuen Schlüssel versiegelt"),
-    ("janitor", "Expired records removed", "Abgelaufenes entfernt"),
+    ("reseal", "Secrets re-encrypted", "Geheimnisse neu verschlüsselt"),
+    ("janitor", "Expired records removed", "Abgelaufene Einträge entfernt"),
 ];
 
-/// How the column with the reasons of logins ends, and what that means.
+/// Lowercase suffixes of a failed login's action detail, with English and German labels.
 const REASONS: &[(&str, &str, &str)] = &[
     ("wrong otp value", "Wrong code", "Falscher Code"),
     ("wrong otp pin -1", "Wrong PIN or code", "Falsche PIN oder falscher Code"),
@@ -176,34 +176,34 @@ const REASONS: &[(&str, &str, &str)] = &[
     ("failcounter exceeded", "Locked after too many wrong codes", "Gesperrt nach zu vielen falschen Codes"),
     ("token inactive", "Token is disabled", "Token ist deaktiviert"),
     ("authentication validity period mismatch!", "Token is not valid yet", "Token ist noch nicht gültig"),
-    ("authentication validity period exceeded", "Token has ended", "Token ist abgelaufen"),
+    ("authentication validity period exceeded", "Token has expired", "Token ist abgelaufen"),
     ("authentication counter exceeded", "Token is used up", "Token ist aufgebraucht"),
     ("authentication sucess counter exceeded", "Token is used up", "Token ist aufgebraucht"),
-    ("realm mismatch for token and user", "Token of another realm", "Token eines anderen Realms"),
+    ("realm mismatch for token and user", "Token belongs to another realm", "Token eines anderen Realms"),
     ("user has no tokens assigned", "No token", "Kein Token"),
-    ("no token found!", "No token that fits", "Kein passendes Token"),
+    ("no token found!", "No matching token", "Kein passendes Token"),
     ("user not found", "Unknown user", "Unbekannter Benutzer"),
     ("the account is disabled in the directory", "Account is disabled", "Konto ist deaktiviert"),
     ("the account has expired in the directory", "Account has expired", "Konto ist abgelaufen"),
-    ("multiple valid tokens found!", "Several tokens show this code", "Mehrere Token zeigen diesen Code"),
-    ("no answer from the user store", "No answer from the user store", "Keine Antwort der Benutzerquelle"),
+    ("multiple valid tokens found!", "Code matches several tokens", "Code passt zu mehreren Token"),
+    ("no answer from the user store", "No response from the resolver", "Keine Antwort vom Resolver"),
     (
         "no answer from the server that checks the otp",
-        "No answer from the server that checks the code",
-        "Keine Antwort vom Server, der den Code prüft",
+        "No response from the validation server",
+        "Keine Antwort vom Validierungsserver",
     ),
     (
         "the user is not authorized to log in from this client",
         "Not allowed from this address",
         "Von dieser Adresse nicht erlaubt",
     ),
-    ("forwarded, result false", "Refused by another server", "Von einem anderen Server abgelehnt"),
+    ("forwarded, result false", "Rejected by another server", "Von einem anderen Server abgelehnt"),
 ];
 
-/// The shortest text that is looked for in these words: nearly every login is in one of them otherwise.
+/// The minimum query length for label searches. Shorter queries would match nearly every login.
 const WORD_MIN: usize = 3;
 
-/// What an action of the trail is in words; `None` if it has none.
+/// Returns the label for an audit action, if it has one.
 #[must_use]
 pub fn text(language: Language, action: &str) -> Option<&'static str> {
     let action = action.to_ascii_lowercase();
@@ -215,7 +215,7 @@ pub fn text(language: Language, action: &str) -> Option<&'static str> {
     Some(language.say(english, german))
 }
 
-/// Why a login was refused; `None` if there are no words for it.
+/// Returns the label for a login failure, if it has one.
 #[must_use]
 pub fn reason(language: Language, detail: &str) -> Option<&'static str> {
     let detail = detail.to_ascii_lowercase();
@@ -223,21 +223,21 @@ pub fn reason(language: Language, detail: &str) -> Option<&'static str> {
     Some(language.say(english, german))
 }
 
-/// The actions whose words have this text, in either language, as patterns in which `*` is any text.
+/// Returns glob patterns for the actions whose label matches `text` in either language.
 #[must_use]
 pub fn called(text: &str) -> Vec<String> {
     let meant = CALLS.iter().filter(|(_, english, german)| has(text, english) || has(text, german));
     meant.map(|(path, ..)| (*path).to_owned()).collect()
 }
 
-/// The reasons of refused logins whose words have this text, as [`called`].
+/// Returns glob patterns for the failure reasons whose label matches `text` in either language.
 #[must_use]
 pub fn reasoned(text: &str) -> Vec<String> {
     let meant = REASONS.iter().filter(|(_, english, german)| has(text, english) || has(text, german));
     meant.map(|(detail, ..)| format!("*{detail}")).collect()
 }
 
-/// Whether words have a text that begins where one of them does.
+/// Returns true if `text` occurs at the start of a word in `label`.
 fn has(text: &str, words: &str) -> bool {
     let (text, words) = (text.trim().to_lowercase(), words.to_lowercase());
     text.chars().count() >= WORD_MIN
@@ -253,9 +253,9 @@ mod tests {
     #[test]
     fn actions_have_words_in_both_languages() {
         for (action, english, german) in [
-            ("admin/init", "Token set up", "Token eingerichtet"),
-            ("system/getPolicy/policy.cfg", "Policies looked at", "Richtlinien angesehen"),
-            ("api/v2/tokens/TOTP1", "Tokens looked at", "Token angesehen"),
+            ("admin/init", "Token enrolled", "Token ausgerollt"),
+            ("system/getPolicy/policy.cfg", "Policies viewed", "Richtlinien angesehen"),
+            ("api/v2/tokens/TOTP1", "Tokens viewed", "Token angesehen"),
             ("manage/audit", "Page opened", "Seite geöffnet"),
         ] {
             assert_eq!(text(Language::English, action), Some(english), "{action}");

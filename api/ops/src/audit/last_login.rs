@@ -9,11 +9,11 @@ use tessera_node::audit::TrailRow;
 
 use super::{patterns, unreadable};
 
-/// The calls that log users in by name.
+/// Audit actions for logins by username.
 pub const LOGINS: [&str; 5] =
     ["validate/radius", "validate/check", "validate/check_s", "validate/samlcheck", "validate/simplecheck"];
 
-/// Finds the newest login in the audit trail. The caller must have the right to see the trail.
+/// Finds the user's latest login. The caller must have permission to view the audit log.
 pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<TrailRow>, Failure> {
     let exactly = |column, text| Condition { column, any_of: patterns(column, text, Pattern::exactly) };
     let logins = LOGINS.iter().map(|action| Pattern::exactly(action)).collect();
@@ -29,7 +29,7 @@ pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<
     };
     let trail = call.shared.node.trail().await?;
     let found = trail.search(query).await.map_err(unreadable)?;
-    // Patterns ignore case, but for some user stores these are two people.
+    // Patterns ignore case, but some resolvers are case-sensitive.
     let is_theirs = |found: &TrailRow| composed(&found.row.user) == composed(login);
     Ok(trail.rows(found.numbers).await.map_err(unreadable)?.pop().filter(is_theirs))
 }

@@ -1,27 +1,25 @@
-//! The choices of the audit search form.
+//! Options of the audit log search form.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::page::encoded;
 
-/// Which rows are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Show {
-    /// All.
     #[default]
     All,
-    /// What was refused.
+    /// Rejected requests.
     Refused,
-    /// What administrators have changed.
+    /// Changes made by administrators.
     Changes,
-    /// Logins, of administrators too.
+    /// User and administrator logins.
     Logins,
 }
 
 impl Show {
-    /// All of them, in the order of the page.
+    /// All variants in display order.
     pub const ALL: [Self; 4] = [Self::All, Self::Refused, Self::Changes, Self::Logins];
 
-    /// Its value in addresses.
+    /// Returns the query string value.
     #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
@@ -32,21 +30,18 @@ impl Show {
         }
     }
 
-    /// Its label.
     pub const fn name(self, language: Language) -> &'static str {
         match self {
             Self::All => language.say("All", "Alle"),
-            Self::Refused => language.say("Refused", "Abgelehnt"),
+            Self::Refused => language.say("Rejected", "Abgelehnt"),
             Self::Changes => language.say("Changes by administrators", "Änderungen durch Administratoren"),
             Self::Logins => language.say("Logins", "Anmeldungen"),
         }
     }
 }
 
-/// The time that is looked at.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Time {
-    /// All of it.
     #[default]
     Any,
     /// Since midnight.
@@ -55,15 +50,15 @@ pub enum Time {
     Week,
     /// The last 30 days.
     Month,
-    /// From one day to another.
+    /// A custom date range.
     Days,
 }
 
 impl Time {
-    /// All of them, in the order of the page.
+    /// All variants in display order.
     pub const ALL: [Self; 5] = [Self::Any, Self::Today, Self::Week, Self::Month, Self::Days];
 
-    /// Its value in addresses.
+    /// Returns the query string value.
     #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
@@ -75,37 +70,33 @@ impl Time {
         }
     }
 
-    /// Its label.
     pub const fn name(self, language: Language) -> &'static str {
         match self {
             Self::Any => language.say("Any time", "Jederzeit"),
             Self::Today => language.say("Today", "Heute"),
             Self::Week => language.say("7 days", "7 Tage"),
             Self::Month => language.say("30 days", "30 Tage"),
-            Self::Days => language.say("From … to …", "Von … bis …"),
+            Self::Days => language.say("Custom range", "Zeitraum"),
         }
     }
 }
 
-/// What is looked for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Search {
-    /// A login, a serial, an address, an action.
+    /// Free text, such as a username, serial, address or action.
     pub text: String,
-    /// Which rows.
     pub show: Show,
-    /// When they were written.
     pub time: Time,
     /// The first day, `2026-11-21`; may be empty.
     pub from: String,
-    /// The last day, as `from`.
+    /// The last day, in the same format.
     pub to: String,
-    /// Whether rows are wanted that only say that somebody looked at something.
+    /// Whether to include read-only events.
     pub looked: bool,
 }
 
 impl Search {
-    /// The search in an address, with other rows.
+    /// Builds the query string for this search with a different event filter.
     pub fn query(&self, show: Show) -> String {
         let looked = if self.looked { "true" } else { "" };
         let all = [

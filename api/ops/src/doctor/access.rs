@@ -1,4 +1,4 @@
-//! The wording of findings about settings, administrators, RADIUS clients and tokens.
+//! Messages for findings about settings, administrators, RADIUS clients and tokens.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -48,7 +48,7 @@ pub(crate) fn safe_default(language: Language, setting: SafeDefault) -> Descript
         ),
         SafeDefault::PasskeyOrigins => (
             language.say(
-                "passkeys are accepted from every site below the domain in fido2_rp_id",
+                "passkeys are accepted from every site under the domain in fido2_rp_id",
                 "Passkeys werden von jeder Website unterhalb der Domain in fido2_rp_id angenommen",
             ),
             language.say(
@@ -77,14 +77,14 @@ pub(crate) fn safe_default(language: Language, setting: SafeDefault) -> Descript
     }
 }
 
-/// The object and its names, and the administrators as the end of a sentence.
+/// Returns the object type, the names, and a list of the administrators for use in a message.
 fn affected(language: Language, administrators: &Administrators) -> (Object, Vec<String>, String) {
     match administrators {
         Administrators::Local(logins) => (Object::Administrator, names(logins), names(logins).join(", ")),
         Administrators::InResolver { resolver, count } => (
             Object::Resolver,
             names(&[resolver]),
-            say!(language, "{count} in resolver {resolver}", "{count} in der Benutzerquelle {resolver}"),
+            say!(language, "{count} in resolver {resolver}", "{count} im Resolver {resolver}"),
         ),
     }
 }
@@ -102,7 +102,7 @@ pub(crate) fn mfa_missing(
          verlangt: {listed}."
     );
     let fix = language.say(
-        "Require a second factor of all administrators.",
+        "Require a second factor for all administrators.",
         "Verlangen Sie von allen Administratoren einen zweiten Faktor.",
     );
     let command = format!(
@@ -160,7 +160,7 @@ pub(crate) fn without_token(language: Language, administrators: &Administrators)
                 "Enroll a token for each user in `tessera user list --realm {ADMIN_REALM} --without-token`, or limit the \
                  resolver to administrators.",
                 "Richten Sie für jeden Benutzer aus `tessera user list --realm {ADMIN_REALM} --without-token` ein Token \
-                 ein, oder beschränken Sie die Benutzerquelle auf Administratoren."
+                 ein, oder beschränken Sie den Resolver auf Administratoren."
             );
             (fix, None)
         }
@@ -175,12 +175,13 @@ pub(crate) fn unchecked(language: Language, resolver: &ResolverName) -> Descript
         message: say!(
             language,
             "Resolver {resolver} failed to list its users, so its administrators were not checked.",
-            "Die Benutzerquelle {resolver} hat ihre Benutzer nicht aufgelistet; ihre Administratoren sind ungeprüft."
+            "Der Resolver {resolver} konnte seine Benutzer nicht auflisten; seine Administratoren wurden nicht \
+             geprüft."
         ),
         fix: say!(
             language,
             "Repair the resolver, or remove it from realm {ADMIN_REALM}.",
-            "Reparieren Sie die Benutzerquelle, oder entfernen Sie sie aus dem Realm {ADMIN_REALM}."
+            "Reparieren Sie den Resolver, oder entfernen Sie ihn aus dem Realm {ADMIN_REALM}."
         ),
         command: None,
     }
@@ -199,7 +200,7 @@ pub(crate) fn unsigned_radius(language: Language, client: &GatewayName) -> Descr
         ),
         fix: language
             .say(
-                "Turn the Message-Authenticator on in the device, then require it.",
+                "Enable the Message-Authenticator on the device, then require it.",
                 "Schalten Sie den Message-Authenticator im Gerät ein, und verlangen Sie ihn dann.",
             )
             .to_owned(),
@@ -212,7 +213,7 @@ pub(crate) fn unsigned_radius(language: Language, client: &GatewayName) -> Descr
 
 pub(crate) fn unlimited_pairing(language: Language, tokens: &Tokens) -> Description {
     let problem = language.say(
-        "Tokens wait for LinOTP's app without a deadline, and anyone who knows the serial can pair a phone",
+        "Tokens can be paired with LinOTP's app indefinitely, and anyone who knows the serial can pair a phone",
         "Token warten ohne Frist auf LinOTPs App, und jeder, der die Seriennummer kennt, kann ein Telefon koppeln",
     );
     let fix = language.say(

@@ -14,7 +14,8 @@ use tracing::Instrument as _;
 
 use super::count_serious;
 
-/// The checks read all tokens and ask all nodes, so pages repeat them only this often, or when the configuration has changed.
+/// The checks read all tokens and ask all nodes, so pages repeat them only this often, or when the configuration has
+/// changed.
 const AGE_MAX: Duration = Duration::from_secs(60);
 /// How long a page waits for the checks before it shows the previous number.
 const WAIT_MAX: Duration = Duration::from_millis(250);
@@ -26,7 +27,7 @@ pub struct DoctorCache(Arc<Mutex<Last>>);
 #[derive(Debug, Default)]
 struct Last {
     serious: usize,
-    /// When a page last started the checks, and the revision of the configuration then.
+    /// When a page last started the checks, and the configuration revision at that time.
     started: Option<(Instant, Revision)>,
 }
 
@@ -37,7 +38,7 @@ impl DoctorCache {
         self.refresh(&call.shared.node, &call.caller).await
     }
 
-    /// The number of serious findings, for a caller who may read the configuration.
+    /// Returns the number of serious findings, for a caller who may read the configuration.
     pub async fn serious(&self, call: &Call) -> usize {
         let node = &call.shared.node;
         if self.start_if_due(node.configuration().revision) {

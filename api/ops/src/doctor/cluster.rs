@@ -1,4 +1,4 @@
-//! The wording of findings about nodes and backups.
+//! Messages for findings about nodes and backups.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -22,7 +22,7 @@ pub(crate) fn plain_http(language: Language, nodes: &[u64]) -> Description {
     let listed = node_list(language, nodes);
     let message = say!(
         language,
-        "Clients reach {listed} by plain HTTP, which exposes passwords, OTPs and sessions.",
+        "Clients reach {listed} over plain HTTP, which exposes passwords, OTPs and sessions.",
         "Clients erreichen {listed} über unverschlüsseltes HTTP; Passwörter, OTPs und Sitzungen sind mitlesbar."
     );
     let fix = language.say(
@@ -93,11 +93,11 @@ pub(crate) fn backup(language: Language, last: Option<UnixMillis>) -> Descriptio
             "Die letzte Sicherung ist vom {date} und damit älter als {BACKUP_DAYS_MAX} Tage."
         ),
         None => {
-            say!(language, "The audit trail records no backup.", "Das Protokoll verzeichnet keine Sicherung.")
+            say!(language, "The audit log records no backup.", "Das Audit-Log verzeichnet keine Sicherung.")
         }
     };
     let fix = language.say(
-        "Make a key once with `tessera backup new-key backup.key`, then take a backup every day.",
+        "Generate a key once with `tessera backup new-key backup.key`, then take a backup every day.",
         "Erzeugen Sie einmal mit `tessera backup new-key backup.key` einen Schlüssel, und sichern Sie dann täglich.",
     );
     let command = Some("tessera backup create . --keep 14 --backup-key backup.key".to_owned());
@@ -110,17 +110,17 @@ pub(crate) fn no_spare(language: Language, voters: usize, unreachable: &[u64]) -
             (voters.saturating_sub(unreachable.len()), node_list(language, unreachable));
         let message = say!(
             language,
-            "{reachable} of {voters} voters are reachable, so there is no spare for the quorum. Unreachable: {listed}.",
-            "{reachable} von {voters} Knoten mit Stimme sind erreichbar, das Quorum hat also keine Reserve. Nicht \
-             erreichbar: {listed}."
+            "{reachable} of {voters} voters are reachable, so there is no spare voter to keep quorum. Unreachable: {listed}.",
+            "{reachable} von {voters} stimmberechtigten Knoten sind erreichbar, das Quorum hat also keine Reserve. \
+             Nicht erreichbar: {listed}."
         );
         return about_nodes(unreachable, message, restart(language));
     }
     let message = say!(
         language,
-        "The cluster has no spare voter ({voters} in total): one failure loses the quorum and stops all logins.",
-        "Der Cluster hat keinen Knoten mit Stimme in Reserve (insgesamt {voters}): Ein Ausfall kostet das Quorum und stoppt \
-         alle Anmeldungen."
+        "The cluster has no spare voter ({voters} in total): one failure loses quorum and stops all logins.",
+        "Der Cluster hat keinen stimmberechtigten Knoten in Reserve (insgesamt {voters}): Ein Ausfall kostet das \
+         Quorum und stoppt alle Anmeldungen."
     );
     let fix = language.say(
         "Add nodes with `tessera cluster token` until there are three.",
@@ -141,7 +141,7 @@ pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
 
 const fn restart(language: Language) -> &'static str {
     language.say(
-        "Start each unreachable node again, or replace it.",
+        "Restart or replace each unreachable node.",
         "Starten Sie jeden nicht erreichbaren Knoten wieder, oder ersetzen Sie ihn.",
     )
 }

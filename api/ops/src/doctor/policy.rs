@@ -1,4 +1,4 @@
-//! The wording of findings about policies.
+//! Messages for findings about policies.
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -41,7 +41,7 @@ impl Risky<'_> {
     fn fix(&self, language: Language, risk: &PolicyRisk) -> (String, Option<String>) {
         if let PolicyRisk::EnrollmentWithoutMfa { new_policy } = risk {
             let fix = language.say(
-                "Require a second factor for the self-service, and send new users a link with `tessera token invite`.",
+                "Require a second factor for self-service, and send new users a link with `tessera token invite`.",
                 "Verlangen Sie im Self-Service einen zweiten Faktor, und senden Sie neuen Benutzern mit \
                  `tessera token invite` einen Link.",
             );
@@ -66,14 +66,14 @@ impl Risky<'_> {
         let actions = self.actions.join(", ");
         let fix = say!(
             language,
-            "Remove {actions} from the actions of the policy{when}.",
+            "Remove {actions} from the policy's actions{when}.",
             "Entfernen Sie {actions} aus den Aktionen der Richtlinie{when}."
         );
         (fix, None)
     }
 }
 
-/// The rest of a sentence about the policy.
+/// Returns the predicate of the sentence "Policy X ...".
 const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
     match risk {
         PolicyRisk::Passthru { .. } => language.say(
@@ -85,19 +85,19 @@ const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
             "erlaubt Benutzern ohne Token die Anmeldung mit beliebigem Passwort",
         ),
         PolicyRisk::Autoenrollment => language.say(
-            "enrolls a user's first token for the password alone",
+            "enrolls a user's first token with the password alone",
             "richtet das erste Token eines Benutzers allein mit dem Passwort ein",
         ),
         PolicyRisk::AutoassignmentWithoutPassword => language.say(
-            "lets anyone with an OTP of an unassigned token log in as any user without a token",
+            "lets anyone with an OTP from an unassigned token log in as any user without a token",
             "erlaubt jedem mit dem OTP eines freien Tokens die Anmeldung als beliebiger Benutzer ohne Token",
         ),
         PolicyRisk::SelfservicePassOnNoToken => language.say(
-            "opens the self-service to users without a token with their password alone",
+            "lets users without a token sign in to self-service with their password alone",
             "öffnet Benutzern ohne Token den Self-Service allein mit dem Passwort",
         ),
         PolicyRisk::EnrollmentWithoutMfa { .. } => language.say(
-            "gives users their first token for the password alone, because the self-service has no mfa_login",
+            "lets users enroll their first token with the password alone, because self-service has no mfa_login",
             "gibt Benutzern ihr erstes Token allein mit dem Passwort, weil dem Self-Service mfa_login fehlt",
         ),
         PolicyRisk::FreshFactorOff { has_mfa_login: false } => language.say(

@@ -1,4 +1,4 @@
-//! The reports in the history. There may be millions, so they are found as numbers and read a few at a time.
+//! Stored reports. There may be millions, so searches return row numbers and rows are read in batches.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -18,7 +18,7 @@ use tracing::Instrument as _;
 
 type Filter = Box<dyn Fn(u64, &ReportRowV1) -> bool + Send + Sync>;
 
-/// Reports, the oldest first.
+/// A set of reports, oldest first.
 pub struct Reports {
     trail: Trail,
     numbers: Vec<u64>,
@@ -29,12 +29,12 @@ pub struct Reports {
 fn unreadable(error: SearchError) -> Failure {
     match error {
         SearchError::Run(error) => Failure::Run(error),
-        SearchError::History(error) => Refusal::Other(format!("the reports cannot be read: {error}")).into(),
+        SearchError::History(error) => Refusal::Other(format!("failed to read the reports: {error}")).into(),
     }
 }
 
 impl Reports {
-    /// All reports of these states.
+    /// Finds all reports for these states.
     pub async fn find(call: &Call, statuses: &BTreeSet<TokenStatus>) -> Result<Self, Failure> {
         let any_of = statuses.iter().map(|status| Pattern::exactly(status.name())).collect();
         let conditions = vec![Condition { column: Column::TokenType, any_of }];
@@ -44,12 +44,11 @@ impl Reports {
         Ok(Self { trail, numbers: found.numbers, filter: Box::new(|_, _| true), turns })
     }
 
-    /// Keeps only those that pass.
     pub fn only(self, passes: impl Fn(u64, &ReportRowV1) -> bool + Send + Sync + 'static) -> Self {
         Self { filter: Box::new(passes), ..self }
     }
 
-    /// Looks at each report, with its number in the history.
+    /// Calls `visit` with each report and its row number.
     pub async fn each(&self, mut look: impl FnMut(u64, ReportRowV1) + Send) -> Result<(), Failure> {
         for part in self.numbers.chunks(ROWS_MAX) {
             for (number, report) in self.trail.reports(part.to_vec()).await.map_err(unreadable)? {
@@ -61,8 +60,8 @@ impl Reports {
         Ok(())
     }
 
-    /// The reports with these numbers, in this order. If there are many, they are read as they are taken, which only works on a
-    /// thread for blocking work.
+    /// Returns the reports with these row numbers, in order. Long lists are read lazily and must be iterated on a
+    /// blocking thread.
     pub async fn rows(
         self,
         numbers: Vec<u64>,
@@ -82,7 +81,7 @@ impl Reports {
                             return;
                         }
                     }
-                    Err(error) => return tracing::warn!(%error, "the reports could not be sent as a whole"),
+                    Err(error) => return tracing::warn!(%error, "failed to read the reports; the reply is truncated"),
                 }
             }
             sender.finish().await;

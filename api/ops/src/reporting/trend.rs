@@ -1,4 +1,4 @@
-//! How the numbers have gone over a period, for the web page.
+//! Token count trends for the admin UI.
 
 use std::collections::BTreeMap;
 
@@ -14,33 +14,32 @@ use tessera_core::user::RealmName;
 
 use super::{DAY_MS, day, remove, visible};
 
-/// How many steps a period has at most, unless it is longer than as many years.
+/// The maximum number of steps, unless the period spans more years than this.
 const STEPS_MAX: u64 = 31;
-/// What a step can be, in days: a day, a week, about a month, a year.
+/// Step lengths in days: a day, a week, roughly a month, a year.
 const STEP_DAYS: [u64; 4] = [1, 7, 30, 365];
-/// The days of a period if nobody says otherwise.
+/// The default period length.
 const USUAL_DAYS: u64 = 30;
-/// As many steps are kept in any case.
+/// The hard limit on the number of steps.
 const YEARS_MAX: u64 = 100;
 
-/// A period in steps of the same length. It begins and ends with a day (UTC).
+/// A period of whole UTC days, divided into equal steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Steps {
     pub from: UnixMillis,
-    /// Behind the last day.
+    /// Exclusive.
     pub to: UnixMillis,
-    /// Days of a step.
+    /// Step length in days.
     pub days: u64,
 }
 
 impl Steps {
-    /// The last 30 days.
     pub fn usual(now: UnixMillis) -> Self {
         let tomorrow = (now.0 / DAY_MS + 1) * DAY_MS;
         Self::of(UnixMillis(tomorrow.saturating_sub(USUAL_DAYS * DAY_MS)), UnixMillis(tomorrow))
     }
 
-    /// The parameters `from` and `to`, which is the last day here.
+    /// Reads the `from` and `to` parameters. Here `to` is inclusive.
     pub fn read(params: &Params, now: UnixMillis) -> Result<Self, Refusal> {
         let usual = Self::usual(now);
         let to = day(params, "to")?.map_or(usual.to, |last| UnixMillis(last.0.saturating_add(DAY_MS)));
@@ -64,13 +63,12 @@ impl Steps {
         usize::try_from(steps.min(YEARS_MAX)).unwrap_or_default()
     }
 
-    /// The step a moment belongs to.
+    /// Returns the index of the step that contains `at`.
     fn place(self, at: UnixMillis) -> Option<usize> {
         let since = at.0.checked_sub(self.from.0).filter(|_| at < self.to)?;
         usize::try_from(since / DAY_MS / self.days).ok()
     }
 
-    /// When each step begins.
     pub fn begins(self) -> impl Iterator<Item = UnixMillis> {
         let length = self.days * DAY_MS;
         (0..self.count()).map(move |step| {
@@ -80,31 +78,31 @@ impl Steps {
     }
 }
 
-/// The numbers of a realm.
+/// A realm's token counts over time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trend {
-    /// The highest number in each step; where nothing changed, the last one before. `None` before the first report.
+    /// The peak count in each step, or the previous count if nothing changed. `None` before the first report.
     pub steps: Vec<Option<u64>>,
-    /// The highest number of the period, and when it was reached unless that was before.
+    /// The period's peak count, and its time unless it predates the period.
     pub highest: Option<(u64, Option<UnixMillis>)>,
-    /// The highest number of all times.
+    /// The all-time peak count.
     pub ever: Option<u64>,
 }
 
-/// The reports of a realm so far.
+/// Accumulates a realm's reports.
 #[derive(Default)]
 struct Tally {
-    /// The highest and the last number in each step with a report.
+    /// The peak and final count of each step that has a report.
     steps: BTreeMap<usize, (u64, u64)>,
-    /// The highest number of the period.
+    /// The period's peak count.
     highest: Option<(u64, UnixMillis)>,
     ever: Option<u64>,
-    /// The last number before the period.
+    /// The last count before the period.
     before: Option<u64>,
 }
 
 impl Tally {
-    /// Takes the next report; they come in the order of their time.
+    /// Adds a report. Reports must be added in chronological order.
     fn add(&mut self, period: Steps, at: UnixMillis, count: u64) {
         self.ever = self.ever.max(Some(count));
         if at < period.from {
@@ -133,7 +131,7 @@ impl Tally {
     }
 }
 
-/// How the number of tokens in a state has gone in every realm that the caller may see.
+/// Returns the trend for one token state in every realm that the caller may see.
 pub async fn trends(
     call: &Call,
     status: TokenStatus,
@@ -149,9 +147,9 @@ pub async fn trends(
     Ok(realms.into_iter().map(|realm| (realm.clone(), course(&realm))).collect())
 }
 
-/// Deletes the reports from before the day in the parameter `date`. Returns the day and how many there were.
+/// Deletes reports older than the `date` parameter. Returns the date and the count.
 pub async fn delete_old(call: &Call) -> Result<(String, u64), Failure> {
-    let missing = || invalid("date", "a day is needed, as 2026-11-21");
+    let missing = || invalid("date", "expected a date such as 2026-11-21");
     let before = day(&call.params, "date")?.ok_or_else(missing)?;
     let date = call.params.text("date").unwrap_or_default().trim().to_owned();
     Ok((date, remove(call, &DELETE_BEFORE, &TokenStatus::ALL.into(), before).await?))

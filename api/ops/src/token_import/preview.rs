@@ -1,13 +1,12 @@
-//! The first tokens of a file as understood, for people who look before they import.
+//! Previews the first tokens of a file in a dry run.
 
 use serde_json::{Map, Value, json};
 use tessera_core::import::Row;
 use tessera_core::serial;
 
-/// How many are shown.
 const SHOWN: usize = 5;
 
-/// The first rows without their secrets. Anything the file does not say is left out.
+/// Returns the first rows without secrets, omitting fields that the file does not set.
 pub fn first_of(rows: &[Row]) -> Vec<Value> {
     rows.iter().take(SHOWN).map(shown).collect()
 }
@@ -16,7 +15,7 @@ fn shown(Row { place, token, counter, .. }: &Row) -> Value {
     let holder = token.holder.as_deref();
     let user = holder.and_then(|holder| holder.user.as_deref());
     let has_pin = holder.is_some_and(|holder| holder.pin.is_some());
-    // As in reports: text that is not a serial may be a seed.
+    // As in reports, hide an invalid serial, because it may be a seed.
     let serial = serial::parse(&token.serial).map_or("", |_| &*token.serial);
     let all = [
         ("line", json!(place)),

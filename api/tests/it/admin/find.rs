@@ -19,7 +19,7 @@ pub(crate) async fn tokens_are_found_by_an_otp(server: &Server) {
     assert_eq!(admin.get("/admin/getSerialByOtp").await.error().0, 905);
     admin.enroll("H2", "").await;
     assert_eq!(admin.get(&path).await.error().0, 1200);
-    // Nothing was used up.
+    // The lookup did not consume an OTP.
     let check = format!("/validate/check_s?serial=H1&pass={}", OTPS[0]);
     assert_eq!(server.get(&check).await.value(), true);
 }

@@ -10,7 +10,7 @@ use crate::server::{Admin, Answer, OTPS, SEED, Server};
 
 const BOUNDARY: &str = "xyz";
 
-/// A multipart form with parameters and, uploaded, a file.
+/// Builds a multipart form with an optional file upload.
 fn form(parameters: &[(&str, &str)], file: Option<&[u8]>) -> Vec<u8> {
     let mut body = Vec::new();
     for (name, value) in parameters {
@@ -74,7 +74,7 @@ pub(crate) async fn an_uploaded_file_is_answered_in_xml_and_its_tokens_work(serv
     assert!(text.contains("<status>True</status>"), "{text}");
     assert!(text.contains("<options><imported>2</imported></options>"), "{text}");
     let escaped = text.contains("a&lt;schl\u{fc}ssel.csv") && !text.contains("a<schl");
-    assert!(escaped, "the name of the file: {text}");
+    assert!(escaped, "file name not escaped: {text}");
 
     let rows = admin.get("/admin/show?serial=A1").await.value();
     let row = &rows["data"][0];
@@ -170,7 +170,7 @@ pub(crate) async fn refusals_are_json_or_xml(server: &Server) {
         assert!(text.contains("<status>False</status>") && text.contains(expected), "{expected}: {text}");
     }
     assert_eq!(serials(&admin).await, Vec::<String>::new());
-    // What policies refuse: JSON.
+    // Policy denials: JSON.
     let policy = "name=limit&scope=admin&action=show&realm=*&user=*&client=*&enforce=true";
     admin.post("/system/setPolicy", policy).await.value();
     let refused = upload(server, Some(&admin), &[("type", "oathcsv")], Some(file.as_bytes())).await;
@@ -198,10 +198,10 @@ fn an_import_that_gets_no_turn_is_told_to_come_again() {
     let admin = runtime.block_on(server.admin());
     let file: Vec<String> = (0..1000).map(|number| format!("T{number},{SEED}")).collect();
     let parameters = [("type", "oathcsv"), ("report", "lines"), ("strict", "false"), ("dryrun", "true")];
-    // An import goes on behind the head of its reply. On a runtime that nobody drives it keeps its turn.
+    // An import continues after the reply headers are sent. On a runtime that is not driven, it keeps its permit.
     let mut stalled = Vec::new();
     let refused = loop {
-        assert!(stalled.len() <= 2, "a node has two turns at most");
+        assert!(stalled.len() <= 2, "a node has at most two import permits");
         let own = Builder::new_current_thread().enable_all().build().unwrap();
         let request = request(Some(&admin), &parameters, Some(file.join("\n").as_bytes()));
         let reply = own.block_on(server.router.answer(([127, 0, 0, 1], 4711).into(), request));
@@ -213,7 +213,7 @@ fn an_import_that_gets_no_turn_is_told_to_come_again() {
     assert_eq!(refused.status(), StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(refused.headers()[RETRY_AFTER], "1");
 
-    drop(stalled.pop().expect("the first import has a turn"));
+    drop(stalled.pop().expect("the first import holds a permit"));
     runtime.block_on(async {
         upload(&server, Some(&admin), &[("type", "oathcsv")], Some(oath_csv().as_bytes())).await;
         assert_eq!(serials(&admin).await, ["A1", "A2"]);

@@ -40,7 +40,7 @@ pub(crate) async fn tokenrealm(server: &Server) {
     assert_eq!(admin.post("/admin/tokenrealm", "realms=other").await.error().0, 905);
 }
 
-/// Every failure has the third shape.
+/// Every failure has `status` and `value` set to false.
 pub(crate) async fn unpair(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("H1", "").await;

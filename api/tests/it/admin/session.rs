@@ -1,4 +1,4 @@
-//! Login, logout and the session between them.
+//! Administrator login, sessions and logout.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -97,7 +97,7 @@ async fn a_session_ends_with_its_logout() {
     assert_eq!(other.get("/admin/show").await.status, StatusCode::OK);
 }
 
-/// Settings with which sessions are always near their end.
+/// Returns settings that renew the session on every call.
 pub(super) fn renewing_always() -> ApiSettings {
     ApiSettings {
         session_lifetime: Duration::from_secs(100),
@@ -143,7 +143,7 @@ pub(super) const HASHES: [&str; 2] = [
     "$6$abcdefgh$6N6wLxJQ4ceodtRDpVWrNAgGiHJFHl7EvHZ/7Ftj4ROlkS2waXQE3bYQwlCYiiKK9.uxzBcR/Nmm32RViQSk./",
 ];
 
-/// Makes the users of a file administrators. User stores are asked about them with every call.
+/// Makes the users in a passwd file administrators, revalidated on every call.
 async fn with_administrators_of(lines: &str) -> (Server, PathBuf) {
     with_settings_and_administrators(ApiSettings::default(), lines).await
 }
@@ -166,24 +166,23 @@ pub(super) async fn with_settings_and_administrators(
     (server, file)
 }
 
-/// Waits until a session has ended.
 async fn ended(session: &Admin<'_>) {
     let begin = Instant::now();
     while session.get("/admin/show").await.status == StatusCode::OK {
-        assert!(begin.elapsed() < PATIENCE, "the session goes on");
+        assert!(begin.elapsed() < PATIENCE, "the session is still valid");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert_unauthenticated(&session.get("/admin/show").await);
 }
 
-/// A session token as version 0.1.0 makes it: without what the user store said when the session began.
+/// Rewrites a session token into the 0.1.0 format, which has no credential fingerprint.
 fn without_credential(server: &Server, token: &str) -> String {
     rewritten(server, token, |claims| {
         assert!(claims.as_object_mut().unwrap().remove("credential").is_some(), "{claims}");
     })
 }
 
-/// A session token with changed claims, signed with the cluster's key.
+/// Modifies a session token's claims and signs it again with the cluster's key.
 pub(super) fn rewritten(server: &Server, token: &str, change: impl FnOnce(&mut Value)) -> String {
     let (head, rest) = token.split_once('.').unwrap();
     let payload = URL_SAFE_NO_PAD.decode(rest.split_once('.').unwrap().0).unwrap();
@@ -203,7 +202,7 @@ async fn a_session_begun_at_an_older_member_ends_with_its_password_too() {
     let old = session.with(without_credential(&server, &session.token), session.csrf.clone());
     let answer = old.get("/admin/show").await;
     let cookie = |name: &str| answer.cookie(name).unwrap();
-    assert_eq!(cookie("csrf_access_token"), session.csrf, "pages go on with what they have");
+    assert_eq!(cookie("csrf_access_token"), session.csrf, "open pages keep their CSRF token");
     let session = old.with(cookie("access_token_cookie"), cookie("csrf_access_token"));
     let answer = session.post("/admin/show", "").await;
     assert_eq!((answer.status, answer.cookie("access_token_cookie")), (StatusCode::OK, None));
@@ -211,7 +210,7 @@ async fn a_session_begun_at_an_older_member_ends_with_its_password_too() {
     ended(&session).await;
 }
 
-/// Calls that work without a majority do not ask user stores, so a deleted user could go on making them for ever.
+/// Calls that work without quorum skip the resolver, so a deleted user could otherwise renew a session forever.
 #[tokio::test(flavor = "multi_thread")]
 async fn only_calls_that_ask_the_user_store_prolong_its_sessions() {
     let (server, _) =
@@ -249,7 +248,7 @@ async fn an_administrator_from_a_user_store_ends_with_his_password_and_with_hims
     }
 }
 
-/// Only their names tell a browser the cookies of two servers on one host name apart.
+/// A cookie jar. Like a browser, it distinguishes cookies from two servers on one host only by name.
 #[derive(Default)]
 struct Browser(BTreeMap<String, String>);
 

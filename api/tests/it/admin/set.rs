@@ -34,7 +34,7 @@ pub(crate) async fn each_refusal_has_its_number(server: &Server) {
     assert_eq!((code, id), (-311, 0));
 }
 
-/// The PINs of the card come with the enrolment and can be changed later.
+/// Card PINs are set at enrollment and can be changed later.
 #[tokio::test(flavor = "multi_thread")]
 async fn pins_of_a_smart_card_are_kept_with_its_token() {
     let server = Server::start().await;

@@ -1,4 +1,4 @@
-//! Sessions of administrators end after their absolute lifetime, with their tokens, and by `/admin/endsessions`.
+//! Administrator sessions end at their absolute lifetime, on token removal, and through `/admin/endsessions`.
 
 use std::time::Instant;
 
@@ -15,7 +15,7 @@ use super::session::{
 };
 use crate::server::{Admin, PATIENCE, Server};
 
-/// A server that can sign administrators out, with the administrator eve from a file.
+/// Starts a server whose format level supports sign-out, with the administrator eve from a passwd file.
 async fn with_eve(settings: ApiSettings) -> Server {
     let (server, _) =
         with_settings_and_administrators(settings, &format!("eve:{}:1:1:Eve::\n", HASHES[0])).await;

@@ -1,4 +1,4 @@
-//! Enrolment and login with every token type over HTTP.
+//! Enrollment and login with every token type over HTTP.
 
 use serde_json::{Value, json};
 
@@ -77,7 +77,7 @@ pub(crate) async fn values_of_each_type_log_in(server: &Server) {
     assert_eq!(yubikey.value(), true);
     assert_eq!(yubikey.json()["detail"], json!({"user": "alice", "realm": "myrealm"}));
     assert_eq!(server.post("/validate/check_yubikey", &format!("pass={otp}")).await.value(), false);
-    // A key without public identity types 32 characters.
+    // A key without a public ID emits 32 characters.
     init("type=yubikey&serial=Y&public_uid=&otpkey=9163508031b20d2fbb1868954e041729").await;
     let bare = "pinfcniufvgvjturjgvinhebbbertjnihit";
     assert_eq!((check("Y", bare).await, check("Y", bare).await), (json!(true), json!(false)));

@@ -1,11 +1,11 @@
-//! Which calls are written to the audit trail.
+//! Which calls are written to the audit log.
 
 use serde_json::Value;
 use tessera_core::audit::HistoryRow;
 
 use crate::server::Server;
 
-/// What is audited, and what is not.
+/// Path prefixes of audited endpoints.
 const AUDITED: [&str; 13] = [
     "/validate/",
     "/admin/",
@@ -22,8 +22,8 @@ const AUDITED: [&str; 13] = [
     "/manage/userview_flexi",
 ];
 
-/// Calls every endpoint in the server's own description, mostly without the parameters it needs. Whatever the outcome, an
-/// audited call leaves one row. The others leave none, unless they are refused.
+/// Calls every documented endpoint, mostly without its required parameters. Audited calls must write exactly one row;
+/// other calls write one only if rejected.
 pub(super) async fn every_call_leaves_one_row(server: &Server) {
     let document = server.get("/openapi.json").await.json();
     let mut admin = server.admin().await;
@@ -35,7 +35,7 @@ pub(super) async fn every_call_leaves_one_row(server: &Server) {
     let mut called = 0;
     let mut wrong = Vec::new();
     for (path, methods) in document["paths"].as_object().unwrap() {
-        // The session ends with this one, and these two change or stop the cluster.
+        // Skip calls that end the session or that change or stop the cluster.
         let skipped = ["/admin/logout", "/cluster/backup", "/cluster/leave"].contains(&path.as_str());
         if skipped || path.starts_with("/cluster/") {
             continue;

@@ -28,7 +28,7 @@ const CELLS: [&str; 17] = [
     "clearance_level",
 ];
 
-/// The cells of some columns, of all rows of a reply.
+/// Extracts the named columns from each row of a reply.
 fn columns(reply: &Value, names: &[&str]) -> Vec<Vec<Value>> {
     let place = |name: &&str| CELLS.iter().position(|known| known == name).unwrap();
     let rows = reply["rows"].as_array().unwrap();
@@ -57,7 +57,7 @@ pub(super) async fn rows_are_found_by_their_columns(server: &Server) {
         admin.get("/audit/search?rp=1").await.json()["rows"][0]["cell"][1].as_str().unwrap()[..10].to_owned();
     assert_eq!(find(&format!("rp=1&serial=S1&date={today}%25")).await, [check("1")]);
     assert_eq!(find("rp=1&serial=S1&date=1999%25").await, Vec::<Vec<Value>>::new());
-    // Everywhere else the parameter is an address.
+    // Here `client` is a pattern; elsewhere it is an address.
     assert_eq!(find("rp=1&serial=S1&client=127%25").await, [check("1")]);
     assert_eq!(find("rp=1&serial=S1&client=192.0.2.1").await, Vec::<Vec<Value>>::new());
 }

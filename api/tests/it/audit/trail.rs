@@ -1,4 +1,4 @@
-//! `/audit/trail` and `/audit/key`, our own calls for checking the trail elsewhere, here with OpenSSL.
+//! `/audit/trail` and `/audit/key`: offline verification of the audit log, including with OpenSSL.
 
 use std::path::Path;
 use std::process::Command;
@@ -33,7 +33,7 @@ fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportFault> {
     Ok(check.signed().1)
 }
 
-/// What `openssl pkeyutl` says about a signature.
+/// Verifies a signature with `openssl pkeyutl`.
 fn openssl(folder: &Path, pem: &str, seal: &SealV1) -> bool {
     let path = |name: &str| folder.join(name).to_str().unwrap().to_owned();
     std::fs::write(path("key.pem"), pem).unwrap();
@@ -56,7 +56,7 @@ async fn openssl_verifies_the_signature_of_an_export() {
     let lines = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     let seal = lines.rev().find_map(|line| serde_json::from_value(line["row"]["Seal"].clone()).ok());
     let seal: SealV1 = seal.unwrap();
-    assert!(openssl(server.folder.path(), &pem, &seal), "openssl refuses the signature");
+    assert!(openssl(server.folder.path(), &pem, &seal), "openssl rejected the signature");
     assert!(!openssl(server.folder.path(), &pem, &SealV1 { number: seal.number + 1, ..seal }));
 }
 

@@ -36,10 +36,10 @@ async fn a_backup_is_a_stream_and_is_audited() {
         if let Some(row) = audited.first() {
             break String::from_utf8_lossy(&row.bytes).into_owned();
         }
-        assert!(Instant::now() < deadline, "no row in the audit trail");
+        assert!(Instant::now() < deadline, "no row in the audit log");
         tokio::time::sleep(Duration::from_millis(10)).await;
     };
     assert!(text.contains("cluster/backup") && text.contains("admin@"), "{text}");
-    // The next one may begin once this one is finished.
+    // Another backup can start once this one has finished.
     assert_eq!(admin.post("/cluster/backup", "").await.status, StatusCode::OK);
 }

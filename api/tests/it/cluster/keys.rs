@@ -43,7 +43,7 @@ async fn a_key_is_made_current_when_it_is_held() {
     }
     assert_eq!(admin.post("/cluster/keys/rotate", "").await.value(), json!({ "from": 1, "to": 2 }));
     while admin.get("/cluster/keys").await.value()["stale"] != 0 {
-        assert!(std::time::Instant::now() < deadline, "nothing was sealed again");
+        assert!(std::time::Instant::now() < deadline, "secrets were not re-encrypted");
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
     }
     let pass = format!("serial=H1&pass=1234{}", OTPS[0]);

@@ -120,7 +120,7 @@ pub(crate) async fn definitions_have_type_description_and_values(server: &Server
     assert_eq!(one.as_object().unwrap().keys().collect::<Vec<_>>(), ["read", "write"]);
 }
 
-/// A policy applies from the next login on, and `detail_on_fail` tells why one failed.
+/// A policy takes effect at the next login, and `detail_on_fail` reports the failure reason.
 pub(crate) async fn logins_follow_policies(server: &Server) {
     let admin = server.admin().await;
     server.realm(&admin).await;
@@ -169,7 +169,7 @@ pub(crate) async fn policies_are_explained(server: &Server) {
         "/system/explainPolicy?scope=authentication&action=otppin&user=alice&realm=myrealm&client=10.0.0.1";
     let explained = admin.get(path).await.value();
     assert_eq!((&explained[0]["policy"]["name"], &explained[0]["counts"]), (&json!("b"), &json!(false)));
-    assert_eq!(explained[0]["reason"], "hidden: another policy is closer in its realm");
+    assert_eq!(explained[0]["reason"], "hidden: another policy has a more specific realm");
     assert_eq!((&explained[1]["counts"], &explained[1]["reason"]), (&json!(true), &json!("counts")));
     assert_eq!(admin.get("/system/explainPolicy?scope=authentication").await.error().0, 905);
 }

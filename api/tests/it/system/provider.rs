@@ -1,4 +1,4 @@
-//! Providers of messages, and `/validate/smspin`.
+//! Message providers and `/validate/smspin`.
 
 use std::net::{Shutdown, TcpListener};
 
@@ -8,7 +8,7 @@ use crate::server::Server;
 
 const SET: &str = "type=sms&class=smsprovider.HttpSMSProvider&timeout=3,30&name=";
 
-/// The address of a gateway that closes each connection without a word.
+/// Starts an SMS gateway that closes each connection without replying, and returns its address.
 fn broken_gateway() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -112,7 +112,7 @@ async fn smspin_sends_an_sms_to_whoever_knows_the_pin() {
     assert_eq!(admin.post("/system/setProvider", &provider).await.value(), true);
     let init = "type=sms&serial=S1&pin=mypin&user=alice&phone=555";
     let enrolled = admin.post("/admin/init", init).await;
-    assert!(enrolled.json()["detail"].get("otpkey").is_none(), "the seed is nobody's business");
+    assert!(enrolled.json()["detail"].get("otpkey").is_none(), "the seed must not be returned");
     assert_eq!(server.post("/validate/smspin", "user=alice&pass=wrong").await.value(), false);
     let sent = server.post("/validate/smspin", "user=alice&pass=mypin").await;
     assert_eq!((sent.value(), &sent.json()["detail"]["message"]), (json!(true), &json!("sms submitted")));

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::server::Server;
 
-/// A subscription file; its signature is not verified as long as no public key is configured.
+/// Returns a subscription file; its signature is not verified as long as no public key is configured.
 fn file(entries: &str) -> String {
     let lines = format!(
         "comment=a\nissuer=b\nlicensee=c\nlicense-number=1\naddress=d\ncontact-name=e\ncontact-email=f\n\

@@ -1,4 +1,4 @@
-//! A browser with LinOTP's application in it, and the administrator of its site.
+//! A test client that acts like LinOTP's self-service application, plus an administrator session.
 
 use std::cell::{Cell, RefCell};
 
@@ -22,7 +22,7 @@ pub(super) struct Browser<'a> {
 }
 
 impl<'a> Browser<'a> {
-    /// A site with alice and bob, whose requests go to these nodes in turn.
+    /// Creates the users alice and bob. Requests rotate through `nodes`.
     pub(super) async fn open(nodes: Vec<&'a Server>) -> Self {
         let first = nodes[0];
         let file = first.folder.path().join("passwd");
@@ -30,7 +30,7 @@ impl<'a> Browser<'a> {
         std::fs::write(file, users).unwrap();
         let admin = first.admin().await;
         first.realm(&admin).await;
-        // Most cases are about replies, and make their changes with the password alone, as LinOTP allows.
+        // Most cases only check replies, so allow changes with just a password, as LinOTP does.
         admin.post("/system/setConfig", "security.userservice_factor=False").await.value();
         Self { nodes, turn: Cell::new(0), cookie: RefCell::new(("none", String::new())), admin }
     }
@@ -39,7 +39,7 @@ impl<'a> Browser<'a> {
         self.nodes[self.turn.replace(self.turn.get() + 1) % self.nodes.len()]
     }
 
-    /// Sets the one policy of a scope.
+    /// Sets a scope's only policy.
     pub(super) async fn policy(&self, scope: &str, action: &str) {
         let form = format!("name={scope}&scope={scope}&realm=*&user=*&client=*&action={action}");
         self.admin.post("/system/setPolicy", &form).await.value();
@@ -68,7 +68,7 @@ impl<'a> Browser<'a> {
         answer
     }
 
-    /// A call with the cookie and nothing but this body.
+    /// Posts `body` with the cookie but without the `session` parameter.
     pub(super) async fn bare(&self, call: &str, body: Value) -> Answer {
         self.send(
             self.request("POST", call)
@@ -89,30 +89,30 @@ impl<'a> Browser<'a> {
         self.send(self.request("GET", &call).body(Body::empty()).unwrap()).await
     }
 
-    /// Alice sends her password.
+    /// Signs alice in with her password.
     pub(super) async fn sign_in(&self) -> Answer {
         self.bare("login", json!({ "username": "alice", "password": PASSWORD })).await
     }
 
-    /// A token as the administrator sees it; null if there is none.
+    /// Returns a token as the administrator sees it; null if there is none.
     pub(super) async fn token(&self, serial: &str) -> Value {
         self.admin.get(&format!("/admin/show?serial={serial}")).await.value()["data"][0].clone()
     }
 
-    /// Whether alice gets into the VPN with this.
+    /// Returns true if `/validate/check` accepts `pass` for alice.
     pub(super) async fn logs_in(&self, pass: &str) -> bool {
         self.node().post("/validate/check", &format!("user=alice&pass={pass}")).await.value() == true
     }
 }
 
 impl Answer {
-    /// Value and detail; the detail is null if there is none.
+    /// The detail is null if absent.
     #[track_caller]
     pub(super) fn told(&self) -> (Value, Value) {
         (self.value(), self.json()["detail"].clone())
     }
 
-    /// The verdict of a reply that must not have a detail.
+    /// Asserts that there is no detail and returns the result.
     #[track_caller]
     pub(super) fn is_yes(&self) -> bool {
         assert_eq!(self.json().get("detail"), None);

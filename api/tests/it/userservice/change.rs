@@ -1,4 +1,4 @@
-//! What users do with tokens that exist.
+//! Self-service changes to existing tokens.
 
 use serde_json::{Value, json};
 
@@ -102,7 +102,7 @@ pub(super) async fn tokens_are_taken_from_stock(browser: &Browser<'_>) {
     );
     assert_eq!(assign("STOCK").await.value(), json!({ "assign token": true }));
     assert_eq!(browser.token("STOCK").await["LinOtp.TokenDesc"], "Mine");
-    assert!(browser.logs_in(&format!("4711{}", OTPS[0])).await, "the search has used nothing up");
+    assert!(browser.logs_in(&format!("4711{}", OTPS[0])).await, "the lookup must not consume an OTP");
 }
 
 pub(super) async fn tokens_are_listed_and_tried_and_leave_a_history(browser: &Browser<'_>) {

@@ -16,7 +16,7 @@ async fn progress(browser: &Browser<'_>) -> Value {
     browser.get("usertokenlist", "").await.value()[0]["Enrollment"].clone()
 }
 
-/// The phone reads a challenge and answers it over the network; returns what it has shown.
+/// Simulates a phone that scans a challenge and responds online. Returns the displayed text.
 async fn scan(browser: &Browser<'_>, transaction: &Value, code: &Value) -> String {
     let (shown, signature, _) = PHONE.read(code.as_str().unwrap(), 8);
     let form = format!("transactionid={}&pass={signature}", transaction.as_str().unwrap());
@@ -85,7 +85,7 @@ pub(super) async fn a_passkey_is_made_and_used(browser: &Browser<'_>) {
     let (_, made) = browser.post("enroll", json!({ "type": "fido2", "pin": "1234" })).await.told();
     let (serial, mut key) = (&made["serial"], Authenticator::new(1));
     assert_eq!(progress(browser).await, json!({ "status": "unpaired" }));
-    assert!(browser.sign_in().await.is_yes(), "it does not count yet");
+    assert!(browser.sign_in().await.is_yes(), "the passkey is not active yet");
     let listed = browser.get("usertokenlist", "").await;
     assert_eq!(listed.value()[0]["LinOtp.TokenInfo"]["rp_id"], "example.org");
     assert!(!listed.text().contains(made["registerrequest"]["challenge"].as_str().unwrap()));

@@ -1,4 +1,4 @@
-//! Cookies, stages and the context.
+//! Self-service cookies, login steps and context.
 
 use std::net::Ipv4Addr;
 

@@ -1,4 +1,4 @@
-//! What a browser does not show of the portal: cookies, forged forms, limits, and LinOTP's application in its place.
+//! Portal tests that need no browser: cookies, CSRF, rate limits, and serving LinOTP's application instead.
 
 use std::net::Ipv4Addr;
 

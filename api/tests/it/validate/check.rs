@@ -53,7 +53,7 @@ async fn everything_else_is_a_plain_no() {
     }
 }
 
-/// Old RADIUS modules send Latin-1, in which `ü` is the byte FC. What would be stored has to be UTF-8.
+/// Old RADIUS modules send Latin-1, in which `ü` is the byte FC. Stored values must be UTF-8.
 #[tokio::test(flavor = "multi_thread")]
 async fn logins_in_latin1_are_read() {
     let server = Server::start().await;
@@ -69,16 +69,16 @@ async fn logins_in_latin1_are_read() {
     assert_eq!(rows["total"], 2, "{rows}");
     let refused = admin.post("/admin/set", "serial=H1&pin=h%FCh%FC").await.error();
     assert!(refused.1.contains("UTF-8"), "{}", refused.1);
-    // With any other encoding the PIN is wrong, so the trail says what was assumed.
+    // Any other encoding would yield a wrong PIN, so the audit log records the assumption.
     let rows = admin.get("/audit/search?action=validate/check&info=%25Latin-1%25").await.json();
     assert_eq!(rows["total"], 2, "{rows}");
-    // The name is found however it is typed.
+    // The search matches any Unicode normalisation of the name.
     for path in ["/audit/search?action=validate/check&user=mu%CC%88l%25", "/api/v2/auditlog/?user=mu%CC%88l*"]
     {
         let rows = admin.get(path).await.text();
         assert!(rows.contains("validate/check"), "{path}: {rows}");
     }
-    // U+FFFD stands for a letter that the client has lost.
+    // U+FFFD marks a character that the client failed to decode.
     let lost = format!("user=m%C3%BCller&pass=h%EF%BF%BDh%EF%BF%BD{}", OTPS[1]);
     let before = admin.get("/admin/show?serial=H1").await.value();
     assert_eq!(server.post("/validate/check", &lost).await.value(), false);

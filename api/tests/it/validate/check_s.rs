@@ -20,7 +20,7 @@ async fn tokens_are_checked_by_serial() {
     for form in ["user=bob&pass=1", "user=nobody&pass=1"] {
         assert_eq!(check(form.to_owned()).await, plain(true, false), "{form}");
     }
-    // The third shape.
+    // Missing parameters set `status` to false.
     for form in ["serial=NOPE", ""] {
         assert_eq!(check(form.to_owned()).await, plain(false, false), "{form}");
     }

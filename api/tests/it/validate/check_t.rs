@@ -41,7 +41,7 @@ async fn challenge_is_posed_answered_and_watched() {
     assert_eq!(server.post("/validate/check_status", &status("pass=nip")).await.value(), false);
     assert_eq!(server.post("/validate/check_status", "pass=pin").await.value(), false);
 
-    // privacyIDEA's modules for PAM and RADIUS write it like this.
+    // privacyIDEA's PAM and RADIUS modules use this spelling.
     assert_eq!(detail["transaction_id"], *transaction);
     let wrong = format!("user=alice&transaction_id={transaction}&pass=000000");
     assert_eq!(server.post("/validate/check", &wrong).await.value(), false);
@@ -81,7 +81,7 @@ async fn unknown_transactions_and_missing_parameters() {
     }
 }
 
-/// A check by serial needs no PIN, and can return the challenge as a picture.
+/// A check by serial needs no PIN, and can return the challenge as an image.
 #[tokio::test(flavor = "multi_thread")]
 async fn challenge_by_serial_without_pin() {
     let server = Server::start().await;

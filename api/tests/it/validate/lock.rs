@@ -1,4 +1,4 @@
-//! Locks that end by themselves, on three nodes: a guess at one counts at all, and all agree on the end.
+//! Expiring locks on three nodes: failures on any node count, and all nodes agree on the expiry.
 
 use std::time::{Duration, Instant};
 
@@ -11,14 +11,14 @@ async fn log_in(server: &Server, otp: &str) -> Value {
     server.post("/validate/check", &format!("user=alice&pass=mypin{otp}")).await.value()
 }
 
-/// Ten wrong OTPs, each at the next node.
+/// Sends ten wrong OTPs, rotating through the nodes.
 async fn guess(trio: &Trio) {
     for server in trio.servers.iter().cycle().take(10) {
         assert_eq!(log_in(server, "000000").await, false);
     }
 }
 
-/// What each node says about the end of the lock and the fail counter.
+/// Returns each node's lock expiry and fail counter.
 async fn shown(trio: &Trio, admin: &Admin<'_>) -> Vec<(Value, Value)> {
     let mut shown = Vec::new();
     for server in &trio.servers {
@@ -37,7 +37,7 @@ async fn three_nodes_agree_when_a_lock_ends() {
     first.realm(&admin).await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
 
-    // In a new cluster, locks end after 15 minutes.
+    // In a new cluster, locks expire after 15 minutes.
     guess(&trio).await;
     let seen = shown(&trio, &admin).await;
     assert!(seen[0].0.as_str().is_some_and(|end| end.ends_with(" GMT")), "{seen:?}");
@@ -57,14 +57,14 @@ async fn three_nodes_agree_when_a_lock_ends() {
     guess(&trio).await;
     let begin = Instant::now();
     let mut turns = trio.servers.iter().cycle();
-    // Until then the right OTP is refused, but stays good.
+    // While locked, the correct OTP is rejected but not consumed.
     while log_in(turns.next().unwrap(), OTPS[1]).await != true {
-        assert!(begin.elapsed() < PATIENCE, "the lock does not end: {:?}", shown(&trio, &admin).await);
+        assert!(begin.elapsed() < PATIENCE, "the lock did not expire: {:?}", shown(&trio, &admin).await);
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     for server in &trio.servers {
-        assert_eq!(log_in(server, OTPS[1]).await, false, "it is used up at every node");
+        assert_eq!(log_in(server, OTPS[1]).await, false, "the OTP is consumed on every node");
     }
-    // The last accepted OTP counts no failure.
+    // Replaying the last accepted OTP does not count as a failure.
     assert_eq!(shown(&trio, &admin).await, vec![(Value::Null, json!(0)); 3]);
 }

@@ -1,4 +1,4 @@
-//! `Idempotency-Key`: a login that is sent again gets the answer it had.
+//! `Idempotency-Key`: a retried login gets the original reply.
 
 use axum::body::Body;
 use http::header::CONTENT_TYPE;
@@ -58,7 +58,7 @@ async fn a_key_that_cannot_be_used_is_no_answer_about_the_otp() {
     }
 }
 
-/// The connection on which the SMS gateway got a message that it has not answered yet.
+/// Accepts a message at the SMS gateway and returns the connection without replying.
 async fn message(gateway: &TcpListener) -> TcpStream {
     let (mut stream, _) = gateway.accept().await.unwrap();
     let mut request = Vec::new();

@@ -1,4 +1,4 @@
-//! Logins while a user store is dead.
+//! Logins while a resolver is down.
 
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::clock::StoppedClock;
 use crate::server::{Admin, OTPS, Server};
 
-/// An LDAP resolver, percent-encoded, at a port.
+/// Returns the form that creates an LDAP resolver on this port.
 fn ldap(port: u16) -> String {
     format!(
         "name=dead&type=ldapresolver&LDAPURI=ldap://127.0.0.1:{port}&LDAPBASE=dc%3Dx&BINDDN=&BINDPW=&\
@@ -18,8 +18,8 @@ fn ldap(port: u16) -> String {
     )
 }
 
-/// Creates a resolver for a database at this port, and a realm of it and others. A new resolver has to answer, so it
-/// starts as a working one and is then changed field by field.
+/// Creates an SQL resolver on this port, and a realm with it and `others`. New resolvers must be reachable, so this
+/// starts with a working one and changes it field by field.
 async fn set_dead_database(admin: &Admin<'_>, port: u16, realm: &str, others: &str) {
     let form = "name=deadsql&type=sqlresolver&Driver=sqlite&Database=/proc/version&Password=&Table=users&\
                 Map=%7B%22userid%22:%22id%22,%22username%22:%22login%22%7D";
@@ -33,14 +33,14 @@ async fn set_dead_database(admin: &Admin<'_>, port: u16, realm: &str, others: &s
     }
 }
 
-/// Waits until the node connects to a store.
+/// Waits until the node connects.
 async fn accept(store: &TcpListener) -> TcpStream {
     let store = store.try_clone().unwrap();
     tokio::task::spawn_blocking(move || store.accept()).await.unwrap().unwrap().0
 }
 
-/// Two hundred logins wait for a directory and a database that accept connections and then stay silent. Users from a file do
-/// not notice.
+/// Two hundred logins wait on an LDAP server and a database that accept connections but never respond. Users from a
+/// passwd file are unaffected.
 #[tokio::test]
 async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
     let server = Arc::new(Server::start().await);
@@ -57,7 +57,7 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
     }
     let database = TcpListener::bind("127.0.0.1:0").unwrap();
     set_dead_database(&admin, database.local_addr().unwrap().port(), "slowsql", "").await;
-    // It gets the realms its owner is in now.
+    // The token joins its owner's current realms.
     admin.enroll("T1", "user=alice&pin=1234").await;
 
     let clock = StoppedClock::new();
@@ -74,7 +74,7 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
             })
         })
         .collect();
-    // Both are being asked.
+    // Wait until both have been contacted.
     let _connections = (accept(&silent).await, accept(&database).await);
     let check = |realm: &str, otp: &str| format!("user=alice&realm={realm}&pass=1234{otp}");
     assert_eq!(server.post("/validate/check", &check("myrealm", OTPS[0])).await.value(), true);
@@ -83,7 +83,7 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
     for login in waiting {
         assert_eq!(login.await.unwrap(), false);
     }
-    // Where both belong to one realm, the dead one is now passed over.
+    // In a realm with both resolvers, the dead one is now skipped.
     admin.enroll("T2", "user=alice&realm=both&pin=1234").await;
     assert_eq!(server.post("/validate/check", &check("both", OTPS[0])).await.value(), true);
     let tested = admin.post("/admin/testresolver", "name=dead").await.value();
@@ -95,7 +95,7 @@ async fn logins_of_other_stores_do_not_wait_for_a_dead_one() {
     assert_eq!(admin.post("/admin/testresolver", "").await.error().0, 905);
 }
 
-/// Asked one after the other, they would outlast the request. The user of the file logs in at the first attempt.
+/// Querying them sequentially would exceed the request timeout. The passwd user must succeed on the first attempt.
 #[tokio::test]
 async fn stores_that_die_together_cost_no_login() {
     let server = Server::start().await;
@@ -117,14 +117,14 @@ async fn stores_that_die_together_cost_no_login() {
     let (clock, began) = (StoppedClock::new(), tokio::time::Instant::now());
     let (answer, _connections) = tokio::join!(server.post("/validate/check", &login), async {
         let connections = futures::future::join_all(silent.iter().map(accept)).await;
-        assert_eq!(tokio::time::Instant::now(), began, "a store was asked only after another had timed out");
+        assert_eq!(tokio::time::Instant::now(), began, "resolvers were queried sequentially");
         drop(clock);
         connections
     });
     assert_eq!(answer.value(), true);
 }
 
-/// What LinOTP's web interface sends, and what it gets back.
+/// Uses the same requests as LinOTP's web interface.
 #[tokio::test(flavor = "multi_thread")]
 async fn imported_users_log_in_with_their_passwords_until_the_file_forgets_them() {
     let server = Server::start().await;
@@ -143,7 +143,7 @@ async fn imported_users_log_in_with_their_passwords_until_the_file_forgets_them(
     assert_eq!((&again["updated"], &again["modified"]), (&json!({"1": "alice", "2": "bob"}), &json!({})));
     assert_eq!(import("alice,1\nalice,2", "").await.error().0, -311);
     assert_eq!(admin.post("/tools/import_users", "resolver=imported").await.error().0, 905);
-    // A dry run says what the import would, in either format.
+    // A dry run reports the same errors as a real import, in either format.
     let crowd: Vec<String> = (1..30_000).map(|number| format!("u{number}:x:{number}")).collect();
     let form = format!("resolver=crowd&format=passwd&dryrun=true&file={}", crowd.join("%0A"));
     assert!(admin.post("/tools/import_users", &form).await.error().1.contains("use a database"));

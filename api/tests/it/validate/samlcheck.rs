@@ -21,7 +21,7 @@ async fn who_logs_in_is_told_when_the_configuration_allows_it() {
         let told = attributes.get(name).unwrap_or_else(|| panic!("{name} is missing in {attributes}"));
         assert!(told.is_string(), "{attributes}");
     }
-    // Used up: nobody is told anything.
+    // A replayed OTP reveals no attributes.
     let answer = server.post("/validate/samlcheck", &login(OTPS[1])).await;
     assert_eq!(answer.value(), json!({"auth": false, "attributes": {}}));
 }

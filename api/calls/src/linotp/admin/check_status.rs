@@ -1,4 +1,4 @@
-//! `ANY /admin/checkstatus`: the challenges of tokens.
+//! `ANY /admin/checkstatus`: lists token challenges.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -53,14 +53,14 @@ struct TokenInfo {
     info: Map<String, Value>,
 }
 
-pub(crate) const CHECK_STATUS: Doc = Doc::new("Lists challenges of tokens.", &[value::<Values>()]).takes(&[
+pub(crate) const CHECK_STATUS: Doc = Doc::new("Lists token challenges.", &[value::<Values>()]).takes(&[
     TRANSACTION,
     SERIAL,
     USER,
-    &[optional("open", ParamType::Flag, "also closed challenges, but not with `user`")],
+    &[optional("open", ParamType::Flag, "include closed challenges; has no effect with `user`")],
 ]);
 
-/// Errors have `id` 0.
+/// Error replies use `id` 0.
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let request = CheckStatus {

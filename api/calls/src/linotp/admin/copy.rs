@@ -11,12 +11,12 @@ fn from_to(call: &Call) -> FromTo {
 }
 
 const FROM_TO: &[Param] = &[
-    required("from", ParamType::Text, "serial number of the one"),
-    required("to", ParamType::Text, "serial number of the other"),
+    required("from", ParamType::Text, "serial number of the source token"),
+    required("to", ParamType::Text, "serial number of the target token"),
 ];
 
 pub(crate) const COPY_TOKEN_PIN: Doc =
-    Doc::new("Gives a token the PIN of another one.", &[value::<bool>()]).takes(&[FROM_TO]);
+    Doc::new("Copies the PIN from one token to another.", &[value::<bool>()]).takes(&[FROM_TO]);
 
 pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
     call.run(CopyPin(from_to(&call))).await?;
@@ -24,7 +24,7 @@ pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const COPY_TOKEN_USER: Doc =
-    Doc::new("Assigns a token to the owner of another one, with its realms.", &[value::<bool>()])
+    Doc::new("Copies the owner and realms from one token to another.", &[value::<bool>()])
         .takes(&[FROM_TO]);
 
 pub(crate) async fn copy_token_user(call: Call) -> Result<Reply, Failure> {

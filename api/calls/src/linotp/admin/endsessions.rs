@@ -1,4 +1,4 @@
-//! `POST /admin/endsessions`: signs a user out everywhere. Not a call of LinOTP.
+//! `POST /admin/endsessions`: signs a user out everywhere. Tessera extension.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -12,14 +12,14 @@ use tessera_core::decide::tokens::revocation::user::{EndSessions, Ended};
 struct EndedSessions {
     /// The number of sessions that were ended in the portal and at `/userservice`.
     sessions: u32,
-    /// The number of links that the user had made and that were withdrawn.
+    /// The number of links created by the user that were revoked.
     links: u32,
     /// Whether the user can be an administrator, and was signed out as one too.
     administrator: bool,
 }
 
 pub(crate) const END_SESSIONS: Doc = Doc::new("Ends all sessions of a user or an administrator.", &[value::<EndedSessions>()])
-    .notes("Needs the right `disable` in the user's realm. The caller's own session continues. Not a call of LinOTP.")
+    .notes("Requires the `disable` permission in the user's realm. The caller's own session stays valid. Tessera extension.")
     .takes(&[USER]);
 
 pub(crate) async fn end_sessions(call: Call) -> Result<Reply, Failure> {

@@ -21,16 +21,15 @@ struct Owner<'a> {
 }
 
 pub(crate) const GET_SERIAL_BY_OTP: Doc =
-    Doc::new("Finds the token that shows an OTP.", &[value::<Owner<'_>>()])
-        .notes("No counter is changed. Without a match the three texts are empty.")
+    Doc::new("Finds the token that generated an OTP.", &[value::<Owner<'_>>()])
+        .notes("Does not change any counter. If no token matches, all three strings are empty.")
         .takes(&[&[
             required("otp", ParamType::Secret, "the OTP"),
             optional("type", ParamType::Text, "only tokens of this type"),
-            optional("realm", ParamType::Text, "only tokens of this realm"),
+            optional("realm", ParamType::Text, "only tokens in this realm"),
             optional("assigned", ParamType::OneOf(&["0", "1"]), "only unassigned (0) or assigned (1) tokens"),
         ]]);
 
-/// Finding no token is not an error: all three texts are empty then.
 pub(crate) async fn get_serial_by_otp(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp");
     let params = &call.params;
@@ -61,7 +60,7 @@ struct Proposal<'a> {
 }
 
 pub(crate) const CHECK_SERIAL: Doc =
-    Doc::new("Tells whether a serial number is free, and one that is.", &[value::<Proposal<'_>>()])
+    Doc::new("Checks whether a serial number is available and suggests one that is.", &[value::<Proposal<'_>>()])
         .takes(&[ONE_SERIAL]);
 
 pub(crate) async fn check_serial(call: Call) -> Result<Reply, Failure> {
@@ -82,15 +81,15 @@ struct TotpMatch<'a> {
 }
 
 pub(crate) const TOTP_LOOKUP: Doc =
-    Doc::new("Finds when a TOTP token shows an OTP.", &[value_with::<bool, TotpMatch<'_>>()]).takes(&[
+    Doc::new("Finds the time at which a TOTP token generates an OTP.", &[value_with::<bool, TotpMatch<'_>>()]).takes(&[
         ONE_SERIAL,
         &[
             required("otp", ParamType::Secret, "the OTP"),
-            optional("window", ParamType::Text, "how far to look back and ahead, `24h` if not given"),
+            optional("window", ParamType::Text, "how far to look back and ahead (default: `24h`)"),
         ],
     ]);
 
-/// Errors have `id` 0.
+/// Error replies use `id` 0.
 pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp");
     let request = TotpLookup {
@@ -102,7 +101,7 @@ pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
     let Some(OtpMoment { serial, counter, seconds, span }) = found else { return Ok(reply::value(false)) };
     let detail = TotpMatch {
         serial: serial.as_str(),
-        // A past value, which the caller has sent.
+        // Echoes the past OTP that the caller sent.
         otp: otp.as_ref().map_or("", |otp| otp.expose()),
         counter,
         time: iso(seconds),
@@ -112,7 +111,7 @@ pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::success(true, 1, Some(detail)))
 }
 
-/// ISO 8601 in UTC without zone.
+/// Formats as ISO 8601 in UTC, without an offset.
 fn iso(seconds: u64) -> String {
     let DateTime { year, month, day, hour, minute, second } = DateTime::of(UnixMillis::from_seconds(seconds));
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")

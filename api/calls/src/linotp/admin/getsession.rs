@@ -1,4 +1,4 @@
-//! `ANY /admin/getsession`: how `linotpadm.py` and scripts from before LinOTP 3.2 sign in.
+//! `ANY /admin/getsession`: login for `linotpadm.py` and scripts that predate LinOTP 3.2.
 //!
 //! Only Basic authentication is offered. Digest would need every password stored as a plain MD5.
 
@@ -14,18 +14,18 @@ use super::Message;
 use super::login::{refused, sign_in, welcome};
 
 pub(crate) const GETSESSION: Doc = Doc::new(
-    "Begins the session of an administrator, by HTTP Basic authentication.",
+    "Starts an administrator session using HTTP Basic authentication.",
     &[value_with::<bool, Message>()],
 )
-.notes("Sets the cookies of `/admin/login`, and `admin_session`, which later calls repeat as `session`.")
-.statuses(&[(401, "Name or password are missing or wrong, or the account has a second factor.")]);
+.notes("Sets the same cookies as `/admin/login`, plus `admin_session`, which later calls must pass as `session`.")
+.statuses(&[(401, "The username or password is missing or wrong, or the account requires a second factor.")]);
 
 pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("admin/login");
     let sent = basic(&call.headers).unwrap_or_default();
     let admitted = match str::from_utf8(&sent).ok().and_then(|text| text.split_once(':')) {
         Some((login, password)) => sign_in(&call, login, password.into(), None).await?,
-        None => Err("HTTP Basic authentication is needed: linotpadm.py --authtype=Basic"),
+        None => Err("HTTP Basic authentication is required: linotpadm.py --authtype=Basic"),
     };
     let challenge = HeaderValue::from_static("Basic realm=\"LinOTP2 admin area\"");
     Ok(match admitted {

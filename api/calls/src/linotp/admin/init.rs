@@ -1,4 +1,4 @@
-//! `POST /admin/init`: enrolment.
+//! `POST /admin/init`: enrollment.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -16,7 +16,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::Shown;
 
-/// Widths of the images beside seed and URL, in pixels.
+/// Widths of the seed and URL QR codes, in pixels.
 const SEED_WIDTH: u32 = 200;
 pub(crate) const URL_WIDTH: u32 = 250;
 
@@ -26,7 +26,7 @@ struct QrImage {
     description: &'static str,
     value: String,
     img: String,
-    /// The same code as a data URI of an SVG, which LinOTP does not have.
+    /// The same QR code as an SVG data URI. Tessera extension.
     svg: String,
 }
 
@@ -43,7 +43,7 @@ struct Detail<'a> {
     of_type: Members<Member<'a>>,
 }
 
-/// What only single token types return.
+/// A field specific to the token type.
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
 enum Member<'a> {
@@ -53,7 +53,7 @@ enum Member<'a> {
     Json(Anything),
 }
 
-/// What a phone is paired by; here LinOTP writes the place as a number.
+/// Phone pairing data. As in LinOTP, `order` is a number here.
 #[derive(Serialize, JsonSchema)]
 struct Pairing<'a> {
     order: u8,
@@ -64,98 +64,98 @@ struct Pairing<'a> {
 }
 
 const COMMON: &[Param] = &[
-    optional("type", ParamType::Text, "token type, `hmac` if not given"),
-    optional("serial", ParamType::Text, "serial number, made if not given"),
-    optional("prefix", ParamType::Text, "how a made serial number begins"),
+    optional("type", ParamType::Text, "token type (default: `hmac`)"),
+    optional("serial", ParamType::Text, "serial number; generated if omitted"),
+    optional("prefix", ParamType::Text, "prefix for a generated serial number"),
     optional("description", ParamType::Text, "description"),
-    optional("pin", ParamType::Secret, "the PIN in front of the OTP"),
-    optional("encryptpin", ParamType::Flag, "whether the PIN can be shown again"),
-    optional("enable", ParamType::Flag, "whether the token can be used at once; true if not given"),
+    optional("pin", ParamType::Secret, "the PIN entered before the OTP"),
+    optional("encryptpin", ParamType::Flag, "store the PIN encrypted so that it can be retrieved"),
+    optional("enable", ParamType::Flag, "enable the token immediately (default: true)"),
     optional(
         "verify",
         ParamType::Flag,
-        "whether the token counts only from its first right OTP on (`/admin/verify`)",
+        "keep the token pending until its first OTP is verified (`/admin/verify`)",
     ),
-    optional("scope", ParamType::Text, "JSON text with the paths the token is for"),
-    optional("rollout", ParamType::Text, "if present, the token is for the self-service only"),
+    optional("scope", ParamType::Text, "JSON listing the paths that the token is valid for"),
+    optional("rollout", ParamType::Text, "if present, the token is valid only for self-service"),
 ];
 const SEED: &[Param] = &[
-    optional("otpkey", ParamType::Secret, "the seed in hexadecimal; the password of type `pw`"),
-    optional("genkey", ParamType::OneOf(&["0", "1"]), "1 makes a seed"),
-    optional("otplen", ParamType::Number, "digits of an OTP"),
+    optional("otpkey", ParamType::Secret, "the seed in hex, or the password for type `pw`"),
+    optional("genkey", ParamType::OneOf(&["0", "1"]), "1 generates a seed"),
+    optional("otplen", ParamType::Number, "OTP length"),
     optional("hashlib", ParamType::OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
     optional("timeStep", ParamType::Number, "seconds between OTPs"),
-    optional("timeWindow", ParamType::Number, "how far a login looks, in seconds"),
-    optional("timeShift", ParamType::Text, "seconds the token's clock is ahead"),
+    optional("timeWindow", ParamType::Number, "validation window in seconds"),
+    optional("timeShift", ParamType::Text, "token clock offset in seconds"),
 ];
-/// What only single token types take.
+/// Parameters specific to a token type.
 const BY_TYPE: &[Param] = &[
-    optional("onetime", ParamType::Text, "`pw` and `spass`: if present, good for one login"),
+    optional("onetime", ParamType::Text, "`pw` and `spass`: if present, valid for a single login"),
     optional("otppin", ParamType::Secret, "`motp`: the PIN typed into the device"),
     optional("ocrapin", ParamType::Secret, "`ocra2`: the PIN typed into the device"),
     optional(
         "public_uid",
         ParamType::Text,
-        "`yubikey`: what it types in front of each OTP; empty if nothing",
+        "`yubikey`: the public ID that precedes each OTP; empty if there is none",
     ),
-    optional("ocrasuite", ParamType::Text, "`ocra2`: its suite"),
-    optional("sharedsecret", ParamType::Text, "`ocra2`: if present, the first step of the roll-out"),
-    optional("activationcode", ParamType::Secret, "`ocra2`: the second step of the roll-out"),
-    optional("message", ParamType::Text, "`ocra2`: text of the challenge of the second step"),
+    optional("ocrasuite", ParamType::Text, "`ocra2`: the OCRA suite"),
+    optional("sharedsecret", ParamType::Text, "`ocra2`: if present, runs the first rollout step"),
+    optional("activationcode", ParamType::Secret, "`ocra2`: activation code for the second rollout step"),
+    optional("message", ParamType::Text, "`ocra2`: challenge text for the second step"),
     optional(
         "no_callback",
         ParamType::Text,
-        "`ocra2`: if present, the challenge names no address to answer to",
+        "`ocra2`: if present, omits the callback URL from the challenge",
     ),
-    optional("callback.id", ParamType::Text, "`ocra2`: which address the challenge names"),
-    optional("callback.user", ParamType::Text, "`ocra2`: user name for that address"),
-    optional("callback.password", ParamType::Secret, "`ocra2`: password for that address"),
-    optional("forward.serial", ParamType::Text, "`forward`: the token that decides"),
-    optional("yubico.tokenid", ParamType::Text, "`yubico`: the first 12 characters it types"),
-    optional("phone", ParamType::Text, "`sms` and `voice`: where OTPs are sent to"),
-    optional("email_address", ParamType::Text, "`email`: where OTPs are sent to"),
+    optional("callback.id", ParamType::Text, "`ocra2`: selects the callback URL"),
+    optional("callback.user", ParamType::Text, "`ocra2`: username for the callback URL"),
+    optional("callback.password", ParamType::Secret, "`ocra2`: password for the callback URL"),
+    optional("forward.serial", ParamType::Text, "`forward`: serial number of the target token"),
+    optional("yubico.tokenid", ParamType::Text, "`yubico`: the first 12 characters of an OTP"),
+    optional("phone", ParamType::Text, "`sms` and `voice`: phone number to send OTPs to"),
+    optional("email_address", ParamType::Text, "`email`: address to send OTPs to"),
     optional(
         "attestationResponse",
         ParamType::Text,
-        "`fido2`: the second step, what the browser has returned, as JSON",
+        "`fido2`, second step: the browser's response as JSON",
     ),
     optional("phase", ParamType::OneOf(&["registration1", "registration2"]), "`u2f`: the step"),
-    optional("appid", ParamType::Text, "`u2f`: the application, instead of that of a policy"),
+    optional("appid", ParamType::Text, "`u2f`: application ID; overrides the policy"),
     optional(
         "userpin",
         ParamType::Secret,
-        "`hmac` on a smart card: the user's PIN of the card, kept with the token",
+        "`hmac` on a smart card: the card's user PIN, stored with the token",
     ),
-    optional("sopin", ParamType::Secret, "`hmac` on a smart card: the PIN of its security officer"),
+    optional("sopin", ParamType::Secret, "`hmac` on a smart card: the security officer PIN"),
 ];
 
 const UPSTREAM: &[Param] = &[
     optional(
         "remote.server",
         ParamType::Text,
-        "`remote`: URL of the server that checks the OTPs, or several",
+        "`remote`: one or more URLs of the validation server",
     ),
-    optional("remote.path", ParamType::Text, "`remote`: path behind the URL, instead of that of the call"),
-    optional("remote.serial", ParamType::Text, "`remote`: the token there"),
+    optional("remote.path", ParamType::Text, "`remote`: path to append to the URL; defaults to the request path"),
+    optional("remote.serial", ParamType::Text, "`remote`: serial number on the remote server"),
     optional(
         "remote.user",
         ParamType::Text,
-        "`remote`: the user there; the one who logs in, if neither is given",
+        "`remote`: user on the remote server; without this or a serial, the user who is logging in",
     ),
-    optional("remote.realm", ParamType::Text, "`remote`: the user's realm there"),
-    optional("remote.resConf", ParamType::Text, "`remote`: the user's resolver there"),
-    optional("remote.local_checkpin", ParamType::Flag, "`remote`: the PIN is checked here, unless false"),
+    optional("remote.realm", ParamType::Text, "`remote`: realm on the remote server"),
+    optional("remote.resConf", ParamType::Text, "`remote`: resolver on the remote server"),
+    optional("remote.local_checkpin", ParamType::Flag, "`remote`: check the PIN locally (default: true)"),
     optional("radius.server", ParamType::Text, "`radius`: `host` or `host:port`"),
-    optional("radius.user", ParamType::Text, "`radius`: the user there"),
+    optional("radius.user", ParamType::Text, "`radius`: user on the RADIUS server"),
     optional("radius.secret", ParamType::Secret, "`radius`: the secret shared with the server"),
-    optional("radius.local_checkpin", ParamType::Flag, "`radius`: the PIN is checked there, unless true"),
+    optional("radius.local_checkpin", ParamType::Flag, "`radius`: check the PIN locally (default: false)"),
 ];
 
 pub(crate) const INIT: Doc = Doc::new(
-    "Enrols a token.",
+    "Enrolls a token.",
     &[value_with::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
 )
-.notes("The token of an existing serial number is initialised again; it has to be of the same type.")
+.notes("If the serial number exists, that token is reinitialised. Its type must match.")
 .takes(&[COMMON, USER, SEED, BY_TYPE, UPSTREAM, QR]);
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
@@ -164,7 +164,7 @@ pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     Ok(form.reply(&call.run(request).await?))
 }
 
-/// Whether the reply is to be a QR code, and how it looks then.
+/// Options for returning the reply as a QR code.
 pub(crate) struct ReplyForm {
     qr: Option<QrForm>,
     width: Option<u32>,
@@ -173,7 +173,7 @@ pub(crate) struct ReplyForm {
 
 impl ReplyForm {
     pub(crate) fn read(params: &Params) -> Result<Self, Refusal> {
-        // An empty `qr` counts here as well.
+        // An empty `qr` also enables the QR code here.
         Ok(Self {
             qr: params.text("qr").map(QrForm::parse),
             width: params.number("width")?,
@@ -192,9 +192,9 @@ impl ReplyForm {
 }
 
 pub(crate) const VERIFY: Doc =
-    Doc::new("Checks the first OTP of a new token, which counts from then on.", &[value::<bool>()])
-        .notes("For tokens that were enrolled with `verify`. The OTP is spent. Not a call of LinOTP.")
-        .takes(&[ONE_SERIAL, &[required("otp", ParamType::Secret, "what the device shows, without PIN")]]);
+    Doc::new("Verifies the first OTP of a new token and activates the token.", &[value::<bool>()])
+        .notes("For tokens enrolled with `verify`. Consumes the OTP. Tessera extension.")
+        .takes(&[ONE_SERIAL, &[required("otp", ParamType::Secret, "the OTP, without the PIN")]]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").ok_or(Refusal::MissingParameter("otp"))?;
@@ -218,7 +218,7 @@ pub(crate) fn json(enrolled: &Enrolled) -> Reply {
 fn member(shown: &Shown) -> Member<'_> {
     match shown {
         Shown::Text(text) => Member::Text(text.expose()),
-        // Only roll-outs of `ocra2` show one.
+        // Only `ocra2` rollouts return this.
         Shown::Code(url) => Member::Code(code("URL for OCRA2 token", url)),
         Shown::Pairing(order, description, text) => Member::Pairing(Pairing {
             order: *order,
@@ -231,13 +231,12 @@ fn member(shown: &Shown) -> Member<'_> {
     }
 }
 
-/// A URL with its QR code.
 fn code(description: &'static str, url: &SecretText) -> QrImage {
     let img = image_tag(url.expose(), Some(URL_WIDTH), None);
     QrImage { order: "0", description, value: url.expose().to_owned(), img, svg: svg_uri(url.expose()) }
 }
 
-/// What the `qr` reply form encodes.
+/// Returns the URL to encode in a `qr` reply.
 pub(crate) fn url_of(enrolled: &Enrolled) -> Option<&SecretText> {
     let code = enrolled.detail.iter().find_map(|(name, shown)| match shown {
         Shown::Code(url) => Some(url),
@@ -247,7 +246,7 @@ pub(crate) fn url_of(enrolled: &Enrolled) -> Option<&SecretText> {
     enrolled.otpauth_url.as_ref().or(code)
 }
 
-/// The seed; its image encodes it without the `seed://`.
+/// Renders the seed. The QR code omits the `seed://` prefix.
 fn seed(text: &SecretText) -> QrImage {
     let bare = text.expose().strip_prefix("seed://").unwrap_or(text.expose());
     QrImage {

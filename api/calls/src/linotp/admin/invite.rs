@@ -1,4 +1,4 @@
-//! `POST /admin/invite`: a link by which somebody sets up a token.
+//! `POST /admin/invite`: creates an enrollment link for a user.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -15,17 +15,17 @@ struct Invited<'a> {
     serial: &'a str,
     link: &'a str,
     expires: String,
-    /// The address for which a provider has taken the link; null if it was not sent.
+    /// The address that the link was sent to, or null if it was not sent.
     sent_to: Option<&'a str>,
 }
 
-pub(crate) const INVITE: Doc = Doc::new("Prepares a token for a user, and makes a one-time link by which they set it up.", &[value::<Invited<'_>>()])
-    .notes("Needs the right to enrol the type, and the setting `selfservice.url`. A former link of the user is void. Not a call of LinOTP.")
+pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<Invited<'_>>()])
+    .notes("Requires permission to enroll the type, and the `selfservice.url` setting. Revokes the user's previous link. Tessera extension.")
     .takes(&[
         USER,
         &[
-            optional("type", ParamType::OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type, `totp` if not given"),
-            optional("send", ParamType::Flag, "whether the link is sent by e-mail; true if not given"),
+            optional("type", ParamType::OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type (default: `totp`)"),
+            optional("send", ParamType::Flag, "whether the link is sent by email (default: true)"),
         ],
     ])
     .others("as for `/admin/init`; serial and seed are always generated");

@@ -1,4 +1,4 @@
-//! The life cycle of tokens: `remove`, `enable`, `disable`, `assign`, `unassign`, `reset`.
+//! Token lifecycle: `remove`, `enable`, `disable`, `assign`, `unassign`, `reset`.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{
@@ -11,7 +11,7 @@ use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, 
 
 use super::Message;
 
-/// The number of tokens, with a reason if it is 0.
+/// Replies with the token count, plus a reason if it is 0.
 fn counted(count: Count) -> Reply {
     let detail = count.missing.map(|missing| {
         Message::new(match missing {
@@ -52,7 +52,7 @@ async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<bool>()])
-    .notes("The tokens get all realms of the user. Without a user they become unassigned.")
+    .notes("The tokens join all of the user's realms. Without a user, they are unassigned.")
     .takes(&[&[required("serial", ParamType::List, "serial numbers")], USER, &[NEW_PIN]]);
 
 /// The `id` of the reply is the number of serials, or 0 on errors.
@@ -64,7 +64,7 @@ pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const UNASSIGN: Doc =
-    Doc::new("Takes a token from its owner.", &[value::<bool>()]).takes(&[ONE_SERIAL, &[NEW_PIN]]);
+    Doc::new("Unassigns a token.", &[value::<bool>()]).takes(&[ONE_SERIAL, &[NEW_PIN]]);
 
 pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
     let pin = call.params.take_secret("pin");
@@ -73,7 +73,7 @@ pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const RESET: Doc =
-    Doc::new("Sets the fail counters of tokens to 0.", &[COUNT]).takes(&[SERIAL, USER]);
+    Doc::new("Resets token fail counters.", &[COUNT]).takes(&[SERIAL, USER]);
 
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     let counts = call.run_selected(|selection| Reset { selection }).await?;

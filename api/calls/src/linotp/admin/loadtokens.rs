@@ -1,7 +1,7 @@
 //! `POST /admin/loadtokens`: imports token files.
 //!
-//! Parameters of our own: `strict` (default true: as in LinOTP, nothing is imported if any row cannot be), `dryrun`, `owners`,
-//! `encoding`, and `report=lines`, which streams one JSON object per batch instead of the XML at the end.
+//! Tessera adds the parameters `strict` (default true: as in LinOTP, one bad row aborts the import), `dryrun`,
+//! `owners`, `encoding` and `report=lines`, which streams one JSON object per batch instead of returning XML.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Content, Doc, ParamType, optional, required, value};
@@ -23,33 +23,33 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     "Imports a token file.",
     &[value::<bool>(), Content::Other("text/xml"), Content::Other("application/x-ndjson")],
 )
-.notes("The reply to an uploaded file is XML; a line of JSON for each batch with `report=lines`.")
+.notes("File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch.")
 .takes(&[&[
     required("file", ParamType::File, "the file"),
     required(
         "type",
         ParamType::OneOf(&["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]),
-        "its format",
+        "file format",
     ),
     optional("realm", ParamType::Text, "realm of the tokens"),
-    optional("targetrealm", ParamType::Text, "the same"),
-    optional("enable", ParamType::Flag, "whether the tokens can be used at once; true if not given"),
-    optional("strict", ParamType::Flag, "whether nothing is imported when a row cannot be; true if not given"),
-    optional("dryrun", ParamType::Flag, "only tell what would be done"),
-    optional("report", ParamType::OneOf(&["lines"]), "the form of the reply"),
+    optional("targetrealm", ParamType::Text, "alias of `realm`"),
+    optional("enable", ParamType::Flag, "enable the tokens immediately (default: true)"),
+    optional("strict", ParamType::Flag, "import nothing if any row is invalid (default: true)"),
+    optional("dryrun", ParamType::Flag, "only report what would change"),
+    optional("report", ParamType::OneOf(&["lines"]), "reply format"),
     optional(
         "owners",
         ParamType::OneOf(&["as-written", "without-domain", "ignored"]),
-        "whether the file has the logins of users, or addresses with them in front; `as-written` if not given",
+        "whether owners are given as usernames or as `username@domain` (default: `as-written`)",
     ),
-    optional("encoding", ParamType::Text, "of a text that is not in Unicode, such as `windows-1252`"),
+    optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
     optional("aladdin_hashlib", ParamType::OneOf(&["auto", "sha1", "sha256"]), "hash function of `aladdin-xml`"),
-    optional("pskc_type", ParamType::OneOf(&["plain", "key", "password"]), "protection of `pskc`"),
-    optional("pskc_password", ParamType::Secret, "its password"),
-    optional("pskc_preshared", ParamType::Secret, "its key in hexadecimal"),
+    optional("pskc_type", ParamType::OneOf(&["plain", "key", "password"]), "how the `pskc` file is encrypted"),
+    optional("pskc_password", ParamType::Secret, "password for the `pskc` file"),
+    optional("pskc_preshared", ParamType::Secret, "pre-shared key for the `pskc` file, in hex"),
     optional("pskc_checkserial", ParamType::Text, "if present, checksums of serial numbers are verified"),
-    optional("startdate", ParamType::Text, "begin of the counters in `dat`"),
-    optional("transportkey", ParamType::Secret, "accepted and not used"),
+    optional("startdate", ParamType::Text, "start date for the counters in a `dat` file"),
+    optional("transportkey", ParamType::Secret, "ignored"),
 ]]);
 
 pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
@@ -75,7 +75,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let first = if dry_run { preview::first_of(&job.rows) } else { Vec::new() };
     let mut summary = Summary { first, failed, ..Summary::default() };
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
-    // On its own task, the import goes on if the client disconnects.
+    // Spawn a task so that the import continues if the client disconnects.
     let running = tokio::spawn(async move {
         let end = import.run(&mut |reports| summary.add(reports)).await;
         (summary, end)
@@ -88,7 +88,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// The first row that cannot be imported.
+/// Returns the error for the first row that cannot be imported.
 async fn first_problem(
     call: &Call,
     job: &ImportJob,
@@ -104,8 +104,7 @@ async fn first_problem(
     }
 }
 
-/// The text of a refusal that is answered in the form of the request. As LinOTP does, refusals by policies are answered in
-/// JSON, whatever was uploaded.
+/// Returns the message to send in the request's reply format. As in LinOTP, policy denials are always sent as JSON.
 fn in_form(refusal: Refusal) -> Result<String, Failure> {
     if let Refusal::NotAllowed(problem) = refusal {
         return Err(Refusal::Other(problem).into());
@@ -113,7 +112,7 @@ fn in_form(refusal: Refusal) -> Result<String, Failure> {
     Ok(refusal.to_string())
 }
 
-/// A refusal in the form of the request, which is audited like any other.
+/// Audits the rejection and renders it in the request's reply format.
 async fn refuse(call: &Call, form: &Form, problem: String) -> Result<Reply, Failure> {
     match call.run(Rejected::new(Refusal::Other(problem.clone()))).await {
         Err(Failure::Run(error)) => Ok(error::run_error(&error)),
@@ -123,7 +122,7 @@ async fn refuse(call: &Call, form: &Form, problem: String) -> Result<Reply, Fail
     }
 }
 
-/// The content of the file, and the form of the reply.
+/// Returns the file content and the reply format.
 fn file(params: &mut Params) -> Result<(Vec<u8>, Form), Refusal> {
     let lines = params.text("report") == Some("lines");
     let (content, form) = match params.take_file("file") {
@@ -148,7 +147,7 @@ fn read(
     let kind = params.filled("type").ok_or_else(|| ReadError::Plain(nothing_to_load()))?.to_owned();
     let format = Format::find(&kind).ok_or_else(|| {
         let known = Format::ALL.map(Format::name).join(", ");
-        ReadError::InForm(format!("Unknown file type: {kind}. Known are {known}"))
+        ReadError::InForm(format!("Unknown file type: {kind}. Supported types: {known}"))
     })?;
     let options = options(params, format)?;
     if content.is_empty() {

@@ -13,15 +13,15 @@ use tessera_core::secret::SecretText;
 use super::Message;
 
 pub(crate) const LOGIN: Doc =
-    Doc::new("Begins the session of an administrator.", &[value_with::<bool, Message>()])
-        .notes("Sets the cookies `access_token_cookie` and `csrf_access_token`, and the same under names of this cluster.")
+    Doc::new("Starts an administrator session.", &[value_with::<bool, Message>()])
+        .notes("Sets the cookies `access_token_cookie` and `csrf_access_token`, plus copies with cluster-specific names.")
         .takes(&[&[
-            required("username", ParamType::Text, "login name"),
+            required("username", ParamType::Text, "username"),
             required("password", ParamType::Secret, "password"),
-            optional("otp", ParamType::Secret, "OTP of the administrator's own token, if a policy asks for it (`mfa_login`)"),
+            optional("otp", ParamType::Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
             optional("transactionid", ParamType::Text, "the challenge that `otp` answers"),
         ]])
-        .statuses(&[(401, "Name or password are wrong, or an OTP is needed.")]);
+        .statuses(&[(401, "The username or password is wrong, or an OTP is required.")]);
 
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password").unwrap_or_default();
@@ -32,7 +32,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     })
 }
 
-/// Checks the password, and the OTP with its transaction if a policy wants one. The inner error is for the caller.
+/// Checks the password and, if a policy requires it, the OTP. The inner error is the message for the client.
 pub(crate) async fn sign_in(
     call: &Call,
     login: &str,
@@ -59,7 +59,7 @@ pub(crate) async fn sign_in(
 }
 
 const BAD: &str = "Bad username or password";
-/// Clients compare this text to ask for the OTP.
+/// Clients match on this string to prompt for the OTP.
 const NEEDS_OTP: &str = "The OTP of your token is needed, too: parameter otp";
 
 pub(super) fn refused(why: &str) -> Reply {

@@ -22,13 +22,13 @@ struct Value<'a> {
     disable: u8,
 }
 
-pub(crate) const LOSTTOKEN: Doc = Doc::new("Replaces a lost token for some days.", &[value::<Value<'_>>()])
+pub(crate) const LOSTTOKEN: Doc = Doc::new("Issues a temporary replacement for a lost token.", &[value::<Value<'_>>()])
     .takes(&[
         ONE_SERIAL,
         &[
-            optional("type", ParamType::OneOf(&["password", "email", "sms"]), "what replaces it"),
-            optional("email", ParamType::Text, "address, if not that of the owner"),
-            optional("mobile", ParamType::Text, "number, if not that of the owner"),
+            optional("type", ParamType::OneOf(&["password", "email", "sms"]), "replacement token type"),
+            optional("email", ParamType::Text, "email address; defaults to the owner's"),
+            optional("mobile", ParamType::Text, "phone number; defaults to the owner's"),
         ],
     ]);
 

@@ -1,4 +1,4 @@
-//! `ANY /admin/getTokenOwner` and `POST /admin/tokenrealm`: who has a token, and which realms it belongs to.
+//! `ANY /admin/getTokenOwner` and `POST /admin/tokenrealm`: a token's owner and realms.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 
 pub(crate) const GET_TOKEN_OWNER: Doc =
     Doc::new("Shows the owner of a token.", &[value::<BTreeMap<String, String>>()])
-        .notes("The attributes are those of the user store; there are none if nobody owns the token.")
+        .notes("Returns the user's attributes from the resolver, or none if the token is unassigned.")
         .takes(&[ONE_SERIAL]);
 
 pub(crate) async fn get_token_owner(call: Call) -> Result<Reply, Failure> {
@@ -23,12 +23,12 @@ pub(crate) const TOKEN_REALM: Doc = Doc::new("Replaces the realms of a token.", 
     &[required(
         "realms",
         ParamType::List,
-        "the realms; one text with commas does as well, an empty one takes it out of all",
+        "realms, as a list or comma-separated; an empty string removes the token from all realms",
     )],
 ]);
 
 pub(crate) async fn token_realm(call: Call) -> Result<Reply, Failure> {
-    // The list may be one text with commas, or `realms[]`.
+    // Accepts a comma-separated string or `realms[]`.
     let realms = call.params.has("realms").then(|| call.params.list("realms").join(","));
     call.run(SetTokenRealms { serial: call.params.owned("serial"), realms }).await?;
     Ok(reply::value(1_u32))

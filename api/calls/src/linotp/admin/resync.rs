@@ -9,13 +9,13 @@ use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
-pub(crate) const RESYNC: Doc = Doc::new("Synchronises tokens by two consecutive OTPs.", &[value::<bool>()])
+pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OTPs.", &[value::<bool>()])
     .takes(&[
         SERIAL,
         USER,
         &[
             required("otp1", ParamType::Secret, "an OTP"),
-            required("otp2", ParamType::Secret, "the next one"),
+            required("otp2", ParamType::Secret, "the next OTP"),
             optional("challenge1", ParamType::Text, "the challenge `otp1` answers"),
             optional("challenge2", ParamType::Text, "the challenge `otp2` answers"),
         ],

@@ -11,25 +11,25 @@ use tessera_core::decision::Refusal;
 use tessera_core::token::init::CardPins;
 
 pub(crate) const SET: Doc = Doc::new("Changes properties of tokens.", &[value::<Members<u64>>()])
-    .notes("Names are case-insensitive. For each property the number of changed tokens is told.")
+    .notes("Parameter names are case-insensitive. Returns the number of changed tokens per property.")
     .takes(&[
         SERIAL,
         USER,
         &[
-            optional("pin", ParamType::Secret, "the PIN in front of the OTP"),
-            optional("MaxFailCount", ParamType::Number, "failures until the token is locked"),
-            optional("SyncWindow", ParamType::Number, "how far resynchronisation looks"),
+            optional("pin", ParamType::Secret, "the PIN entered before the OTP"),
+            optional("MaxFailCount", ParamType::Number, "failed logins before the token is locked"),
+            optional("SyncWindow", ParamType::Number, "resync window"),
             optional("description", ParamType::Text, "description"),
-            optional("CounterWindow", ParamType::Number, "how far a login looks ahead"),
-            optional("OtpLen", ParamType::Number, "digits of an OTP"),
+            optional("CounterWindow", ParamType::Number, "look-ahead window"),
+            optional("OtpLen", ParamType::Number, "OTP length"),
             optional("hashlib", ParamType::OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
-            optional("timeWindow", ParamType::Number, "how far a login looks, in seconds"),
+            optional("timeWindow", ParamType::Number, "validation window in seconds"),
             optional("timeStep", ParamType::Number, "seconds between OTPs"),
-            optional("timeShift", ParamType::Text, "seconds the token's clock is ahead"),
+            optional("timeShift", ParamType::Text, "token clock offset in seconds"),
             optional("countAuth", ParamType::Number, "logins so far"),
-            optional("countAuthMax", ParamType::Number, "logins until the token ends"),
+            optional("countAuthMax", ParamType::Number, "maximum number of logins"),
             optional("countAuthSuccess", ParamType::Number, "successful logins so far"),
-            optional("countAuthSuccessMax", ParamType::Number, "successful logins until the token ends"),
+            optional("countAuthSuccessMax", ParamType::Number, "maximum number of successful logins"),
             optional("validityPeriodStart", ParamType::Text, "`DD/MM/YY HH:MM` in UTC"),
             optional("validityPeriodEnd", ParamType::Text, "`DD/MM/YY HH:MM` in UTC"),
             optional("phone", ParamType::Text, "phone number"),
@@ -61,7 +61,7 @@ pub(crate) const SET_PIN: Doc =
         .takes(&[ONE_SERIAL, CARD_PINS]);
 
 const CARD_PINS: &[Param] = &[
-    optional("userpin", ParamType::Secret, "the PIN; has to be given unless the token is on a smart card"),
+    optional("userpin", ParamType::Secret, "the PIN; required unless the token is on a smart card"),
     optional("sopin", ParamType::Secret, "the PIN of a smart card's security officer"),
 ];
 

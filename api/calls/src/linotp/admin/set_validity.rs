@@ -12,17 +12,17 @@ pub(crate) const SET_VALIDITY: Doc = Doc::new(
     "Limits when and how often tokens can be used.",
     &[value::<Vec<String>>()],
 )
-.notes("Names are case-insensitive. `unlimited` removes a limit; serial numbers nobody has are passed over.")
+.notes("Names are case-insensitive. `unlimited` removes a limit; unknown serial numbers are skipped.")
 .takes(&[&[
     required("tokens", ParamType::List, "serial numbers"),
-    optional("countAuthMax", ParamType::Text, "logins until the token ends"),
-    optional("countAuthSuccessMax", ParamType::Text, "successful logins until the token ends"),
+    optional("countAuthMax", ParamType::Text, "maximum number of logins"),
+    optional("countAuthSuccessMax", ParamType::Text, "maximum number of successful logins"),
     optional(
         "validityPeriodStart",
         ParamType::Text,
-        "when the token begins to be good, in seconds since 1970",
+        "start of the validity period, as a Unix timestamp",
     ),
-    optional("validityPeriodEnd", ParamType::Text, "when it ends, in seconds since 1970"),
+    optional("validityPeriodEnd", ParamType::Text, "end of the validity period, as a Unix timestamp"),
 ]]);
 
 /// The reply is the list of serials as sent; errors have `id` 0.

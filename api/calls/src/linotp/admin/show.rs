@@ -16,7 +16,7 @@ use tessera_core::decide::tokens::show::{Show, TokenPage, TokenRow};
 use crate::linotp::token_rows::TokenRows;
 use crate::linotp::token_rows::list_tokens;
 
-/// A value of a token record.
+/// A field value in a token record.
 pub(crate) enum Cell {
     Text(String),
     Number(u64),
@@ -52,7 +52,7 @@ impl JsonSchema for Cell {
 }
 
 impl Cell {
-    /// The value as LinOTP prints it in CSV: `True`, `['realm']`.
+    /// Formats the value like LinOTP's CSV export: `True`, `['realm']`.
     fn printed(self) -> String {
         match self {
             Self::Text(text) => apostrophes_doubled(&text),
@@ -86,13 +86,13 @@ pub(crate) const SHOW: Doc =
     Doc::new("Lists tokens.", &[value::<Listing>(), Content::Other("application/force-download")]).takes(&[
         USER,
         &[
-            optional("serial", ParamType::Text, "serial number, `*` stands for any characters"),
+            optional("serial", ParamType::Text, "serial number, `*` is a wildcard"),
             optional(
                 "viewrealm",
                 ParamType::Text,
-                "only tokens of these realms: names with commas, or a pattern",
+                "filter by realm: comma-separated names or a pattern",
             ),
-            optional("filter", ParamType::Text, "part of description, serial number, type or owner"),
+            optional("filter", ParamType::Text, "text to find in the description, serial number, type or owner"),
             optional(
                 "sortby",
                 ParamType::OneOf(&[
@@ -110,17 +110,17 @@ pub(crate) const SHOW: Doc =
                     "LastAuthMatch",
                     "LastAuthSuccess",
                 ]),
-                "column to sort by, `TokenDesc` if not given",
+                "column to sort by (default: `TokenDesc`)",
             ),
-            optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "direction"),
-            optional("page", ParamType::Number, "page, from 1; everything without it"),
+            optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
+            optional("page", ParamType::Number, "page number, starting at 1; omit for all rows"),
             optional("pagesize", ParamType::Number, "tokens per page"),
-            optional("user_fields", ParamType::Text, "attributes of the owners to show, with commas"),
-            optional("outform", ParamType::OneOf(&["json", "csv"]), "form of the reply"),
+            optional("user_fields", ParamType::Text, "comma-separated owner attributes to include"),
+            optional("outform", ParamType::OneOf(&["json", "csv"]), "reply format"),
             optional(
                 "tokeninfo_format",
                 ParamType::OneOf(&["json"]),
-                "the token info as an object in the place of text",
+                "return the token info as an object instead of a string",
             ),
         ],
     ]);
@@ -167,7 +167,8 @@ fn table(page: TokenPage<TokenRows>) -> Reply {
     token_table(is_long, rows)
 }
 
-/// A token record for JSON. The end of a lock appears only for locked tokens, and never in tables, whose columns scripts count.
+/// Builds a token's JSON fields. The lock expiry appears only for locked tokens, and never in CSV, where scripts rely
+/// on the column count.
 fn described(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     let locked_until = row.locked_until.map(http_date);
     let mut members = record(row, structured);
@@ -175,7 +176,7 @@ fn described(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     members
 }
 
-/// A token record in the classic format, with its owner.
+/// Builds a token record in the legacy format, including the owner.
 fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     let user = std::mem::take(&mut row.user);
     let mut members = members(row, structured);
@@ -194,12 +195,11 @@ fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     members
 }
 
-/// A token record as text.
 pub(crate) fn printed(row: TokenRow) -> Vec<(String, String)> {
     record(row, false).into_iter().map(|(name, cell)| (name, cell.printed())).collect()
 }
 
-/// What a token record says about the token itself.
+/// Returns the token's fields without the `User.*` attributes.
 pub(crate) fn token_members(row: TokenRow) -> Vec<(String, Cell)> {
     members(row, false)
 }

@@ -1,4 +1,4 @@
-//! `POST /admin/testresolver`: whether a user store answers.
+//! `POST /admin/testresolver`: tests a resolver's connection.
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
@@ -10,7 +10,7 @@ use tessera_core::facts::ResolverTest;
 use tessera_core::record::ResolverKind;
 
 pub(crate) const TESTRESOLVER: Doc =
-    Doc::new("Asks the user store of a resolver whether it works.", &[value::<Value>()])
+    Doc::new("Tests a resolver's connection.", &[value::<Value>()])
         .takes(&[&[required("name", ParamType::Text, "the resolver")]]);
 
 pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
@@ -18,7 +18,7 @@ pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(shown(tested)))
 }
 
-/// Directories return the users found, the others their number.
+/// LDAP resolvers return the users found; other resolvers return a count.
 fn shown(tested: Tested) -> Value {
     match (tested.kind, tested.outcome) {
         (_, Ok(ResolverTest::Users { uids, size_limit_exceeded, problem })) => {

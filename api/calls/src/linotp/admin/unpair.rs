@@ -7,10 +7,10 @@ use tessera_api_http::reply::{self, Reply, third_shape};
 use tessera_core::decide::tokens::unpair::Unpair;
 
 pub(crate) const UNPAIR: Doc =
-    Doc::new("Breaks the connection between a token and its app.", &[value::<bool>(), Content::Neither])
+    Doc::new("Unpairs a token from its app.", &[value::<bool>(), Content::Neither])
         .takes(&[SERIAL, USER]);
 
-/// The reason for a refusal, even a missing right, is only in the audit trail.
+/// The reason for a rejection, even a missing permission, appears only in the audit log.
 pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {
     match call.run(Unpair { selection: call.selection() }).await {
         Err(Failure::Refused { .. }) => Ok(third_shape()),

@@ -1,4 +1,4 @@
-//! `ANY /admin/userlist`: searching the user stores.
+//! `ANY /admin/userlist`: user search.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Doc, PAGE, USER, streamed};
@@ -12,7 +12,7 @@ const NO_FIELDS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];
 
 pub(crate) const USERLIST: Doc = Doc::new("Searches users.", &[streamed::<Members<String>>()])
     .takes(&[USER, PAGE])
-    .others("pattern for the attribute of this name, `*` stands for any characters");
+    .others("pattern for the attribute with this name; `*` is a wildcard");
 
 pub(crate) async fn userlist(call: Call) -> Result<Reply, Failure> {
     let page = Page::read(&call.params)?;

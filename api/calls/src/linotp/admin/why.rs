@@ -1,4 +1,4 @@
-//! `ANY /admin/why`: what keeps a user from logging in. Not a call of LinOTP.
+//! `ANY /admin/why`: explains why a user cannot log in. Tessera extension.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -14,7 +14,7 @@ use tessera_node::audit::TrailRow;
 
 #[derive(Serialize, JsonSchema)]
 struct Answer {
-    /// `ready` if nothing keeps the user out, else the reason:
+    /// `ready` if the user can log in, otherwise one of:
     ///
     /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
     /// `unconnected`, `token_forbidden`, `out_of_scope`, `damaged`, `no_token`,
@@ -23,10 +23,10 @@ struct Answer {
     reason: &'static str,
     user: String,
     realm: Option<String>,
-    /// Settings and policy actions that let users in who are unknown or have no token.
+    /// Settings and policy actions that admit unknown users or users without a token.
     rules: Vec<&'static str>,
     tokens: Vec<Token>,
-    /// From the audit trail; `null` without the right to see it, or if there was no login.
+    /// From the audit log. `null` if there was no login or the caller may not view the log.
     last_login: Option<LastLogin>,
 }
 
@@ -37,7 +37,7 @@ struct Token {
     token_type: &'static str,
     description: String,
     reason: &'static str,
-    /// When the lock ends by itself.
+    /// When the lock expires.
     locked_until: Option<String>,
 }
 
@@ -46,20 +46,20 @@ struct LastLogin {
     time: String,
     /// `accepted`, `rejected` or `challenged`.
     result: &'static str,
-    /// The reason as the audit trail has it.
+    /// The reason recorded in the audit log.
     detail: String,
     serial: String,
     client: String,
 }
 
-pub(crate) const WHY: Doc = Doc::new("Tells what keeps a user from logging in.", &[value::<Answer>()])
-    .notes("Not a call of LinOTP.")
+pub(crate) const WHY: Doc = Doc::new("Explains why a user cannot log in.", &[value::<Answer>()])
+    .notes("Tessera extension.")
     .takes(&[
         USER,
         &[optional(
             "client",
             ParamType::Text,
-            "the address the user logs in from; without it, policies for certain addresses count, too",
+            "the address the user logs in from; if omitted, address-specific policies also apply",
         )],
     ]);
 

@@ -40,11 +40,11 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const USERS: Doc = Doc::new("Searches the users of a realm.", &[streamed::<User>()])
-    .notes("`rp` alone asks for the first page.")
+    .notes("`rp` without `page` returns the first page.")
     .takes(&[&[at("realm", "name of the realm")], PAGE])
     .others(FIELDS);
 
-/// The users of a realm; the reply is on one line, like that of `admin/userlist`.
+/// The reply is on a single line, as for `admin/userlist`.
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let page = Page::read_sized(&call.params)?;
     let user = UserParams { realm: Some(call.at("realm").to_owned()), ..UserParams::default() };

@@ -55,12 +55,12 @@ pub(crate) const USERS: Doc = Doc::new("Searches the users of a resolver.", &[va
     .takes(&[
         &[RESOLVER],
         PAGING,
-        &[optional("sortBy", ParamType::OneOf(&USER_FIELDS), "field to sort by, `username` if not given")],
+        &[optional("sortBy", ParamType::OneOf(&USER_FIELDS), "field to sort by (default: `username`)")],
     ])
     .others(FIELDS)
     .statuses(UNKNOWN);
 
-/// Here, a missing object has a status of its own.
+/// Maps an unknown user or resolver to 404.
 fn missing(failure: Failure) -> Failure {
     let unknown = matches!(
         &failure,

@@ -18,7 +18,7 @@ use tessera_core::time::UnixMillis;
 use super::{PAGING, Paged, paging};
 use crate::linotp::token_rows::list_tokens;
 
-/// The names of the fields to sort by, here and in the classic interface.
+/// Maps sort fields to their names in the legacy API.
 const SORT: [(&str, &str); 13] = [
     ("serial", "TokenSerialnumber"),
     ("id", "TokenId"),
@@ -96,7 +96,7 @@ struct UsageData {
     failed_login_attempts: u32,
     max_failed_login_attempts: u32,
     last_authentication_match: Option<String>,
-    /// Only for tokens whose lock ends by itself.
+    /// Present only if the token's lock expires automatically.
     #[serde(skip_serializing_if = "Option::is_none")]
     locked_until: Option<String>,
 }
@@ -108,7 +108,7 @@ struct ValidityPeriod {
     validity_end: Option<String>,
 }
 
-/// ISO 8601 with offset.
+/// Formats as ISO 8601 with an offset.
 fn iso(at: UnixMillis) -> String {
     let DateTime { year, month, day, hour, minute, second } = DateTime::of(at);
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}+00:00")
@@ -174,7 +174,7 @@ fn read(call: &Call) -> Result<(Show, u64), Refusal> {
     let params = &call.params;
     let (page, size) = paging(params)?;
     if size == Some(0) && page > 0 {
-        return Err(invalid("page", "there is one page only if pageSize is 0"));
+        return Err(invalid("page", "must be 0 when pageSize is 0"));
     }
     let sort = params.filled("sortBy").unwrap_or("serial");
     let sort_by = SORT.iter().find(|(name, _)| *name == sort).map(|(_, classic)| (*classic).to_owned());
@@ -218,13 +218,13 @@ pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()
                 "lastAuthenticationMatch",
                 "lastSuccessfulLoginAttempt",
             ]),
-            "field to sort by, `serial` if not given",
+            "field to sort by (default: `serial`)",
         ),
-        optional("searchTerm", ParamType::Text, "part of description, serial number, type or owner"),
+        optional("searchTerm", ParamType::Text, "text to find in the description, serial number, type or owner"),
         optional("userId", ParamType::Text, "only tokens of owners with this id"),
         optional("resolverName", ParamType::Text, "only tokens of owners in this resolver"),
-        optional("username", ParamType::Text, "only tokens of this user; `*` stands for any characters"),
-        optional("realm", ParamType::Text, "only tokens in this realm; a pattern"),
+        optional("username", ParamType::Text, "only tokens of this user; `*` is a wildcard"),
+        optional("realm", ParamType::Text, "only tokens in realms matching this pattern"),
     ],
 ]);
 
@@ -243,13 +243,13 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ONE: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<Nothing>()])
-    .notes("Without such a token the value is an empty object.")
+    .notes("Returns an empty object if the token does not exist.")
     .takes(&[&[at("serial", "serial number")]]);
 
 /// Returns an empty object for a token that does not exist, or that the administrator may not see.
 pub(crate) async fn one(call: Call) -> Result<Reply, Failure> {
     let serial = call.at("serial").to_owned();
-    // A pattern may match all tokens; two are enough to notice.
+    // A pattern may match every token; two rows are enough to detect ambiguity.
     let (page, page_size) = (Some("1".to_owned()), Some("2".to_owned()));
     let found = call.run(Show { serial: Some(serial.clone()), page, page_size, ..Show::default() }).await?;
     let mut rows = found.rows.into_iter();

@@ -40,10 +40,10 @@ struct Record<'a> {
     signature_check: bool,
 }
 
-/// The reply, which is assembled by hand.
+/// A page of the audit log.
 #[derive(JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[expect(dead_code, reason = "its fields are only described")]
+#[expect(dead_code, reason = "only used for the schema")]
 struct Page<'a> {
     page: u64,
     /// Records on this page.
@@ -53,19 +53,19 @@ struct Page<'a> {
     page_records: Vec<Record<'a>>,
 }
 
-const PATTERN: &str = "only rows with this text; `*` is any text";
+const PATTERN: &str = "filter on this column; `*` is a wildcard";
 
 pub(crate) const AUDITLOG: Doc =
-    Doc::new("Lists the audit trail, the newest row first.", &[value::<Page<'_>>()]).takes(&[&[
-        optional("page", ParamType::Number, "page, from 0"),
-        optional("pageSize", ParamType::Number, "rows per page, 15 if not given; 0 for all"),
-        optional("sortBy", ParamType::Text, "column to sort by, `id` if not given or not known"),
+    Doc::new("Lists the audit log, newest first.", &[value::<Page<'_>>()]).takes(&[&[
+        optional("page", ParamType::Number, "page number, starting at 0"),
+        optional("pageSize", ParamType::Number, "rows per page (default: 15); 0 for all"),
+        optional("sortBy", ParamType::Text, "column to sort by; `id` if omitted or unknown"),
         optional("sortOrder", ParamType::Text, "`asc` or `desc`, which is the default"),
         optional("id", ParamType::Text, PATTERN),
-        optional("timestamp", ParamType::Text, "only rows of this time in UTC, as `2026-11-21T*`"),
+        optional("timestamp", ParamType::Text, "filter by UTC time, such as `2026-11-21T*`"),
         optional("action", ParamType::Text, PATTERN),
         optional("actionDetail", ParamType::Text, PATTERN),
-        optional("success", ParamType::Flag, "only calls that succeeded, or that did not"),
+        optional("success", ParamType::Flag, "filter by success or failure"),
         optional("serial", ParamType::Text, PATTERN),
         optional("tokenType", ParamType::Text, PATTERN),
         optional("user", ParamType::Text, PATTERN),

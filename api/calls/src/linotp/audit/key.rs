@@ -1,4 +1,4 @@
-//! `GET /audit/key`: the key that verifies signatures of the audit trail, also elsewhere. For those who may see the trail.
+//! `GET /audit/key`: the public key for verifying audit log signatures. Requires permission to view the audit log.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -17,7 +17,7 @@ struct Key {
 }
 
 pub(crate) const KEY: Doc =
-    Doc::new("Shows the public key that signatures of the audit trail are checked with.", &[value::<Key>()]);
+    Doc::new("Returns the public key that verifies audit log signatures.", &[value::<Key>()]);
 
 pub(crate) async fn key(call: Call) -> Result<Reply, Failure> {
     call.run(ViewAudit::default()).await?;

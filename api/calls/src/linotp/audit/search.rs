@@ -50,17 +50,17 @@ struct Row {
     id: u64,
     /// The values in this order:
     ///
-    /// number, date, `sig_check` (`OK` or `FAIL`), `missing_line`, action, success (`0` or `1`), serial, `token_type`, user,
-    /// realm, administrator, `action_detail`, info, `linotp_server`, client, `log_level`, `clearance_level`.
+    /// number, date, `sig_check` (`OK` or `FAIL`), `missing_line`, action, success (`0` or `1`), serial, `token_type`,
+    /// user, realm, administrator, `action_detail`, info, `linotp_server`, client, `log_level`, `clearance_level`.
     cell: Vec<Value>,
     /// The names of the cells.
     #[serde(skip_serializing_if = "Option::is_none")]
     data: Option<[&'static str; 17]>,
 }
 
-/// The reply, which is assembled by hand.
+/// A page of search results.
 #[derive(JsonSchema)]
-#[expect(dead_code, reason = "its fields are only described")]
+#[expect(dead_code, reason = "only used for the schema")]
 struct Page {
     page: u64,
     rows: Vec<Row>,
@@ -68,7 +68,7 @@ struct Page {
     total: u64,
 }
 
-const PATTERN: &str = "pattern for this column: `%` is any text, `_` any character";
+const PATTERN: &str = "pattern for this column: `%` matches any string, `_` any character";
 
 const FILTERS: &[Param] = &[
     optional("number", ParamType::Text, PATTERN),
@@ -86,11 +86,11 @@ const FILTERS: &[Param] = &[
     optional("client", ParamType::Text, "pattern for the client's address"),
     optional("log_level", ParamType::Text, PATTERN),
     optional("clearance_level", ParamType::Text, PATTERN),
-    optional("or", ParamType::Flag, "one matching column is enough"),
+    optional("or", ParamType::Flag, "match any filter instead of all"),
 ];
 
 pub(crate) const SEARCH: Doc =
-    Doc::new("Searches the audit trail.", &[bare::<Page>(), Content::Other("text/csv")]).takes(&[
+    Doc::new("Searches the audit log.", &[bare::<Page>(), Content::Other("text/csv")]).takes(&[
         FILTERS,
         filter::PARAMS,
         &[
@@ -104,12 +104,12 @@ pub(crate) const SEARCH: Doc =
                 ParamType::Text,
                 "column of `query`, or `extsearch` for `column=pattern;column=pattern`",
             ),
-            optional("page", ParamType::Text, "page, from 1; everything without `page` and `rp`"),
-            optional("rp", ParamType::Text, "rows per page, 15 if not given"),
-            optional("sortname", ParamType::Text, "column to sort by, `number` if not given"),
+            optional("page", ParamType::Text, "page number, starting at 1; omit `page` and `rp` for all rows"),
+            optional("rp", ParamType::Text, "rows per page (default: 15)"),
+            optional("sortname", ParamType::Text, "column to sort by (default: `number`)"),
             optional("sortorder", ParamType::Text, "`asc` or `desc`"),
             optional("outform", ParamType::Text, "`json` or `csv`"),
-            optional("headers", ParamType::Text, "if present, the names of the columns are sent, too"),
+            optional("headers", ParamType::Text, "if present, include the column names"),
             optional("delimiter", ParamType::Text, "accepted and ignored"),
         ],
     ]);
@@ -133,7 +133,7 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
     Ok(form.reply(trail, found.numbers, turns).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
 }
 
-/// Reads the search, and the page number for the reply.
+/// Parses the query and the page number.
 pub(crate) fn read(params: &Params) -> Result<(Query, u64), Refusal> {
     let number = |name| params.filled(name).and_then(|text| text.trim().parse().ok()).filter(|n| *n > 0);
     let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(PAGE_ROWS));
@@ -178,7 +178,7 @@ fn condition(column: Column, pattern: &str) -> Condition {
     Condition { column, any_of: patterns(column, pattern, Pattern::like) }
 }
 
-/// Finds a column by its name in a parameter; the names of the cells work too.
+/// Looks up a column by its parameter name or cell name.
 fn column(parameter: &str, name: &str) -> Result<Column, Refusal> {
     let name = if name.trim() == "token_type" { "tokentype" } else { name.trim() };
     let known = COLUMNS.iter().find(|(_, known, _)| *known == name);
@@ -187,7 +187,7 @@ fn column(parameter: &str, name: &str) -> Result<Column, Refusal> {
 
 fn unknown(parameter: &str, name: &str) -> Refusal {
     let names: Vec<&str> = COLUMNS.iter().map(|(_, name, _)| *name).collect();
-    invalid(parameter, &format!("'{name}' is none of {}", names.join(", ")))
+    invalid(parameter, &format!("'{name}' is not one of {}", names.join(", ")))
 }
 
 fn cells(TrailRow { number, row, proven }: &TrailRow) -> Vec<Value> {
@@ -220,7 +220,7 @@ fn csv_row(row: &TrailRow, _: bool) -> Vec<u8> {
     line(&cells(row)).into_bytes()
 }
 
-/// A line of the CSV dialect: JSON texts and numbers separated by commas.
+/// Formats a CSV line as comma-separated JSON strings and numbers.
 fn line(values: &[Value]) -> String {
     let cells = values.iter().map(|value| match value.as_str() {
         Some(text) => quoted_cell(text),

@@ -1,7 +1,8 @@
-//! `GET /audit/trail`: the chained and signed history, to be verified elsewhere. For those who may see the trail.
+//! `GET /audit/trail`: exports the hash-chained, signed audit log for offline verification. Requires permission to view
+//! the audit log.
 //!
-//! One JSON object per line: first the position before the first row, then the rows with their hashes. `tessera audit verify
-//! --file` checks it; docs/operations.md explains how other programs can.
+//! One JSON object per line: first the position before the first row, then the rows with their hashes. `tessera audit
+//! verify --file` checks it; docs/operations.md explains how other programs can.
 
 use data_encoding::HEXLOWER;
 use http::HeaderValue;
@@ -19,16 +20,16 @@ const LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
 const ROWS_AT_ONCE: usize = 1000;
 
 pub(crate) const TRAIL: Doc = Doc::new(
-    "Exports the audit trail with its hashes and signatures.",
+    "Exports the audit log with its hashes and signatures.",
     &[Content::Other("application/x-ndjson")],
 )
-.takes(&[&[optional("from", ParamType::Number, "number of the first row; the oldest if not given")]]);
+.takes(&[&[optional("from", ParamType::Number, "number of the first row; the oldest if omitted")]]);
 
 pub(crate) async fn trail(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);
     // Only signed rows can be verified elsewhere. An unsigned export is still evidence, so a failure does not stop it.
     if let Err(error) = call.shared.node.seal_audit().await {
-        tracing::warn!(error = %error, "failed to sign the audit trail before an export");
+        tracing::warn!(error = %error, "failed to sign the audit log before an export");
     }
     let trail = call.shared.node.trail().await?;
     call.run(ViewAudit::default()).await?;
@@ -41,7 +42,7 @@ async fn send(trail: Trail, from: u64, sender: PieceSender) {
     let mut before = match trail.before(from).await {
         Ok(before) => before,
         Err(error) => {
-            tracing::warn!(error = %error, "the audit trail cannot be exported");
+            tracing::warn!(error = %error, "failed to export the audit log");
             return;
         }
     };
@@ -59,7 +60,7 @@ async fn send(trail: Trail, from: u64, sender: PieceSender) {
             Ok(rows) if !rows.is_empty() => rows,
             Ok(_) => return,
             Err(error) => {
-                tracing::warn!(error = %error, "the audit trail could not be exported as a whole");
+                tracing::warn!(error = %error, "failed to read the audit log; the export is truncated");
                 return;
             }
         };

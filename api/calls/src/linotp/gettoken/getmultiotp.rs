@@ -1,4 +1,4 @@
-//! `ANY /gettoken/getmultiotp`: the next values of a token, as JSON or as a page to print.
+//! `ANY /gettoken/getmultiotp`: a token's next OTPs, as JSON or as a printable page.
 
 use std::fmt::Write as _;
 
@@ -17,17 +17,17 @@ use super::{failed, uncached};
 
 pub(crate) const GETMULTIOTP: Doc =
     Doc::new("Lists the next OTPs of a token.", &[value::<Listed<'_>>(), Content::Other("text/html")])
-        .notes("Off unless the node, the configuration and a policy allow it. A policy says how many.")
+        .notes("Must be enabled on the node, in the configuration and by a policy. The policy limits the count.")
         .takes(&[
             ONE_SERIAL,
             &[
-                required("count", ParamType::Number, "how many"),
-                optional("view", ParamType::Text, "`1` for a page to print"),
+                required("count", ParamType::Number, "number of OTPs"),
+                optional("view", ParamType::Text, "`1` for a printable page"),
             ],
         ]);
 
 pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
-    // A value that is not a number counts as absent: the reply says that there is no count.
+    // A non-numeric value is reported as a missing count.
     let count = call.params.filled("count").and_then(|count| count.trim().parse().ok());
     let request = GetOtps { serial: call.params.owned("serial"), count };
     let listed = call.run(request).await.map_err(|failure| failed("getmultiotp", failure))?;
@@ -97,14 +97,14 @@ fn day(DateTime { year, month, day, .. }: DateTime) -> String {
     format!("{:02}-{month:02}-{day:02}", year % 100)
 }
 
-/// A table for printing.
+/// Renders a printable table.
 fn page(listed: &ListedOtps) -> String {
     let (head, rows): (_, Vec<(String, &str)>) = match &listed.values {
         Foretold::Counters(values) => {
             ("Counter", values.iter().map(|(counter, otp)| (counter.to_string(), otp.expose())).collect())
         }
         Foretold::Steps { values, .. } => (
-            "Good from (UTC)",
+            "Valid from (UTC)",
             values.iter().map(|(_, begins, otp)| (time(DateTime::of(*begins)), otp.expose())).collect(),
         ),
         Foretold::Days(values) => {

@@ -1,4 +1,4 @@
-//! `ANY /gettoken/getotp`: the value a token shows now.
+//! `ANY /gettoken/getotp`: a token's current OTP.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -12,8 +12,8 @@ use tessera_core::decision::Refusal;
 use super::{failed, uncached};
 
 pub(crate) const GETOTP: Doc =
-    Doc::new("Tells the OTP a token shows now.", &[value::<OtpResponse<'_>>(), value::<NotOne<'_>>()])
-        .notes("Off unless the node, the configuration and a policy allow it.")
+    Doc::new("Returns a token's current OTP.", &[value::<OtpResponse<'_>>(), value::<NotOne<'_>>()])
+        .notes("Must be enabled on the node, in the configuration and by a policy.")
         .takes(&[SERIAL, USER]);
 
 #[derive(Serialize, JsonSchema)]
@@ -48,7 +48,7 @@ pub(crate) async fn getotp(call: Call) -> Result<Reply, Failure> {
             reply::success(NotOne { result: false, description, serials }, 0, NO_DETAIL)
         }
         OneOtp::NoneAllowed => {
-            let text = "no policy of scope gettoken allows you a value of this token";
+            let text = "no policy in scope gettoken allows you to retrieve this token's OTP";
             return Err(Failure::Refused { refusal: Refusal::Other(text.to_owned()), id: 1 });
         }
     };

@@ -1,4 +1,4 @@
-//! `GET /manage/context`: who the administrator is, and what they may do.
+//! `GET /manage/context`: the administrator's identity and permissions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,7 +29,7 @@ struct Permissions {
 }
 
 pub(crate) const CONTEXT: Doc =
-    Doc::new("Tells who you are and what you may do.", &[value_with::<bool, Context>()]);
+    Doc::new("Returns your identity and permissions.", &[value_with::<bool, Context>()]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
     let view = call.run(AdminContext).await?;

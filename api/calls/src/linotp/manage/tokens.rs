@@ -1,4 +1,4 @@
-//! `ANY /manage/tokenview_flexi` and `ANY /manage/tokeninfo`: the token table, and one token in full.
+//! `ANY /manage/tokenview_flexi` and `ANY /manage/tokeninfo`: the token table and token details.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Anything, Content, Doc, ONE_SERIAL, value};
@@ -19,7 +19,7 @@ pub(crate) const TOKEN_VIEW: Doc = Doc::new("A page of the token table.", &[valu
     .notes("`qtype` can be `loginname`, `realm` or `all`.")
     .takes(&[TABLE]);
 
-/// `qtype` says where to look for `query`: `loginname`, `realm` or everywhere (`all`).
+/// `qtype` selects the field to search: `loginname`, `realm` or `all`.
 pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
     let wish = GridQuery::read(&call.params)?;
     let mut show = Show {
@@ -27,7 +27,7 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
         descending: wish.descending,
         page: Some(wish.page.to_string()),
         page_size: Some(wish.size.to_string()),
-        // The grid asks for its page again after the last row on it was deleted.
+        // The grid reloads the same page after its last row is deleted.
         any_page: true,
         ..Show::default()
     };
@@ -70,7 +70,7 @@ fn cells(token: TokenRow) -> Cells {
 pub(crate) const TOKEN_INFO: Doc =
     Doc::new("Shows a token as HTML.", &[Content::Other("text/html")]).takes(&[ONE_SERIAL]);
 
-/// A table with a row for each member of the token record.
+/// Renders a table with one row per token field.
 pub(crate) async fn token_info(call: Call) -> Result<Reply, Failure> {
     let serial = call.params.required("serial")?.to_owned();
     // A pattern may match all tokens, of which only the first is shown.

@@ -12,13 +12,13 @@ use tessera_core::facts::SearchTerm;
 
 use super::{GridQuery, Row, TABLE, Table};
 
-/// The columns in order; all can be sorted by.
+/// The columns in order. All are sortable.
 const COLUMNS: [&str; 8] =
     ["username", "useridresolver", "surname", "givenname", "email", "mobile", "phone", "userid"];
 
 pub(crate) const USER_VIEW: Doc = Doc::new("A page of the user table.", &[value::<Table<Vec<String>>>()])
     .notes("`qtype` is the name of an attribute.")
-    .takes(&[TABLE, &[optional("realm", ParamType::Text, "the realm; the default realm if not given")]]);
+    .takes(&[TABLE, &[optional("realm", ParamType::Text, "the realm; the default realm if omitted")]]);
 
 pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
     let wish = GridQuery::read(&call.params)?;
@@ -52,7 +52,7 @@ fn row(user: &ListedUser) -> Row<[String; 8]> {
     Row { id: user.entry.login.clone(), cell: COLUMNS.map(|column| cell(user, column)) }
 }
 
-/// `name (class)` of `useridresolver.<class>.IdResolver.<name>`.
+/// Formats `useridresolver.<class>.IdResolver.<name>` as `name (class)`.
 fn resolver(spec: &str) -> String {
     let name = spec.rsplit('.').next().unwrap_or_default();
     let class = spec.split('.').nth(1).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! `/reporting/show`: the reports themselves.
+//! `/reporting/show`: lists reports.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -53,7 +53,7 @@ impl From<ReportRowV1> for Listed {
     }
 }
 
-/// Columns that reports can be sorted by; an empty one keeps their order.
+/// Sortable columns. Sorting by a column that is always empty keeps the stored order.
 const SORTABLE: [&str; 9] =
     ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "description", "session"];
 
@@ -68,13 +68,13 @@ struct Paging {
 pub(crate) const SHOW_DOC: Doc =
     Doc::new("Lists the reports.", &[streamed::<Listed>(), Content::Other("text/csv")]).takes(&[&[
         REALMS,
-        optional("status", ParamType::Text, "states with commas between them; all if not given"),
+        optional("status", ParamType::Text, "comma-separated states (default: all)"),
         optional("date", ParamType::Text, "only reports since this day, `YYYY-MM-DD`"),
-        optional("sortby", ParamType::OneOf(&SORTABLE), "column to sort by, `timestamp` if not given"),
-        optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "direction"),
-        optional("page", ParamType::Number, "page, from 1; everything without it"),
-        optional("pagesize", ParamType::Number, "reports per page, 50 if not given"),
-        optional("outform", ParamType::OneOf(&["json", "csv"]), "form of the reply"),
+        optional("sortby", ParamType::OneOf(&SORTABLE), "column to sort by (default: `timestamp`)"),
+        optional("sortdir", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
+        optional("page", ParamType::Number, "page number, starting at 1; omit for all rows"),
+        optional("pagesize", ParamType::Number, "reports per page (default: 50)"),
+        optional("outform", ParamType::OneOf(&["json", "csv"]), "reply format"),
     ]]);
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
@@ -113,11 +113,11 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     Ok(reply::listed(count, rows, page, detail))
 }
 
-/// The order of a list, with a number per report that settles it: there may be millions.
+/// Sorts reports by one integer key each, because there may be millions.
 #[derive(Default)]
 struct Order {
     reports: Vec<(u64, u64)>,
-    /// The few texts to sort by, and the numbers that stand for them.
+    /// Interned sort strings and their keys.
     texts: BTreeMap<Box<str>, u64>,
 }
 
@@ -141,7 +141,7 @@ impl Order {
         self.reports.push((key, number));
     }
 
-    /// The reports in order.
+    /// Returns the row numbers in sorted order.
     fn numbers(mut self, descending: bool) -> Vec<u64> {
         let places: BTreeMap<u64, u64> = self.texts.values().copied().zip(0..).collect();
         self.reports.sort_by_key(|(key, _)| places.get(key).copied().unwrap_or(*key));
@@ -155,7 +155,7 @@ impl Order {
 const COLUMNS: [&str; 9] =
     ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "session", "description"];
 
-/// The CSV dialect of reports: a comma after every field, including the last.
+/// Renders reports as CSV, with a comma after every field, including the last.
 fn table(count: usize, rows: impl Iterator<Item = io::Result<Listed>> + Send + 'static) -> Reply {
     let write = move |out: &mut dyn io::Write| {
         for (place, row) in rows.enumerate() {

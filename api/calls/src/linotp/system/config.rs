@@ -12,17 +12,16 @@ use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig, SetDefault};
 use tessera_core::zone::Moment;
 
-/// An object whose members are all `true`.
+/// Replies with an object that maps each name to `true`.
 fn all_true(names: impl IntoIterator<Item = String>) -> Reply {
     reply::value(Members(names.into_iter().map(|name| (name, true)).collect()))
 }
 
-/// All parameters by name.
 pub(crate) fn everything(params: &Params) -> BTreeMap<String, String> {
     params.iter().map(|(name, text)| (name.to_owned(), text.to_owned())).collect()
 }
 
-/// Comes with the reply to a new `policy_time_zone`.
+/// Returned when `policy_time_zone` is set.
 #[derive(Serialize, JsonSchema)]
 struct PolicyClock {
     /// The current time for policies.
@@ -37,15 +36,15 @@ impl From<Moment> for PolicyClock {
 }
 
 pub(crate) const SET_CONFIG: Doc =
-    Doc::new("Stores entries of the configuration.", &[value_with::<Members<bool>, PolicyClock>()])
-        .notes("Either one as `key` and `value`, or many, each under its own name.")
+    Doc::new("Sets configuration entries.", &[value_with::<Members<bool>, PolicyClock>()])
+        .notes("Pass a single entry as `key` and `value`, or several entries as one parameter each.")
         .takes(&[&[
             optional("key", ParamType::Text, "name of a single entry"),
-            optional("value", ParamType::Text, "its value"),
-            optional("type", ParamType::Text, "`password` for what is stored sealed"),
-            optional("description", ParamType::Text, "its description"),
+            optional("value", ParamType::Text, "the value"),
+            optional("type", ParamType::Text, "`password` stores the value encrypted"),
+            optional("description", ParamType::Text, "the description"),
         ]])
-        .others("the value of the entry of this name");
+        .others("value for the entry with this name");
 
 pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -64,12 +63,12 @@ pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
     Ok(reply::success(value, 1, stored.policy_clock.map(PolicyClock::from)))
 }
 
-pub(crate) const SET_DEFAULT: Doc = Doc::new("Sets what new tokens begin with.", &[value::<Members<bool>>()])
+pub(crate) const SET_DEFAULT: Doc = Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()])
     .takes(&[&[
-        optional("DefaultMaxFailCount", ParamType::Number, "failures until a token is locked"),
-        optional("DefaultSyncWindow", ParamType::Number, "how far resynchronisation looks"),
-        optional("DefaultCountWindow", ParamType::Number, "how far a login looks ahead"),
-        optional("DefaultOtpLen", ParamType::Number, "digits of an OTP"),
+        optional("DefaultMaxFailCount", ParamType::Number, "failed logins before a token is locked"),
+        optional("DefaultSyncWindow", ParamType::Number, "resync window"),
+        optional("DefaultCountWindow", ParamType::Number, "look-ahead window"),
+        optional("DefaultOtpLen", ParamType::Number, "OTP length"),
         optional("DefaultResetFailCount", ParamType::Flag, "whether a login sets the fail counter to 0"),
     ]]);
 
@@ -90,10 +89,10 @@ pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DEL_CONFIG: Doc = Doc::new(
-    "Removes an entry of the configuration.",
+    "Removes a configuration entry.",
     &[value::<Members<bool>>()],
 )
-.takes(&[&[required("key", ParamType::Text, "its name")]]);
+.takes(&[&[required("key", ParamType::Text, "entry name")]]);
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
     let key = call.run(DelConfig { key: call.params.owned("key") }).await?;

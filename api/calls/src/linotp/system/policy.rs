@@ -1,6 +1,6 @@
 //! Policies: `setPolicy`, `getPolicy`, `delPolicy`, `importPolicy`, `checkPolicy`, `getPolicyDef`, `policies_flexi`.
 //!
-//! For administrators with the right to read or write the configuration.
+//! Requires permission to read or write the configuration.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ use tessera_core::user::PolicyName;
 /// The columns of a policy, named like LinOTP's configuration entries.
 const FIELDS: [&str; 7] = ["action", "scope", "realm", "user", "time", "client", "active"];
 
-/// A policy as clients see it.
+/// A policy.
 #[derive(Serialize, JsonSchema)]
 struct PolicyResponse<'a> {
     action: &'a str,
@@ -58,15 +58,15 @@ impl<'a> From<&'a Policy> for PolicyResponse<'a> {
     }
 }
 
-/// Whether something is allowed, and by which policies.
+/// Whether an action is allowed, and by which policies.
 #[derive(Serialize, JsonSchema)]
 struct Permission {
     allowed: bool,
-    /// The policies by name; a sentence if there are none in the scope.
+    /// The policies by name, or a message if the scope has none.
     policy: Value,
 }
 
-/// How a policy relates to a request.
+/// Whether a policy applies to a request, and why.
 #[derive(Serialize, JsonSchema)]
 struct Explained<'a> {
     policy: PolicyResponse<'a>,
@@ -96,23 +96,23 @@ fn enforces(params: &Params) -> bool {
 }
 
 const ENFORCE: Param =
-    optional("enforce", ParamType::OneOf(&["true"]), "even if it locks administrators out");
+    optional("enforce", ParamType::OneOf(&["true"]), "apply the change even if it locks administrators out");
 const FILTER: &[Param] = &[
-    optional("name", ParamType::Text, "names with commas"),
-    optional("realm", ParamType::Text, "only for this realm"),
-    optional("scope", ParamType::Text, "only of this scope"),
+    optional("name", ParamType::Text, "comma-separated names"),
+    optional("realm", ParamType::Text, "filter by realm"),
+    optional("scope", ParamType::Text, "filter by scope"),
 ];
 
 pub(crate) const SET_POLICY: Doc =
     Doc::new("Creates or changes a policy.", &[value::<Members<Members<bool>>>()]).takes(&[&[
-        required("name", ParamType::Text, "its name"),
-        required("action", ParamType::Text, "actions with commas"),
+        required("name", ParamType::Text, "policy name"),
+        required("action", ParamType::Text, "comma-separated actions"),
         required("scope", ParamType::Text, "scope"),
-        required("realm", ParamType::Text, "realms with commas"),
-        optional("user", ParamType::Text, "users with commas"),
-        optional("client", ParamType::Text, "addresses and networks with commas"),
+        required("realm", ParamType::Text, "comma-separated realms"),
+        optional("user", ParamType::Text, "comma-separated users"),
+        optional("client", ParamType::Text, "comma-separated addresses and networks"),
         optional("time", ParamType::Text, "time windows"),
-        optional("active", ParamType::Flag, "whether it is in force"),
+        optional("active", ParamType::Flag, "whether the policy is active"),
         ENFORCE,
     ]]);
 
@@ -140,7 +140,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const DEL_POLICY: Doc =
     Doc::new("Removes policies.", &[value::<Members<Members<Members<bool>>>>()])
-        .takes(&[&[required("name", ParamType::Text, "names with commas"), ENFORCE]]);
+        .takes(&[&[required("name", ParamType::Text, "comma-separated names"), ENFORCE]]);
 
 pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
     let request = DelPolicy { name: sent(&call.params, "name"), enforce: enforces(&call.params) };
@@ -165,22 +165,22 @@ pub(crate) const GET_POLICY: Doc =
         .takes(&[
             FILTER,
             &[
-                optional("action", ParamType::Text, "only with this action"),
-                optional("user", ParamType::Text, "only for this user"),
-                optional("display_inactive", ParamType::Text, "if not empty, also those not in force"),
-                optional("export", ParamType::OneOf(&["true"]), "as a file that can be imported"),
+                optional("action", ParamType::Text, "filter by action"),
+                optional("user", ParamType::Text, "filter by user"),
+                optional("display_inactive", ParamType::Text, "if not empty, include inactive policies"),
+                optional("export", ParamType::OneOf(&["true"]), "return an importable file"),
             ],
         ]);
 
-/// Old clients ask for the export under a file name.
+/// Old clients append a file name when exporting.
 pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.takes(&[
     FILTER,
     &[
         at("file", "not used"),
-        optional("action", ParamType::Text, "only with this action"),
-        optional("user", ParamType::Text, "only for this user"),
-        optional("display_inactive", ParamType::Text, "if not empty, also those not in force"),
-        optional("export", ParamType::OneOf(&["true"]), "as a file that can be imported"),
+        optional("action", ParamType::Text, "filter by action"),
+        optional("user", ParamType::Text, "filter by user"),
+        optional("display_inactive", ParamType::Text, "if not empty, include inactive policies"),
+        optional("export", ParamType::OneOf(&["true"]), "return an importable file"),
     ],
 ]);
 
@@ -240,9 +240,9 @@ pub(crate) const POLICIES_FLEXI: Doc =
     Doc::new("Lists policies for a table.", &[Content::Other("text/html")]).takes(&[
         FILTER,
         &[
-            optional("sortname", ParamType::Text, "column to sort by, `name` if not given"),
-            optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "direction"),
-            optional("page", ParamType::Number, "page, from 1"),
+            optional("sortname", ParamType::Text, "column to sort by (default: `name`)"),
+            optional("sortorder", ParamType::OneOf(&["asc", "desc"]), "sort direction"),
+            optional("page", ParamType::Number, "page number, starting at 1"),
             optional("rp", ParamType::Number, "policies per page, all with 0"),
         ],
     ]);
@@ -265,8 +265,8 @@ pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const CHECK_POLICY: Doc =
-    Doc::new("Tells which policies allow something.", &[value::<Permission>()]).takes(&[&[
-        required("user", ParamType::Text, "login name"),
+    Doc::new("Lists the policies that allow an action.", &[value::<Permission>()]).takes(&[&[
+        required("user", ParamType::Text, "username"),
         required("realm", ParamType::Text, "realm of the user"),
         required("scope", ParamType::Text, "scope"),
         required("action", ParamType::Text, "action"),
@@ -292,11 +292,11 @@ pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Permission { allowed, policy }))
 }
 
-/// What became of a policy, in a sentence.
+/// Describes why a policy does or does not apply.
 fn reason(verdict: &Applicability) -> String {
     match verdict {
         Applicability::Counts => "counts".to_owned(),
-        Applicability::Hidden(column) => format!("hidden: another policy is closer in its {}", column.name()),
+        Applicability::Hidden(column) => format!("hidden: another policy has a more specific {}", column.name()),
         Applicability::Differs(column) => format!("the {} does not match", column.name()),
         Applicability::Never(problem) => format!("the time does not match, and {problem}"),
         Applicability::Inactive => "not active".to_owned(),
@@ -305,23 +305,23 @@ fn reason(verdict: &Applicability) -> String {
 }
 
 pub(crate) const EXPLAIN_POLICY: Doc =
-    Doc::new("Tells for each policy why it counts, or why not.", &[value::<Vec<Explained<'_>>>()]).takes(&[
+    Doc::new("Explains why each policy does or does not apply.", &[value::<Vec<Explained<'_>>>()]).takes(&[
         &[
             required("scope", ParamType::Text, "scope"),
             required("action", ParamType::Text, "action"),
-            optional("user", ParamType::Text, "login name"),
+            optional("user", ParamType::Text, "username"),
             optional("realm", ParamType::Text, "realm of the user"),
             optional("client", ParamType::Text, "address of the client"),
             optional(
                 "draft",
                 ParamType::Text,
-                "policies as `getPolicy` exports them, which are explained as if they were stored, and are not; needs the right \
-                 to write",
+                "draft policies in `getPolicy` export format, evaluated without being stored; requires write \
+                 permission",
             ),
         ],
     ]);
 
-/// Says which policy counts, and why. LinOTP has no such call.
+/// Tessera extension.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
     lowercased(&mut call);
     let params = &call.params;
@@ -345,7 +345,7 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(rows))
 }
 
-/// An action's definition: type, description, values.
+/// Renders an action's type, description and allowed values.
 fn definition(definition: &Definition) -> Value {
     let value = |text: &str| match text.parse::<i64>() {
         Ok(number) => json!(number),
@@ -366,10 +366,10 @@ fn definition(definition: &Definition) -> Value {
 }
 
 pub(crate) const GET_POLICY_DEF: Doc = Doc::new(
-    "Lists the actions there are.",
+    "Lists the available actions.",
     &[value::<Members<Anything>>()],
 )
-.takes(&[&[optional("scope", ParamType::Text, "only of this scope")]]);
+.takes(&[&[optional("scope", ParamType::Text, "filter by scope")]]);
 
 pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     lowercased(&mut call);
@@ -390,7 +390,7 @@ pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// What an import would do to the policies of a file: their names.
+/// The names of the policies that an import would create, change or leave unchanged.
 #[derive(Serialize, JsonSchema)]
 struct WouldImport {
     created: Vec<String>,
@@ -399,7 +399,7 @@ struct WouldImport {
 }
 
 pub(crate) const IMPORT_POLICY: Doc = Doc::new(
-    "Imports a file of policies.",
+    "Imports a policy file.",
     &[Content::Other("text/xml"), value::<bool>(), value::<WouldImport>()],
 )
 .takes(&[&[
@@ -407,13 +407,13 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     optional(
         "preview",
         ParamType::Text,
-        "instead of `file`: the text of a file that is not imported; the reply says what would change",
+        "file content to preview instead of importing `file`; the reply lists what would change",
     ),
-    optional("encoding", ParamType::Text, "of a text that is not in Unicode, such as `windows-1252`"),
+    optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
 ]]);
 
-/// The reply is XML, unless the text was sent as a plain field or is missing. A preview uses a parameter of its own, so that
-/// servers that do not know it import nothing.
+/// Replies in XML for uploads and in JSON otherwise. Previews use a separate parameter so that servers without preview
+/// support import nothing.
 pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     if let Some(text) = sent(&call.params, "preview") {
         let ImportedPolicies { created, changed, unchanged, .. } =

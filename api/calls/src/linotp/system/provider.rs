@@ -1,6 +1,6 @@
-//! Providers of messages: `setProvider`, `getProvider`, `delProvider`, `setDefaultProvider`, `testProvider`.
+//! Message providers: `setProvider`, `getProvider`, `delProvider`, `setDefaultProvider`, `testProvider`.
 //!
-//! For administrators with the right to read or write the configuration.
+//! Requires permission to read or write the configuration.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -12,7 +12,7 @@ use tessera_core::decide::system::provider::{
     Changed, DelProvider, GetProvider, Named, ProviderView, SetDefaultProvider, SetProvider, TestProvider,
 };
 
-/// A provider as clients know it.
+/// A message provider.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "PascalCase")]
 struct ProviderResponse {
@@ -39,15 +39,15 @@ impl From<ProviderView> for ProviderResponse {
     }
 }
 
-/// Why something was not done.
+/// The reason the operation failed.
 #[derive(Serialize, JsonSchema)]
 struct Message {
     message: String,
 }
 
-const TYPE: Param = required("type", ParamType::OneOf(&["sms", "email", "push", "voice"]), "what it sends");
-const NAME: Param = required("name", ParamType::Text, "its name: letters, digits, `_` and `-`");
-const MANAGED: Param = optional("managed", ParamType::Secret, "the password that protects its definition");
+const TYPE: Param = required("type", ParamType::OneOf(&["sms", "email", "push", "voice"]), "provider type");
+const NAME: Param = required("name", ParamType::Text, "provider name: letters, digits, `_` and `-`");
+const MANAGED: Param = optional("managed", ParamType::Secret, "password that protects the provider's definition");
 
 fn named(call: &mut Call) -> Named {
     let managed = call.params.take_secret("managed").filter(|password| !password.expose().is_empty());
@@ -63,14 +63,14 @@ fn changed(outcome: Changed) -> Reply {
     }
 }
 
-pub(crate) const SET_PROVIDER: Doc = Doc::new("Defines a provider of messages.", &[value::<bool>()])
-    .notes("The first provider of a type becomes the default one. Stars in `config` stand for the passwords there are.")
+pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message provider.", &[value::<bool>()])
+    .notes("The first provider of a type becomes the default. Asterisks in `config` keep the stored passwords.")
     .takes(&[&[
         TYPE,
         NAME,
-        required("class", ParamType::Text, "what it speaks, `HttpSMSProvider` for example"),
-        required("timeout", ParamType::Text, "seconds, or seconds to connect and to reply as `3,30`"),
-        optional("config", ParamType::Secret, "its settings, a JSON object"),
+        required("class", ParamType::Text, "provider class, such as `HttpSMSProvider`"),
+        required("timeout", ParamType::Text, "timeout in seconds, or connect and read timeouts such as `3,30`"),
+        optional("config", ParamType::Secret, "provider settings as a JSON object"),
         optional("default", ParamType::Flag, "whether it becomes the default provider of its type"),
         MANAGED,
     ]]);
@@ -91,10 +91,10 @@ pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const GET_PROVIDER: Doc = Doc::new(
-    "Shows the providers of a type, with stars for passwords.",
+    "Lists the providers of a type, with passwords masked.",
     &[value::<Members<ProviderResponse>>()],
 )
-.takes(&[&[TYPE, optional("name", ParamType::Text, "only this one"), MANAGED]]);
+.takes(&[&[TYPE, optional("name", ParamType::Text, "filter by name"), MANAGED]]);
 
 pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
     let named = named(&mut call);
@@ -105,7 +105,7 @@ pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DEL_PROVIDER: Doc =
-    Doc::new("Removes a provider that no policy names.", &[value_with::<bool, Message>()])
+    Doc::new("Removes a provider unless a policy refers to it.", &[value_with::<bool, Message>()])
         .takes(&[&[TYPE, NAME, MANAGED]]);
 
 pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
@@ -114,7 +114,7 @@ pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const SET_DEFAULT_PROVIDER: Doc = Doc::new(
-    "Chooses the provider that is used where no policy names one.",
+    "Sets the provider to use when no policy specifies one.",
     &[value_with::<bool, Message>()],
 )
 .takes(&[&[TYPE, NAME, MANAGED]]);
@@ -126,10 +126,10 @@ pub(crate) async fn set_default_provider(mut call: Call) -> Result<Reply, Failur
 
 pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with::<bool, Message>()])
     .notes(
-        "Without `to` it is asked whether it is there and takes the login; with it a message is sent, which needs the right to \
+        "Without `to`, checks connectivity and credentials. With `to`, sends a message, which requires permission to \
          write the configuration.",
     )
-    .takes(&[&[TYPE, NAME, optional("to", ParamType::Text, "a number or an address that gets a test message")]]);
+    .takes(&[&[TYPE, NAME, optional("to", ParamType::Text, "phone number or address to send a test message to")]]);
 
 pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;

@@ -1,4 +1,4 @@
-//! `/system/…RadiusClient`: the gateways that may ask by RADIUS. Not calls of LinOTP.
+//! `/system/…RadiusClient`: manages RADIUS clients. Tessera extension.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -18,7 +18,7 @@ struct RadiusClient {
     name: String,
     addresses: Vec<String>,
     realm: Option<String>,
-    /// The host name in its certificate; `null` for a client that asks over UDP.
+    /// The host name in the client's certificate; `null` for UDP clients.
     certificate: Option<String>,
     allow_unsigned: bool,
 }
@@ -27,16 +27,16 @@ struct RadiusClient {
 struct DroppedPacket {
     address: String,
     reason: &'static str,
-    /// Seconds since 1970.
+    /// Unix timestamp in seconds.
     time: u64,
 }
 
 #[derive(Serialize, JsonSchema)]
 struct RadiusClients {
     clients: Vec<RadiusClient>,
-    /// Where the node that answers takes RADIUS.
+    /// The addresses on which this node listens for RADIUS.
     listening: Vec<String>,
-    /// What it has dropped within ten minutes: the last packet for each reason.
+    /// The latest packet dropped for each reason in the last ten minutes.
     dropped: Vec<DroppedPacket>,
 }
 
@@ -66,33 +66,33 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 #[derive(Serialize, JsonSchema)]
 struct GeneratedSecret<'a> {
-    /// If one was made. It is shown this once.
+    /// The generated secret, if any. It is shown only once.
     secret: Option<&'a str>,
 }
 
 pub(crate) const SET: Doc = Doc::new("Adds or changes a RADIUS client.", &[value::<GeneratedSecret<'_>>()])
-    .notes("What is not sent stays as it is.")
+    .notes("Omitted parameters keep their current values.")
     .takes(&[
         NAME,
         &[
             optional(
                 "address",
                 ParamType::Text,
-                "addresses and networks that it asks from, separated by commas",
+                "comma-separated source addresses and networks",
             ),
             optional(
                 "secret",
                 ParamType::Secret,
-                "the shared secret, 16 characters or more; made if the client has none",
+                "the shared secret, 16 characters or more; generated if the client has none",
             ),
-            optional("certificate", ParamType::Text, "host name in its certificate, if it asks over TLS"),
-            optional("realm", ParamType::Text, "realm of its users; if empty, their logins say it"),
+            optional("certificate", ParamType::Text, "host name in the client's certificate, for RADIUS over TLS"),
+            optional("realm", ParamType::Text, "realm of the client's users; if empty, taken from the username"),
             optional(
                 "allow_unsigned",
                 ParamType::Flag,
                 "whether its requests may lack a Message-Authenticator",
             ),
-            optional("new", ParamType::Flag, "true refuses a name that exists, false one that does not"),
+            optional("new", ParamType::Flag, "true only creates a client, false only updates one"),
         ],
     ]);
 
@@ -109,14 +109,14 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const TEST: Doc =
-    Doc::new("Logs a user in as a RADIUS client would, and tells the reply.", &[value::<RadiusTestResult>()])
-        .notes("The OTP is used up, and a wrong one counts. No packet is sent.")
+    Doc::new("Simulates a login from a RADIUS client and returns the reply.", &[value::<RadiusTestResult>()])
+        .notes("Consumes the OTP; a wrong OTP counts as a failed login. No packet is sent.")
         .takes(&[
             NAME,
             &[
                 required("user", ParamType::Text, "User-Name"),
                 required("pass", ParamType::Secret, "User-Password"),
-                optional("state", ParamType::Text, "State of the challenge that is answered"),
+                optional("state", ParamType::Text, "State attribute of the challenge being answered"),
             ],
         ]);
 

@@ -15,7 +15,7 @@ struct Realm {
     realmname: String,
     entry: String,
     useridresolver: Vec<String>,
-    /// The text `true`, only on the default realm.
+    /// The string `true`. Present only on the default realm.
     #[serde(skip_serializing_if = "Option::is_none")]
     default: Option<&'static str>,
     admin: bool,
@@ -35,17 +35,17 @@ fn listing(realms: Vec<RealmView>) -> Reply {
     reply::value(Members(members.collect()))
 }
 
-const NAME: Param = required("realm", ParamType::Text, "its name");
+const NAME: Param = required("realm", ParamType::Text, "realm name");
 
 pub(crate) const GET_REALMS: Doc = Doc::new("Lists realms.", &[value::<Members<Realm>>()])
-    .takes(&[&[optional("realm", ParamType::Text, "only this one; all if it does not exist")]]);
+    .takes(&[&[optional("realm", ParamType::Text, "only this realm; all realms if it does not exist")]]);
 
 pub(crate) async fn get_realms(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetRealms { realm: call.params.owned("realm") }).await?))
 }
 
 pub(crate) const GET_DEFAULT_REALM: Doc =
-    Doc::new("Shows the default realm; all if there is none.", &[value::<Members<Realm>>()]);
+    Doc::new("Returns the default realm, or all realms if none is set.", &[value::<Members<Realm>>()]);
 
 pub(crate) async fn get_default_realm(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetDefaultRealm).await?))
@@ -56,13 +56,13 @@ pub(crate) const SET_REALM: Doc = Doc::new("Creates or changes a realm.", &[valu
     required(
         "resolvers",
         ParamType::List,
-        "specifications of its resolvers; one text with commas does as well",
+        "resolver specifications, as a list or comma-separated",
     ),
 ]]);
 
 pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
-    // The list may be one text with commas, or `resolvers[]`.
+    // Accepts a comma-separated string or `resolvers[]`.
     let resolvers = params.has("resolvers").then(|| params.list("resolvers").join(","));
     call.run(SetRealm { realm: params.owned("realm"), resolvers }).await?;
     Ok(reply::value(true))
@@ -86,8 +86,8 @@ pub(crate) async fn del_realm(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Deleted { del_realm: DeletedResult { result } }))
 }
 
-pub(crate) const SET_DEFAULT_REALM: Doc = Doc::new("Makes a realm the default, or none.", &[value::<bool>()])
-    .takes(&[&[optional("realm", ParamType::Text, "its name")]]);
+pub(crate) const SET_DEFAULT_REALM: Doc = Doc::new("Sets or clears the default realm.", &[value::<bool>()])
+    .takes(&[&[optional("realm", ParamType::Text, "realm name")]]);
 
 pub(crate) async fn set_default_realm(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();

@@ -14,7 +14,7 @@ use tessera_core::decide::users::resolver::{
 
 use super::config::everything;
 
-/// Parameters of `setResolver` that are not the resolver's own.
+/// Parameters of `setResolver` that are common to all resolver types.
 const COMMON: [&str; 4] = ["name", "type", "previous_name", "readonly"];
 
 /// A resolver in the list.
@@ -55,20 +55,20 @@ struct Unknown {
     resolver: String,
 }
 
-const RESOLVER: Param = required("resolver", ParamType::Text, "its name");
+const RESOLVER: Param = required("resolver", ParamType::Text, "resolver name");
 
 pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, changes or renames a resolver.", &[value::<bool>()])
     .takes(&[&[
-        required("name", ParamType::Text, "its name"),
+        required("name", ParamType::Text, "resolver name"),
         required(
             "type",
             ParamType::OneOf(&["passwdresolver", "ldapresolver", "sqlresolver"]),
-            "kind of user store",
+            "resolver type",
         ),
-        optional("previous_name", ParamType::Text, "its name so far, when it is changed or renamed"),
-        optional("readonly", ParamType::Flag, "whether its users are managed here"),
+        optional("previous_name", ParamType::Text, "current name, when updating or renaming"),
+        optional("readonly", ParamType::Flag, "whether Tessera manages the resolver's users"),
     ]])
-    .others("the resolver's own parameter of this name, `fileName` or `LDAPURI` for example");
+    .others("a type-specific parameter, such as `fileName` or `LDAPURI`");
 
 pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;

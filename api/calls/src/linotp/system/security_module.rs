@@ -1,4 +1,4 @@
-//! `/system/setupSecurityModule`: whether the keys of the node are there.
+//! `/system/setupSecurityModule`: reports whether the node's keys are available.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -19,13 +19,13 @@ struct SecurityModule {
 struct ModuleState {
     active_security_module: &'static str,
     connected: bool,
-    /// Only if a module was to be unlocked.
+    /// Present only if an unlock was requested.
     #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<bool>,
 }
 
 pub(crate) const SETUP_SECURITY_MODULE: Doc = Doc::new(
-    "Tells whether secrets can be opened.",
+    "Checks whether secrets can be decrypted.",
     &[value::<SecurityModule>()],
 )
 .takes(&[&[optional("hsm_id", ParamType::OneOf(&[MODULE]), "the module to unlock")]]);

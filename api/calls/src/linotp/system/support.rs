@@ -1,4 +1,4 @@
-//! The subscription and the security module: `getSupportInfo`, `isSupportValid`, `setSupport`, `setupSecurityModule`.
+//! The subscription: `getSupportInfo`, `isSupportValid`, `setSupport`.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -10,7 +10,7 @@ use tessera_api_ops::subscription::licence_of;
 use tessera_core::decide::system::support::{GetSupportInfo, IsSupportValid, SetSupport};
 
 pub(crate) const GET_SUPPORT_INFO: Doc =
-    Doc::new("Shows what the subscription file says.", &[value::<Members<String>>()]);
+    Doc::new("Returns the contents of the subscription file.", &[value::<Members<String>>()]);
 
 pub(crate) async fn get_support_info(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Members(call.run(GetSupportInfo).await?)))
@@ -22,8 +22,8 @@ struct Reason {
 }
 
 pub(crate) const IS_SUPPORT_VALID: Doc =
-    Doc::new("Tells whether the subscription is valid.", &[value_with::<bool, Reason>()])
-        .notes("Without a subscription file it is.");
+    Doc::new("Checks whether the subscription is valid.", &[value_with::<bool, Reason>()])
+        .notes("Returns true if no subscription file is installed.");
 
 pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {
     Ok(match call.run(IsSupportValid).await? {
@@ -35,7 +35,7 @@ pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {
 pub(crate) const SET_SUPPORT: Doc =
     Doc::new("Installs a subscription file.", &[value::<bool>(), Content::Other("text/xml")]).takes(&[&[
         required("license", ParamType::Text, "the file, as text or as an upload"),
-        optional("format", ParamType::OneOf(&["xml"]), "form of the reply"),
+        optional("format", ParamType::OneOf(&["xml"]), "reply format"),
     ]]);
 
 /// Forms that show the reply in a frame send `format=xml`.

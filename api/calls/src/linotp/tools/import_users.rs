@@ -1,4 +1,4 @@
-//! `POST /tools/import_users`: users from a file into a managed resolver.
+//! `POST /tools/import_users`: imports users from a file into a managed resolver.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -19,41 +19,40 @@ use tessera_core::text_file::decoded;
 use tessera_core::user::ResolverName;
 use tessera_node::{apart, check_passwords, has_password};
 
-/// Users by id. `updated` are those that stay as they are.
+/// Users by ID. `updated` lists the unchanged users.
 #[derive(Serialize, JsonSchema)]
 struct ImportResponse {
     created: BTreeMap<String, String>,
     updated: BTreeMap<String, String>,
     modified: BTreeMap<String, String>,
     deleted: BTreeMap<String, String>,
-    /// The first users of the file as understood, if nothing is to be changed.
+    /// In a dry run, the first few users as parsed from the file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     first: Vec<BTreeMap<String, String>>,
 }
 
-/// How many users to show to people who look before they import.
 const SHOWN: usize = 5;
 
 pub(crate) const IMPORT_USERS: Doc =
-    Doc::new("Makes the users of a managed resolver those of a file.", &[value::<ImportResponse>()]).takes(
+    Doc::new("Replaces a managed resolver's users with those in a file.", &[value::<ImportResponse>()]).takes(
         &[&[
             required("file", ParamType::File, "the users"),
-            required("resolver", ParamType::Text, "the resolver, which is made if it does not exist"),
-            optional("format", ParamType::OneOf(&["csv", "passwd", "password"]), "`csv` unless it is given"),
-            optional("dryrun", ParamType::Flag, "only says what would change"),
-            optional("encoding", ParamType::Text, "of a text that is not in Unicode, such as `windows-1252`"),
-            optional("passwords_in_plaintext", ParamType::Flag, "the passwords are no hashes yet"),
-            optional("skip_header", ParamType::Flag, "csv: the first line names the columns"),
-            optional("delimiter", ParamType::Text, "csv: between the columns; found out unless it is given"),
+            required("resolver", ParamType::Text, "resolver name; created if it does not exist"),
+            optional("format", ParamType::OneOf(&["csv", "passwd", "password"]), "file format (default: `csv`)"),
+            optional("dryrun", ParamType::Flag, "only report what would change"),
+            optional("encoding", ParamType::Text, "encoding of a non-Unicode file, such as `windows-1252`"),
+            optional("passwords_in_plaintext", ParamType::Flag, "whether the passwords are plaintext rather than hashes"),
+            optional("skip_header", ParamType::Flag, "csv: the first line is a header"),
+            optional("delimiter", ParamType::Text, "csv: column delimiter; detected if omitted"),
             optional(
                 "quotechar",
                 ParamType::Text,
-                "csv: around a text with delimiters, a double quote unless it is given",
+                "csv: quote character (default: double quote)",
             ),
             optional(
                 "column_mapping",
                 ParamType::Text,
-                "csv: a JSON object of fields and their columns, counted from 0",
+                "csv: JSON object that maps fields to zero-based columns",
             ),
         ]],
     );
@@ -68,7 +67,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     };
     let resolver = call.params.filled("resolver").ok_or(Refusal::MissingParameter("resolver"))?;
     let resolver = ResolverName::from(resolver);
-    // Users take many times the memory of their file, so long ones are read in turns with files of tokens.
+    // Parsed users take many times the file size in memory, so large files share the token import permits.
     let turn = if content.len() > BODY_BYTES_MAX {
         let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
         Some(permit)
@@ -89,7 +88,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(ImportResponse { created, updated, modified, deleted, first }))
 }
 
-/// The users of a file, if there is room for them.
+/// Parses the users and checks that they fit within the storage limit.
 fn read(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<Vec<ManagedUser>, Refusal> {
     let refused = |problem: &dyn Display| Refusal::Other(problem.to_string());
     let form = form(params)?;
@@ -104,7 +103,7 @@ fn read(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<Vec<Managed
     Ok(users)
 }
 
-/// A user without the password; only whether there is one.
+/// Returns a user's attributes, with a `has_password` flag in place of the password.
 fn shown(user: &ManagedUser) -> BTreeMap<String, String> {
     let mut attributes = user.attributes();
     attributes.insert("has_password".to_owned(), has_password(user).to_string());
@@ -115,7 +114,7 @@ fn form(params: &Params) -> Result<FileForm, Refusal> {
     match params.filled("format").unwrap_or("csv") {
         "passwd" | "password" => return Ok(FileForm::Passwd),
         "csv" => {}
-        _ => return Err(invalid("format", "one of csv, passwd is needed")),
+        _ => return Err(invalid("format", "expected csv or passwd")),
     }
     let mut form = FileForm::default();
     if let FileForm::Csv { delimiter, quote, skip_header, columns } = &mut form {
@@ -134,14 +133,14 @@ fn character(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
     let mut characters = text.chars();
     match (characters.next(), characters.next()) {
         (Some(character), None) => Ok(Some(character)),
-        _ => Err(invalid(name, "one character is needed")),
+        _ => Err(invalid(name, "expected a single character")),
     }
 }
 
-/// The columns are numbers, or texts with numbers, as LinOTP's web interface sends them.
+/// Accepts columns as numbers or as numeric strings, which LinOTP's web interface sends.
 fn mapped(text: &str) -> Result<BTreeMap<String, usize>, Refusal> {
     let wrong =
-        || invalid("column_mapping", "a JSON object such as {\"username\": 0, \"userid\": 1} is needed");
+        || invalid("column_mapping", "expected a JSON object such as {\"username\": 0, \"userid\": 1}");
     let mapping: BTreeMap<String, Value> = serde_json::from_str(text).map_err(|_| wrong())?;
     let column = |value: &Value| match value.as_str() {
         Some(text) => text.trim().parse().ok(),

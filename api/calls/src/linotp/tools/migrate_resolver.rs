@@ -1,4 +1,4 @@
-//! `POST /tools/migrate_resolver`: tokens follow their users to another resolver.
+//! `POST /tools/migrate_resolver`: moves token assignments to another resolver.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -19,12 +19,12 @@ struct MigrationResponse {
 }
 
 pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
-    "Gives the tokens of one resolver to the users of the same logins in another.",
+    "Reassigns the tokens of one resolver to the users with the same usernames in another.",
     &[value::<MigrationResponse>()],
 )
 .takes(&[&[
-    required("from", ParamType::Text, "the resolver whose users have the tokens"),
-    required("to", ParamType::Text, "the resolver whose users get them"),
+    required("from", ParamType::Text, "source resolver"),
+    required("to", ParamType::Text, "target resolver"),
 ]]);
 
 pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {

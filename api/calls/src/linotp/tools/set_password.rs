@@ -15,9 +15,9 @@ struct Text {
 
 pub(crate) const SET_PASSWORD: Doc =
     Doc::new("Changes your own password, if you are a local administrator.", &[value_with::<bool, Text>()])
-        .notes("Your sessions end with it.")
+        .notes("This ends your sessions.")
         .takes(&[&[
-            required("old_password", ParamType::Secret, "the password so far"),
+            required("old_password", ParamType::Secret, "current password"),
             required("new_password", ParamType::Secret, "at least 8 characters"),
         ]]);
 

@@ -1,4 +1,4 @@
-//! The calls by which users change a token of theirs, or take one. The application compares the replies with `1` or `true`.
+//! Endpoints for users to change or claim a token. LinOTP's application compares the replies with `1` or `true`.
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
@@ -37,34 +37,34 @@ async fn run(call: &Call, change: Change, word: &str) -> Result<Reply, Failure> 
     }
 }
 
-pub(crate) const ENABLE: Doc = of_token("Enables a token of the user.");
+pub(crate) const ENABLE: Doc = of_token("Enables one of the user's tokens.");
 
 pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Enable, "enable token").await
 }
 
-pub(crate) const DISABLE: Doc = of_token("Disables a token of the user.");
+pub(crate) const DISABLE: Doc = of_token("Disables one of the user's tokens.");
 
 pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Disable, "disable token").await
 }
 
-pub(crate) const DELETE: Doc = of_token("Deletes a token of the user.");
+pub(crate) const DELETE: Doc = of_token("Deletes one of the user's tokens.");
 
 pub(crate) async fn delete(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Delete, "delete token").await
 }
 
-pub(crate) const RESET: Doc = of_token("Sets the fail counter of a token of the user to 0.");
+pub(crate) const RESET: Doc = of_token("Resets the fail counter of one of the user's tokens.");
 
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Reset, "reset Failcounter").await
 }
 
-pub(crate) const UNASSIGN: Doc = of_token("Gives a token back.").takes(&[
+pub(crate) const UNASSIGN: Doc = of_token("Unassigns one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
-    &[optional("pin", ParamType::Secret, "its PIN from then on; none if not given")],
+    &[optional("pin", ParamType::Secret, "new PIN; cleared if omitted")],
 ]);
 
 pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
@@ -72,7 +72,7 @@ pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "unassign token").await
 }
 
-pub(crate) const SET_PIN: Doc = of_token("Sets the PIN of a token of the user.").takes(&[
+pub(crate) const SET_PIN: Doc = of_token("Sets the PIN of one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
     &[required("userpin", ParamType::Secret, "the PIN")],
@@ -94,10 +94,10 @@ pub(crate) async fn set_mpin(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "set userpin").await
 }
 
-pub(crate) const RESYNC: Doc = of_token("Puts a token of the user in step.").takes(&[
+pub(crate) const RESYNC: Doc = of_token("Resyncs one of the user's tokens.").takes(&[
     SESSION,
     ONE_SERIAL,
-    &[required("otp1", ParamType::Secret, "an OTP"), required("otp2", ParamType::Secret, "the next one")],
+    &[required("otp1", ParamType::Secret, "an OTP"), required("otp2", ParamType::Secret, "the next OTP")],
 ]);
 
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
@@ -105,7 +105,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "resync Token").await
 }
 
-pub(crate) const DESCRIBE: Doc = Doc::new("Describes a token of the user.", DONE).takes(&[
+pub(crate) const DESCRIBE: Doc = Doc::new("Sets the description of one of the user's tokens.", DONE).takes(&[
     SESSION,
     ONE_SERIAL,
     &[required("description", ParamType::Text, "the description")],
@@ -115,12 +115,12 @@ pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Describe(call.params.text("description").map(str::to_owned)), "set description").await
 }
 
-pub(crate) const ASSIGN: Doc = Doc::new("Gives the user a token that has no owner.", DONE).takes(&[
+pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", DONE).takes(&[
     SESSION,
     ONE_SERIAL,
     &[
-        optional("description", ParamType::Text, "its description"),
-        optional("pin", ParamType::Secret, "its PIN"),
+        optional("description", ParamType::Text, "the description"),
+        optional("pin", ParamType::Secret, "the PIN"),
     ],
 ]);
 
@@ -135,7 +135,7 @@ pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(json!({ "assign token": true })))
 }
 
-pub(crate) const FIND: Doc = Doc::new("Finds the token without an owner that shows an OTP.", DONE).takes(&[
+pub(crate) const FIND: Doc = Doc::new("Finds the unassigned token that generated an OTP.", DONE).takes(&[
     SESSION,
     &[
         required("otp", ParamType::Secret, "the OTP; it stays valid"),

@@ -18,7 +18,7 @@ use super::{SESSION, response};
 use crate::linotp::manage::context;
 
 pub(crate) const PRE_CONTEXT: Doc = Doc::new(
-    "Tells what the sign-in of the self-service has to show.",
+    "Returns the settings for the self-service login page.",
     &[value_with::<bool, Anything>(), Content::Failure],
 );
 
@@ -30,7 +30,7 @@ fn members<const N: usize>(named: [(&str, Value); N]) -> Map<String, Value> {
     named.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// What everybody is told, with these further settings.
+/// Builds the context that is visible without a session, plus the settings in `extra`.
 fn public(entrance: &Entrance, more: Map<String, Value>) -> Map<String, Value> {
     let default = entrance.default_realm.as_ref();
     let realm = |name: &RealmName| {
@@ -59,7 +59,7 @@ fn public(entrance: &Entrance, more: Map<String, Value>) -> Map<String, Value> {
 }
 
 pub(crate) const CONTEXT: Doc =
-    Doc::new("Tells users who they are and what they may do.", &[value_with::<bool, Anything>()])
+    Doc::new("Returns the user's identity and permissions.", &[value_with::<bool, Anything>()])
         .takes(&[SESSION]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
@@ -86,7 +86,7 @@ pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
     Ok(reply::success(true, 1, Some(detail)))
 }
 
-/// The account of a user who has signed in completely.
+/// Returns the account if the user has completed every login step.
 async fn signed_in(call: &Call, name: &str) -> Result<Box<Account>, Failure> {
     let account = call.run_in_session(name, ShowAccount).await?;
     if account.stage == Stage::Complete { Ok(account) } else { Err(Refusal::NoSession.into()) }
@@ -103,7 +103,7 @@ fn person(user: &KnownUser) -> BTreeMap<&str, &str> {
 }
 
 pub(crate) const USERINFO: Doc =
-    Doc::new("Tells users what their user store knows of them.", &[value::<BTreeMap<String, String>>()])
+    Doc::new("Returns the user's attributes from the resolver.", &[value::<BTreeMap<String, String>>()])
         .takes(&[SESSION]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
@@ -113,7 +113,7 @@ pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
 pub(crate) const TOKENS: Doc =
     Doc::new("Lists the user's own tokens.", &[value::<Vec<Anything>>()]).takes(&[
         SESSION,
-        &[optional("active", ParamType::Flag, "only those that are enabled, or only those that are not")],
+        &[optional("active", ParamType::Flag, "filter by enabled state")],
     ]);
 
 pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {

@@ -1,4 +1,4 @@
-//! `/userservice/enroll`, and the further steps of passkeys and OCRA2 apps.
+//! `/userservice/enroll`, and the follow-up steps for passkeys and OCRA2 apps.
 
 use serde_json::json;
 use tessera_api_http::call::Call;
@@ -15,12 +15,12 @@ use tessera_core::record::TokenType;
 use super::SESSION;
 use crate::linotp::admin::init::{self, ReplyForm};
 
-pub(crate) const ENROLL: Doc = Doc::new("Enrols a token for the user.", init::INIT.replies)
+pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::INIT.replies)
     .takes(&[
         SESSION,
         &[
             required("type", ParamType::Text, "token type"),
-            optional("pin", ParamType::Secret, "needed with the right `setOTPPIN`, refused without"),
+            optional("pin", ParamType::Secret, "required with the `setOTPPIN` permission, rejected without it"),
         ],
         QR,
     ])
@@ -30,13 +30,13 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     let (wish, form) = (Box::new(enroll::read(&mut call)?), ReplyForm::read(&call.params)?);
     let is_password = wish.token_type.as_deref().and_then(TokenType::find) == Some(TokenType::Pw);
     let mut enrolled = call.run_in_session("enroll", SetUp::Enroll(wish)).await?;
-    // The user has just typed it, and no device has to scan it.
+    // Do not echo the password: the user just typed it, and no device needs to scan it.
     enrolled.seed_text.take_if(|_| is_password);
     Ok(form.reply(&enrolled))
 }
 
 pub(crate) const BEGIN: Doc = Doc::new(
-    "Tells anew what a browser needs to make the passkey of a token.",
+    "Returns fresh passkey creation options for a token.",
     &[value_with::<bool, Anything>()],
 )
 .takes(&[SESSION, ONE_SERIAL]);
@@ -48,10 +48,10 @@ pub(crate) async fn begin(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const FINISH: Doc =
-    Doc::new("Takes the passkey that a browser has made.", &[value_with::<bool, Anything>()]).takes(&[
+    Doc::new("Registers a passkey created by the browser.", &[value_with::<bool, Anything>()]).takes(&[
         SESSION,
         ONE_SERIAL,
-        &[required("attestationResponse", ParamType::Text, "what the browser has returned, as JSON")],
+        &[required("attestationResponse", ParamType::Text, "the browser's response as JSON")],
     ]);
 
 pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
@@ -64,10 +64,10 @@ pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const OCRA: Doc =
-    Doc::new("The second step of the roll-out of an OCRA2 token.", &[value::<Anything>()]).takes(&[
+    Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<Anything>()]).takes(&[
         SESSION,
         ONE_SERIAL,
-        &[required("activationcode", ParamType::Secret, "what the app shows")],
+        &[required("activationcode", ParamType::Secret, "the code shown by the app")],
     ]);
 
 pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {

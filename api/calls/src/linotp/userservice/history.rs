@@ -1,4 +1,4 @@
-//! `ANY /userservice/history`: the user's own rows of the audit trail.
+//! `ANY /userservice/history`: the user's own rows of the audit log.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -28,12 +28,12 @@ struct Row {
 }
 
 pub(crate) const HISTORY: Doc = Doc::new(
-    "Lists the rows of the audit trail that are about the user, at most 500 at a time.",
+    "Lists the user's audit log entries, at most 500 at a time.",
     &[bare::<Grid>()],
 )
 .takes(&[
     SESSION,
-    &[optional("page", ParamType::Text, "page, from 1"), optional("rp", ParamType::Text, "rows per page")],
+    &[optional("page", ParamType::Text, "page number, starting at 1"), optional("rp", ParamType::Text, "rows per page")],
 ])
 .others("as for `/audit/search`");
 

@@ -22,19 +22,19 @@ use tessera_core::secret::SecretText;
 
 use super::{SESSION, response};
 
-pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to the self-service, step by step.", &[value_with::<bool, Anything>()])
-    .notes("With `session` it goes on: `serial` poses a challenge, `otp` answers, `transactionid` asks whether a phone has.")
+pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with::<bool, Anything>()])
+    .notes("Pass `session` to continue: `serial` issues a challenge, `otp` answers it, and `transactionid` polls for a phone's response.")
     .takes(&[
         SESSION,
         TRANSACTION,
         &[
-            optional("username", ParamType::Text, "the login, possibly with its realm"),
-            optional("login", ParamType::Text, "the same"),
+            optional("username", ParamType::Text, "username, optionally with a realm"),
+            optional("login", ParamType::Text, "alias of `username`"),
             optional("realm", ParamType::Text, "the user's realm"),
-            optional("password", ParamType::Secret, "the password in the user store"),
+            optional("password", ParamType::Secret, "the password in the resolver"),
             optional("otp", ParamType::Secret, "the second factor, without PIN"),
             optional("serial", ParamType::Text, "only this token"),
-            optional("data", ParamType::Text, "ignored: the server words the challenge"),
+            optional("data", ParamType::Text, "ignored: the server chooses the challenge text"),
             optional("content_type", ParamType::Text, "ignored"),
         ],
     ]);
@@ -105,14 +105,14 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
 }
 
 pub(crate) const AUTH: Doc = Doc::new(
-    "Signs a user in to the self-service in one step, as older portals do.",
+    "Signs a user in to self-service in one step, as older portals do.",
     &[value::<bool>(), Content::Failure],
 )
 .takes(&[&[
-    optional("login", ParamType::Text, "the login, possibly with its realm"),
-    optional("username", ParamType::Text, "the same"),
+    optional("login", ParamType::Text, "username, optionally with a realm"),
+    optional("username", ParamType::Text, "alias of `login`"),
     optional("realm", ParamType::Text, "the user's realm"),
-    optional("password", ParamType::Secret, "OTP and password, each in base32, with a colon between them"),
+    optional("password", ParamType::Secret, "base32-encoded OTP and password, separated by a colon"),
 ]]);
 
 pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
@@ -122,7 +122,7 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     let parts = both.expose().split_once(':').and_then(|(otp, password)| decode(otp).zip(decode(password)));
     let Some((otp, password)) = parts else {
         match call
-            .run(Rejected::new(invalid("password", "expected two texts in base32 with a colon between them")))
+            .run(Rejected::new(invalid("password", "expected two base32 strings separated by a colon")))
             .await? {}
     };
     let credentials = Credentials::AtOnce(typed(&call, password, otp));
@@ -134,7 +134,7 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     })
 }
 
-pub(crate) const LOGOUT: Doc = Doc::new("Ends the session of a user, at all nodes.", &[value::<bool>()]);
+pub(crate) const LOGOUT: Doc = Doc::new("Ends a user's session on all nodes.", &[value::<bool>()]);
 
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
     let secret = call.user_cookie.as_ref().map(|cookie| cookie.presented.secret.clone()).unwrap_or_default();

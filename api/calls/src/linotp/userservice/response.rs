@@ -1,4 +1,4 @@
-//! Tokens, challenges and verdicts as LinOTP's application reads them.
+//! Renders tokens, challenges and results in the format that LinOTP's self-service application expects.
 
 use serde_json::{Map, Value, json};
 use tessera_api_http::reply::{self, Reply, ReplyOutcome, png_uri};
@@ -13,7 +13,6 @@ use tessera_core::time::UnixMillis;
 use crate::linotp::admin::show;
 use crate::linotp::validate::response;
 
-/// A token.
 pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
     let row = &own.row;
     let date = |at: Option<UnixMillis>| json!(at.map(timestamp).unwrap_or_default());
@@ -34,7 +33,6 @@ pub(super) fn token(own: &OwnToken) -> Map<String, Value> {
     listed.chain(different.map(|(name, value)| (name.to_owned(), value))).collect()
 }
 
-/// What the user is asked.
 pub(super) fn asked(asked: &Asked) -> Map<String, Value> {
     let offline = asked.types.iter().any(|known| *known != TokenType::Push).then_some("offline");
     let online = asked.types.iter().copied().any(answers_online).then_some("online");
@@ -53,7 +51,6 @@ pub(super) fn asked(asked: &Asked) -> Map<String, Value> {
     detail
 }
 
-/// How far a challenge is.
 pub(super) fn state(status: &ChallengeStatus) -> Value {
     json!({
         "received_count": status.received_count,
@@ -66,7 +63,8 @@ pub(super) fn state(status: &ChallengeStatus) -> Value {
     })
 }
 
-/// Yes or no. The application takes any `detail` for a further step, so a final answer has none, whatever policies say.
+/// Renders a result. The application treats any `detail` as another step, so a final reply has none, regardless of
+/// policy.
 pub(super) fn verdict(accepted: bool, id: u64, detail: Option<Value>) -> Reply {
     reply::success(accepted, id, detail).ending(if accepted {
         ReplyOutcome::Ok

@@ -1,4 +1,4 @@
-//! `/userservice/verify`, and the first answers of phones: `activate_init`, `activate_check_status`, `finishocra2token`.
+//! `/userservice/verify`, and phone activation: `activate_init`, `activate_check_status`, `finishocra2token`.
 
 use serde_json::json;
 use tessera_api_http::call::Call;
@@ -14,9 +14,9 @@ use tessera_core::decision::Refusal;
 use super::{SESSION, response};
 use crate::linotp::validate::{self, check_status};
 
-pub(crate) const VERIFY: Doc = Doc::new("Tries a token of the user out.", &[value_with::<bool, Anything>()])
-    .notes("`serial` alone poses a challenge, a transaction alone tells how far it is. It counts as a login does.")
-    .takes(&[SESSION, TRANSACTION, &[optional("serial", ParamType::Text, "the token"), optional("otp", ParamType::Secret, "its answer")]]);
+pub(crate) const VERIFY: Doc = Doc::new("Tests one of the user's tokens.", &[value_with::<bool, Anything>()])
+    .notes("`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.")
+    .takes(&[SESSION, TRANSACTION, &[optional("serial", ParamType::Text, "the token"), optional("otp", ParamType::Secret, "the OTP or challenge response")]]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let (serial, transaction) = (call.params.owned("serial"), call.params.transaction().map(str::to_owned));
@@ -40,7 +40,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     }
     let watched = call.run_in_session("verify", Watch { transaction, ..Watch::default() }).await?;
     let [status] = watched.challenges.as_slice() else {
-        return Err(Refusal::Other("no single open challenge has this transaction id".to_owned()).into());
+        return Err(Refusal::Other("the transaction id does not match exactly one open challenge".to_owned()).into());
     };
     if watched.is_due {
         call.run_in_session("verify", Prove::new(Aim::Try, Move::Collect, None)).await?;
@@ -48,7 +48,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     Ok(response::verdict(status.valid, 1, Some(response::state(status))))
 }
 
-/// These calls say no instead of naming a reason.
+/// Maps a refusal to `false`, because these endpoints give no reason.
 fn or_no(done: Result<Reply, Failure>) -> Result<Reply, Failure> {
     match done {
         Err(Failure::Refused { refusal, .. }) if refusal != Refusal::NoSession => {
@@ -59,7 +59,7 @@ fn or_no(done: Result<Reply, Failure>) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ACTIVATE: Doc =
-    Doc::new("Poses the first challenge to a phone that was paired.", &[value_with::<bool, Anything>()])
+    Doc::new("Issues the first challenge to a paired phone.", &[value_with::<bool, Anything>()])
         .takes(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
@@ -74,11 +74,11 @@ pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const STATUS: Doc =
-    Doc::new("Tells whether a phone has answered its first challenge.", &[value_with::<bool, Anything>()])
+    Doc::new("Checks whether a phone has answered its first challenge.", &[value_with::<bool, Anything>()])
         .takes(&[
             SESSION,
             TRANSACTION,
-            &[optional("use_offline", ParamType::Text, "if present, with what is needed for offline logins")],
+            &[optional("use_offline", ParamType::Text, "if present, include offline login data")],
         ]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
@@ -90,10 +90,10 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const FINISH_OCRA: Doc =
-    Doc::new("The last step of the roll-out of an OCRA2 token.", &[value::<Anything>()]).takes(&[
+    Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<Anything>()]).takes(&[
         SESSION,
         TRANSACTION,
-        &[required("pass", ParamType::Secret, "the answer of the app")],
+        &[required("pass", ParamType::Secret, "the app's response")],
     ]);
 
 pub(crate) async fn finish_ocra(mut call: Call) -> Result<Reply, Failure> {

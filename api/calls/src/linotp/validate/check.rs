@@ -16,7 +16,7 @@ use super::idempotency::{self, Checked};
 use super::passkey;
 use super::response::{QrOptions, no, render};
 
-/// Parameters with their own place in the request.
+/// Parameters that have a dedicated request field.
 const OWN: [&str; 10] = [
     "user",
     "pass",
@@ -30,41 +30,39 @@ const OWN: [&str; 10] = [
     "auth_info",
 ];
 
-/// The replies to a check.
 const CHECKED: &[Content] =
     &[value_with::<bool, Members<Anything>>(), Content::Other("text/html"), Content::Other("image/png")];
 
-/// What every check takes besides the user.
+/// Parameters shared by all checks, apart from the user.
 pub(super) const OPTIONS: &[Param] = &[
-    required("pass", ParamType::Secret, "PIN and OTP, the PIN alone for a challenge, or the answer to one"),
+    required("pass", ParamType::Secret, "PIN and OTP, the PIN alone to trigger a challenge, or a challenge response"),
     optional("serial", ParamType::Text, "only this token"),
     optional("token_type", ParamType::Text, "only tokens of this type"),
-    optional("state", ParamType::Text, "transaction of the challenge that is answered"),
-    optional("transactionid", ParamType::Text, "the same"),
-    optional("transaction_id", ParamType::Text, "the same"),
+    optional("state", ParamType::Text, "transaction ID of the challenge being answered"),
+    optional("transactionid", ParamType::Text, "alias of `state`"),
+    optional("transaction_id", ParamType::Text, "alias of `state`"),
     optional("data", ParamType::Text, "text for the challenge"),
     optional("message", ParamType::Text, "text for the challenge of an SMS token"),
-    optional("challenge", ParamType::Text, "if not empty, the only option that counts"),
-    optional("auth_info", ParamType::Flag, "tell the lengths of PIN and OTP"),
+    optional("challenge", ParamType::Text, "if not empty, all other options are ignored"),
+    optional("auth_info", ParamType::Flag, "return the PIN and OTP lengths"),
     STATION,
 ];
 
-/// Where the user comes from, if the client knows.
 pub(crate) const STATION: Param = optional(
     "calling_station_id",
     ParamType::Text,
-    "address of the user behind the client; the same in all requests of a login",
+    "the end user's address; must be the same in every request of a login",
 );
 
-/// The caller behind the client.
+/// Returns the end user's origin as reported by the client.
 pub(crate) fn source(call: &Call) -> Source {
     Source { station: call.params.text("calling_station_id").and_then(Station::new), ..Source::default() }
 }
 
-pub(crate) const CHECK: Doc = Doc::new("Checks the OTP of a user.", CHECKED)
-    .notes("`false` is the answer to every failure. With a `detail` a challenge was triggered.")
+pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECKED)
+    .notes("Every failure returns `false`. A `detail` indicates that a challenge was triggered.")
     .takes(&[USER, OPTIONS, QR, passkey::ANSWER])
-    .others("an option of the token type")
+    .others("an option specific to the token type")
     .repeatable();
 
 pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
@@ -80,7 +78,7 @@ pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
     })
 }
 
-/// The request as `check` and `simplecheck` read it.
+/// Parses the request for `check` and `simplecheck`.
 pub(super) fn read(call: &mut Call) -> Check {
     let pass = call.params.take_secret("pass");
     let user = call.user();
@@ -103,7 +101,7 @@ pub(super) fn read(call: &mut Call) -> Check {
     }
 }
 
-/// All parameters that token types may want.
+/// Collects the remaining parameters for the token type.
 pub(super) fn options(call: &Call) -> BTreeMap<String, String> {
     let others = call.params.iter().filter(|(name, _)| !OWN.contains(name));
     others.map(|(name, text)| (name.to_owned(), text.to_owned())).collect()

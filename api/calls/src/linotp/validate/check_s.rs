@@ -20,7 +20,7 @@ pub(crate) const CHECK_S: Doc = Doc::new(
     ],
 )
 .takes(&[USER, OPTIONS, QR])
-.others("an option of the token type")
+.others("an option specific to the token type")
 .repeatable();
 
 pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {

@@ -37,15 +37,15 @@ struct Token<'a> {
 }
 
 pub(crate) const CHECK_STATUS: Doc =
-    Doc::new("Tells how far challenges are.", &[value_with::<bool, Members<Anything>>()])
-        .notes("`true` means that there are some, `detail.transactions` has them by id. A login is complete when one is `closed` with `valid_tan`.")
+    Doc::new("Returns the status of challenges.", &[value_with::<bool, Members<Anything>>()])
+        .notes("`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete when one is `closed` with `valid_tan`.")
         .takes(&[
             TRANSACTION,
             USER,
             &[
                 optional("pass", ParamType::Secret, "the PIN"),
                 optional("serial", ParamType::Text, "only this token"),
-                optional("use_offline", ParamType::Text, "if present, with what is needed for offline logins"),
+                optional("use_offline", ParamType::Text, "if present, include offline login data"),
             ],
         ]);
 

@@ -1,4 +1,4 @@
-//! `ANY /validate/check_t`: the answer to a challenge.
+//! `ANY /validate/check_t`: checks a challenge response.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -36,12 +36,12 @@ pub(crate) const CHECK_T: Doc = Doc::new(
     &[
         required("pass", ParamType::Secret, "the answer"),
         optional("token_type", ParamType::Text, "only challenges of tokens of this type"),
-        optional("auth_info", ParamType::Flag, "tell the lengths of PIN and OTP"),
+        optional("auth_info", ParamType::Flag, "return the PIN and OTP lengths"),
         STATION,
     ],
     QR,
 ])
-.others("an option of the token type");
+.others("an option specific to the token type");
 
 pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");

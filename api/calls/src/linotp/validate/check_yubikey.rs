@@ -1,4 +1,4 @@
-//! `ANY /validate/check_yubikey`: the OTP names its token.
+//! `ANY /validate/check_yubikey`: checks an OTP that identifies its own token.
 
 use serde_json::json;
 use tessera_api_http::call::Call;
@@ -12,13 +12,13 @@ use super::detail::{merged, named};
 use super::response::no;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
-    Doc::new("Checks what a Yubikey has typed.", &[value_with::<bool, Members<Anything>>()])
+    Doc::new("Checks a YubiKey OTP.", &[value_with::<bool, Members<Anything>>()])
         .takes(&[&[required(
             "pass",
             ParamType::Secret,
-            "PIN and output of the Yubikey, which names its token",
+            "PIN followed by the YubiKey OTP, which identifies the token",
         )]])
-        .others("an option of the token type");
+        .others("an option specific to the token type");
 
 pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");

@@ -1,4 +1,4 @@
-//! What policies tell the client about a login besides the verdict.
+//! The `detail` object that policies add to a login reply.
 
 use std::collections::BTreeMap;
 
@@ -9,16 +9,16 @@ use tessera_core::decide::login::authorize::{LoginDetail, SuccessDetail};
 use tessera_core::decide::login::offline::Offline;
 use tessera_core::decide::login::validate::Verdict;
 
-/// What a member of `detail` holds.
+/// The value of a `detail` field.
 #[derive(Serialize)]
 #[serde(untagged)]
 pub(super) enum Member {
     Json(Value),
-    /// What a user store says; a JSON value would not keep the order.
+    /// Resolver attributes. A JSON value would not preserve their order.
     User(Members<Option<String>>),
 }
 
-/// What a successful login tells besides: data for offline use, and what the user should know.
+/// Returns the extra fields of a successful login: offline data and a warning for the user.
 pub(super) fn own_members(verdict: &Verdict) -> Vec<(String, Value)> {
     let mut own = Vec::new();
     own.extend(verdict.offline.as_ref().map(|offline| {
@@ -30,7 +30,7 @@ pub(super) fn own_members(verdict: &Verdict) -> Vec<(String, Value)> {
     own
 }
 
-/// The members of `detail`, if there are any besides `auth_info`. What the verdict tells anyway comes first.
+/// Returns the `detail` fields, if there are any besides `auth_info`. The verdict's own fields come first.
 pub(super) fn members(verdict: &Verdict) -> Option<Members<Member>> {
     let mut own = own_members(verdict);
     if verdict.detail.is_none() && own.is_empty() {
@@ -40,7 +40,7 @@ pub(super) fn members(verdict: &Verdict) -> Option<Members<Member>> {
     Some(merged(own, verdict.detail.as_ref()))
 }
 
-/// LinOTP's order of what a user store says; anything else follows.
+/// LinOTP's order of user attributes. Any others follow.
 const USER: [&str; 8] =
     ["username", "userid", "description", "email", "givenname", "surname", "phone", "mobile"];
 
@@ -50,12 +50,11 @@ fn in_order(user: &BTreeMap<String, Option<String>>) -> Member {
     Member::User(Members(members))
 }
 
-/// The members that a call adds itself.
 pub(super) fn named<const N: usize>(members: [(&str, Value); N]) -> Vec<(String, Value)> {
     members.map(|(name, value)| (name.to_owned(), value)).to_vec()
 }
 
-/// What a call tells, and what policies add; if both have a member, that of the policies stays.
+/// Merges the endpoint's fields with those added by policies. Policy fields win on conflict.
 pub(super) fn merged(own: Vec<(String, Value)>, told: Option<&LoginDetail>) -> Members<Member> {
     let added: Vec<(String, Member)> = match told {
         None => Vec::new(),
@@ -94,7 +93,7 @@ mod tests {
         members(verdict).map_or(Value::Null, |members| json!(members))
     }
 
-    /// Both name a user.
+    /// Both sources have a `user` field.
     #[test]
     fn what_policies_tell_takes_the_place_of_what_a_call_tells() {
         let own = || named([("user", json!("hans")), ("value", json!(true))]);

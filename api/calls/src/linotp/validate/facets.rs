@@ -12,7 +12,7 @@ use tessera_core::decide::login::facets::TrustedFacets;
 
 const MEDIA: &str = "application/fido.trusted-apps+json";
 
-/// The file that U2F clients look for at the address of an application.
+/// The trusted facet list that U2F clients fetch from the application ID.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Trusted {
@@ -25,7 +25,7 @@ struct Facets {
     ids: Vec<String>,
 }
 
-/// That of the protocol.
+/// The protocol version.
 #[derive(Serialize, JsonSchema)]
 struct Version {
     major: u32,
@@ -33,19 +33,19 @@ struct Version {
 }
 
 pub(crate) const FACETS: Doc = Doc::new(
-    "Tells U2F clients where the keys of the default realm may be used.",
+    "Lists the trusted U2F facets of the default realm.",
     &[bare_as::<Trusted>(MEDIA)],
 )
-.notes("From the policies `u2f_valid_facets`.");
+.notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn facets(call: Call) -> Result<Reply, Failure> {
     trusted(&call, None).await
 }
 
 pub(crate) const FACETS_OF_REALM: Doc =
-    Doc::new("Tells U2F clients where the keys of a realm may be used.", &[bare_as::<Trusted>(MEDIA)])
+    Doc::new("Lists the trusted U2F facets of a realm.", &[bare_as::<Trusted>(MEDIA)])
         .takes(&[&[at("realm", "the realm")]])
-        .notes("From the policies `u2f_valid_facets`.");
+        .notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn facets_of_realm(call: Call) -> Result<Reply, Failure> {
     trusted(&call, Some(call.at("realm").to_owned())).await

@@ -1,4 +1,4 @@
-//! Running a check that the client may repeat (`Idempotency-Key`), and that may wait for a phone.
+//! Runs checks that the client may retry (`Idempotency-Key`) and that may wait for a phone.
 
 use http::StatusCode;
 use tessera_api_http::call::Call;
@@ -10,17 +10,15 @@ use tessera_core::decision::Refusal;
 
 use super::wait::{self, Phone};
 
-/// The outcome of a check.
 pub(super) enum Checked {
-    /// Decided.
     Verdict(Box<Verdict>),
-    /// Refused, which these calls answer like a "no".
+    /// Reported as a failed login.
     Refused,
-    /// The client's mistake, which must not look like a "no".
+    /// A client error, which must not look like a failed login.
     Reply(Reply),
 }
 
-/// Runs a check on the node. `again` makes the same kind of check out of one that goes on.
+/// Runs a check on the node. `wrap` converts a follow-up check into the same request type.
 pub(super) async fn run<R>(call: &Call, request: R, again: fn(Check) -> R) -> Result<Checked, Failure>
 where
     R: Request<Reply = Verdict>,

@@ -8,13 +8,13 @@ use tessera_core::decide::login::validate::Constant;
 
 use super::response::render;
 
-pub(crate) const OK: Doc = Doc::new("Answers yes, for probes.", &[value::<bool>()]);
+pub(crate) const OK: Doc = Doc::new("Always returns true, for probes.", &[value::<bool>()]);
 
 pub(crate) async fn ok(call: Call) -> Result<Reply, Failure> {
     Ok(render(&call.run(Constant(true)).await?, None))
 }
 
-pub(crate) const FAIL: Doc = Doc::new("Answers no, for probes.", &[value::<bool>()]);
+pub(crate) const FAIL: Doc = Doc::new("Always returns false, for probes.", &[value::<bool>()]);
 
 pub(crate) async fn fail(call: Call) -> Result<Reply, Failure> {
     Ok(render(&call.run(Constant(false)).await?, None))

@@ -1,5 +1,5 @@
-//! Passkeys without user names: `ANY /validate/initialize`, and `/validate/check` with what the browser has returned. Both have
-//! the shape of privacyIDEA's calls.
+//! Usernameless passkey login: `ANY /validate/initialize`, then `/validate/check` with the browser's assertion. Both
+//! follow privacyIDEA's format.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -17,10 +17,10 @@ use tessera_core::secret::SecretText;
 use super::detail::{members, merged, named};
 use super::response::no;
 
-/// What the person in front of the browser may be told.
+/// The prompt shown to the user.
 const MESSAGE: &str = "Please log in with your passkey";
 
-/// What the browser needs for `navigator.credentials.get`.
+/// Options for `navigator.credentials.get`.
 #[derive(Serialize, JsonSchema)]
 struct RequestOptions<'a> {
     transaction_id: &'a str,
@@ -38,11 +38,11 @@ pub(crate) struct Detail<'a> {
 }
 
 pub(crate) const INITIALIZE: Doc =
-    Doc::new("Gives a challenge for a login with a passkey, without a user name.", &[value_with::<bool, Detail<'_>>(), Content::Failure])
-        .notes("The answer goes to `/validate/check`. Nothing is stored, and `value` is false: nobody has logged in yet.")
+    Doc::new("Issues a challenge for a usernameless passkey login.", &[value_with::<bool, Detail<'_>>(), Content::Failure])
+        .notes("Send the response to `/validate/check`. Nothing is stored, and `value` is false because no user has logged in yet.")
         .takes(&[&[
             optional("type", ParamType::OneOf(&["passkey"]), "the kind of challenge"),
-            optional("realm", ParamType::Text, "whose domain; that of the default realm if not given"),
+            optional("realm", ParamType::Text, "realm whose domain to use; the default realm if omitted"),
         ]]);
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
@@ -51,7 +51,7 @@ pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
     if let Some(wanted) = call.params.filled("type").filter(|wanted| *wanted != "passkey") {
-        let problem = format!("'{wanted}' is not known, it can be passkey");
+        let problem = format!("unknown type '{wanted}', expected passkey");
         return Err(Refusal::InvalidParameter { name: "type".to_owned(), problem }.into());
     }
     call.run(BeginPasskey { realm: call.params.owned("realm") }).await
@@ -72,29 +72,29 @@ impl<'a> Detail<'a> {
     }
 }
 
-/// The file that browsers look for.
+/// The related origins document that browsers fetch.
 #[derive(Serialize, JsonSchema)]
 struct Related {
     origins: Vec<String>,
 }
 
 pub(crate) const RELATED: Doc = Doc::new(
-    "Tells browsers on which other sites the passkeys of this one may be used.",
+    "Lists the other origins on which this site's passkeys may be used.",
     &[bare::<Related>()],
 )
-.notes("From the policies `fido2_origins`. It has to be reachable under the domain of the passkeys.");
+.notes("Set by the `fido2_origins` policy. Must be reachable on the passkeys' domain.");
 
 pub(crate) async fn related(call: Call) -> Result<Reply, Failure> {
     Ok(Reply::bare_json(&Related { origins: call.run(RelatedOrigins).await? }))
 }
 
-/// What the browser has returned, in the place of user and password.
+/// The browser's assertion, sent instead of a user and password.
 pub(super) const ANSWER: &[Param] = &[
-    optional("credential_id", ParamType::Text, "the passkey, instead of user and `pass`"),
-    optional("clientDataJSON", ParamType::Text, "what the browser has signed"),
-    optional("authenticatorData", ParamType::Text, "what the authenticator has signed"),
-    optional("signature", ParamType::Text, "its signature"),
-    optional("userHandle", ParamType::Text, "whose passkey it is, if the authenticator tells"),
+    optional("credential_id", ParamType::Text, "passkey ID; replaces `user` and `pass`"),
+    optional("clientDataJSON", ParamType::Text, "client data of the assertion"),
+    optional("authenticatorData", ParamType::Text, "authenticator data of the assertion"),
+    optional("signature", ParamType::Text, "signature of the assertion"),
+    optional("userHandle", ParamType::Text, "user handle, if the authenticator returns one"),
 ];
 
 pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {

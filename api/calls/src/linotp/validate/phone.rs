@@ -1,4 +1,4 @@
-//! What the app of a `qr` or `push` token calls: `/validate/pair`, `accept_transaction` and `reject_transaction`.
+//! Endpoints for `qr` and `push` token apps: `/validate/pair`, `accept_transaction` and `reject_transaction`.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Content, Doc, Param, ParamType, TRANSACTION, required, value};
@@ -9,9 +9,9 @@ use tessera_core::decide::login::phone::{Decide, Pair};
 use super::response::no;
 
 pub(crate) const PAIR: Doc =
-    Doc::new("Pairs a token with the app that sends this.", &[value::<bool>(), Content::Neither])
-        .notes("`value` is `false` even if it works; then `status` is `true`.")
-        .takes(&[&[required("pairing_response", ParamType::Text, "the app's key, sealed for the server")]]);
+    Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::Neither])
+        .notes("On success, `status` is `true` but `value` is still `false`.")
+        .takes(&[&[required("pairing_response", ParamType::Text, "the app's key, encrypted for the server")]]);
 
 pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
     match call.run(Pair { response: call.params.owned("pairing_response") }).await {
@@ -33,7 +33,7 @@ pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const REJECT: Doc =
     Doc::new("Declines a login with the app of a `push` token.", &[value::<bool>()])
-        .notes("`true` means that the app was understood.")
+        .notes("`true` means that the rejection was recorded.")
         .takes(&[TRANSACTION, DECISION]);
 
 pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {

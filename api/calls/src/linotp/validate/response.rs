@@ -1,4 +1,4 @@
-//! The reply to a check: the verdict, and the details beside it.
+//! Renders the result of a check and its details.
 
 use std::collections::BTreeMap;
 
@@ -13,14 +13,13 @@ use tessera_core::token::challenge::Attribute;
 
 use super::detail;
 
-/// The message for several challenges; clients compare it.
+/// Clients match on this string.
 pub(super) const SEVERAL: &str = "Multiple challenges submitted.";
 
-/// A challenged token as clients know it.
 #[derive(Serialize)]
 struct Challenge<'a> {
     transactionid: &'a str,
-    /// The same, for privacyIDEA's clients.
+    /// Alias for privacyIDEA clients.
     transaction_id: &'a str,
     message: &'a str,
     linotp_tokenserial: &'a str,
@@ -30,7 +29,7 @@ struct Challenge<'a> {
     attributes: Members<Member<'a>>,
 }
 
-/// What a token type tells besides.
+/// A field specific to the token type.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum Member<'a> {
@@ -39,7 +38,7 @@ enum Member<'a> {
     Json(Value),
 }
 
-/// Width of the image beside a URL, in pixels.
+/// QR code width in pixels.
 const URL_WIDTH: u32 = 250;
 
 impl<'a> From<&'a Attribute> for Member<'a> {
@@ -79,7 +78,7 @@ struct Challenges<'a> {
     message: &'static str,
 }
 
-/// What the client is told about a challenge, and the audit trail's words if a policy reveals them.
+/// The challenge, plus the audit log's failure reason if a policy exposes it.
 #[derive(Serialize)]
 struct CheckDetail<'a, T> {
     #[serde(flatten)]
@@ -93,7 +92,6 @@ struct AuthInfo<'a> {
     auth_info: &'a [(String, u32)],
 }
 
-/// The transaction and prompt of a challenge reply.
 pub(super) fn prompt(challenge: &ChallengeReply) -> (&str, &str) {
     match challenge {
         ChallengeReply::One(token) => (token.transaction_id.as_str(), &token.message),
@@ -101,7 +99,7 @@ pub(super) fn prompt(challenge: &ChallengeReply) -> (&str, &str) {
     }
 }
 
-/// The wish to get a challenge as a QR code.
+/// Options for returning a challenge as a QR code.
 pub(super) struct QrOptions {
     form: QrForm,
     width: Option<u32>,
@@ -146,18 +144,18 @@ impl QrOptions {
     }
 }
 
-/// The answer "no", without a reason.
+/// Returns a failed login without a reason.
 pub(super) fn no() -> Reply {
     reply::yes_or_no(false).ending(ReplyOutcome::Rejected)
 }
 
-/// The JSON (or QR) reply to a verdict.
+/// Renders a verdict as JSON or as a QR code.
 pub(super) fn render(verdict: &Verdict, qr: Option<&QrOptions>) -> Reply {
     let reply = detailed(verdict.accepted, verdict, qr);
     reply.unwrap_or_else(|| reply::yes_or_no(verdict.accepted)).ending(ending(verdict))
 }
 
-/// The reply to a verdict with a `result.value` that says more than yes or no.
+/// Renders a verdict with a custom `result.value`.
 pub(super) fn render_as<V: Serialize>(value: &V, verdict: &Verdict) -> Reply {
     let reply = detailed(value, verdict, None);
     reply.unwrap_or_else(|| reply::success(value, 0, NO_DETAIL)).ending(ending(verdict))
@@ -167,7 +165,7 @@ const fn ending(verdict: &Verdict) -> ReplyOutcome {
     if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }
 }
 
-/// The reply, if there is more to tell than the value.
+/// Renders the reply if it has a `detail`.
 fn detailed<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrOptions>) -> Option<Reply> {
     if let Some(challenge) = &verdict.challenge {
         return Some(
@@ -216,7 +214,7 @@ impl<'a> From<&'a ChallengeReply> for IssuedChallenges<'a> {
     }
 }
 
-/// The members of `detail` that tell a challenge.
+/// Returns the `detail` fields that describe a challenge.
 pub(crate) fn challenge_members(challenge: &ChallengeReply) -> serde_json::Map<String, Value> {
     let Ok(Value::Object(members)) = serde_json::to_value(IssuedChallenges::from(challenge)) else {
         return serde_json::Map::new();

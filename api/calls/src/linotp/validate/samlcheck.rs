@@ -1,4 +1,4 @@
-//! `ANY /validate/samlcheck`: a check for portals that also want to know who is logging in.
+//! `ANY /validate/samlcheck`: a check that also returns the user's attributes.
 
 use std::collections::BTreeMap;
 
@@ -21,12 +21,12 @@ struct Value {
 }
 
 pub(crate) const SAMLCHECK: Doc = Doc::new(
-    "Checks the OTP of a user and tells who he is.",
+    "Checks a user's OTP and returns their attributes.",
     &[value_with::<Value, Members<Anything>>(), value_with::<bool, Members<Anything>>()],
 )
-.notes("`attributes` is filled when `allowSamlAttributes` is `True` and the user is let in.")
+.notes("`attributes` is filled when `allowSamlAttributes` is `True` and the login succeeds.")
 .takes(&[USER, OPTIONS])
-.others("an option of the token type");
+.others("an option specific to the token type");
 
 pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
     let request = CheckSaml(check::read(&mut call));

@@ -1,4 +1,4 @@
-//! `ANY /validate/simplecheck`: the answer as a smiley, which PAM modules compare byte for byte.
+//! `ANY /validate/simplecheck`: replies with a smiley, which PAM modules compare byte for byte.
 
 use std::convert::identity;
 
@@ -16,10 +16,10 @@ const ACCEPTED: &str = ":-)";
 const REJECTED: &str = ":-(";
 
 pub(crate) const SIMPLECHECK: Doc =
-    Doc::new("Checks the OTP of a user and answers `:-)` or `:-(`.", &[Content::Other("text/html")])
-        .notes("A challenge is answered with `:-(`, its transaction and its prompt.")
+    Doc::new("Checks the OTP of a user and answers `:-)` or `:-(`.", &[Content::Other("Checks a user's OTP and returns `:-)` or `:-(`.")])
+        .notes("A challenge returns `:-(` followed by the transaction ID and the prompt.")
         .takes(&[USER, OPTIONS])
-        .others("an option of the token type")
+        .others("an option specific to the token type")
         .repeatable();
 
 pub(crate) async fn simplecheck(mut call: Call) -> Result<Reply, Failure> {

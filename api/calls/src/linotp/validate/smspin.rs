@@ -1,4 +1,4 @@
-//! `ANY /validate/smspin`: sends an SMS to whoever knows the PIN.
+//! `ANY /validate/smspin`: sends an SMS if the PIN is correct.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::describe::{Anything, Doc, USER, value_with};
@@ -13,17 +13,17 @@ use super::response::{no, render};
 const TOKEN_TYPE: &str = "sms";
 
 pub(crate) const SMSPIN: Doc = Doc::new(
-    "Sends an SMS with an OTP to whoever knows the PIN.",
+    "Sends an OTP by SMS if the PIN is correct.",
     &[value_with::<bool, Members<Anything>>()],
 )
-.notes("`true` means that the SMS is under way.")
+.notes("`true` means that the SMS is being sent.")
 .takes(&[USER, OPTIONS])
-.others("an option of the token type");
+.others("an option specific to the token type");
 
 pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
     let request = Check { token_type: Some(TOKEN_TYPE.to_owned()), ..check::read(&mut call) };
     match call.run(request).await {
-        // "Yes" means that the message is on its way, not that the login succeeded.
+        // `true` means that the message is on its way, not that the login succeeded.
         Ok(Verdict { challenge: Some(challenge), .. }) => {
             Ok(render(&Verdict { accepted: true, challenge: Some(challenge), ..Verdict::default() }, None))
         }

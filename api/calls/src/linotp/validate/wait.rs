@@ -1,4 +1,4 @@
-//! Logins that wait for a phone, for clients that cannot ask again.
+//! Holds a login until the phone responds, for clients that cannot poll.
 
 use std::time::Duration;
 
@@ -9,22 +9,22 @@ use tessera_core::secret::SecretText;
 
 use super::check;
 
-/// What has become of a login that a phone may have to confirm.
+/// The result of waiting for confirmation on a phone.
 pub(crate) enum Phone {
-    /// No policy makes it wait.
+    /// No policy requires waiting.
     Unasked,
-    /// It goes on with this.
+    /// Confirmed; continue with this check.
     Confirmed(Box<Check>),
-    /// It was declined, or nobody has answered in time.
+    /// Declined or timed out.
     Unconfirmed,
 }
 
-/// Waits for the phone if a policy says so.
+/// Waits for the phone if a policy requires it.
 pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, Failure> {
     let Some((token, seconds)) = verdict.awaited() else { return Ok(Phone::Unasked) };
     let limit = Duration::from_secs(seconds);
     call.extend_timeout(limit);
-    // On the heap, so that other logins do not carry room for it.
+    // Boxed to keep the future small for other logins.
     if !Box::pin(call.shared.node.is_confirmed(&token.transaction_id, limit)).await? {
         return Ok(Phone::Unconfirmed);
     }
@@ -33,7 +33,8 @@ pub(crate) async fn for_phone(call: &Call, verdict: &Verdict) -> Result<Phone, F
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
         transaction_id: Some(token.transaction_id.to_string()),
-        // A repeated request may wait at another node, and has to get the same answer. No key of a client has a blank.
+        // A retry may wait on another node and must get the same result. The space separates this key from the ones
+        // that clients send.
         repeat_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
         source: check::source(call),
         ..Check::default()

@@ -13,18 +13,18 @@ use tessera_core::time::UnixMillis;
 struct Listed {
     name: String,
     scopes: Vec<String>,
-    /// Seconds since 1970.
+    /// Unix timestamp in seconds.
     created: u64,
     created_by: String,
-    /// Seconds since 1970; `null` for never.
+    /// Unix timestamp in seconds; `null` for never.
     expires: Option<u64>,
 }
 
 #[derive(Serialize, JsonSchema)]
 struct Created<'a> {
-    /// The key, which is shown this once.
+    /// The key. It is shown only once.
     key: &'a str,
-    /// Seconds since 1970; `null` for never.
+    /// Unix timestamp in seconds; `null` for never.
     expires: Option<u64>,
 }
 
@@ -42,16 +42,16 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(listed.collect::<Vec<_>>()))
 }
 
-pub(crate) const CREATE: Doc = Doc::new("Makes an API key.", &[value::<Created<'_>>()])
-    .notes("Programs send it as `Authorization: Bearer <key>` and need neither login nor CSRF value.")
+pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<Created<'_>>()])
+    .notes("Send it as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
     .takes(&[&[
-        required("name", ParamType::Text, "its name, under which it stands in policies and in the audit trail"),
+        required("name", ParamType::Text, "key name, as used in policies and the audit log"),
         required(
             "scope",
             ParamType::List,
-            "what it is for: `admin`, `system`, …, with `:read` for reading only; one text with commas does as well",
+            "scopes such as `admin` or `system`, as a list or comma-separated; append `:read` for read-only",
         ),
-        optional("lifetime", ParamType::Number, "seconds until it ends; never if not given"),
+        optional("lifetime", ParamType::Number, "lifetime in seconds; unlimited if omitted"),
     ]]);
 
 pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
@@ -62,8 +62,8 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Created { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
 }
 
-pub(crate) const REVOKE: Doc = Doc::new("Revokes an API key; `false` if there is none.", &[value::<bool>()])
-    .takes(&[&[required("name", ParamType::Text, "its name")]]);
+pub(crate) const REVOKE: Doc = Doc::new("Revokes an API key. Returns `false` if it does not exist.", &[value::<bool>()])
+    .takes(&[&[required("name", ParamType::Text, "key name")]]);
 
 pub(crate) async fn revoke(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(call.run(RevokeApiKey { name: call.params.owned("name") }).await?))

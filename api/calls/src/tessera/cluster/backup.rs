@@ -1,6 +1,6 @@
-//! `POST /cluster/backup`: the whole state as a stream, for administrators.
+//! `POST /cluster/backup`: streams the full state.
 //!
-//! The stream is not encrypted beyond the connection; secrets in it are sealed under the cluster key, as in the state.
+//! The stream has only transport encryption, but the secrets in it stay encrypted with the cluster key.
 
 use std::io;
 use std::pin::Pin;
@@ -31,7 +31,6 @@ pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// The pieces as a body.
 struct Pieces(BackupStream);
 
 impl HttpBody for Pieces {

@@ -14,9 +14,9 @@ use tessera_node::KeyStatus;
 
 #[derive(Serialize, JsonSchema)]
 struct Status {
-    /// The key secrets are sealed under.
+    /// The key used to encrypt secrets.
     current: Option<u32>,
-    /// Secrets still sealed under another key.
+    /// The number of secrets still encrypted with another key.
     stale: u64,
     keys: Vec<Key>,
     nodes: Vec<Holder>,
@@ -25,13 +25,13 @@ struct Status {
 #[derive(Serialize, JsonSchema)]
 struct Key {
     id: u32,
-    /// Empty if no node that answered holds the key.
+    /// Empty if no reachable node holds the key.
     check: String,
     sealed: u64,
     pins: u64,
-    /// Whether the PIN hashes made under it need the key itself.
+    /// Whether this key's PIN hashing key is stored separately, so that PIN hashes do not depend on the key itself.
     pin_key_stored: bool,
-    /// Whether it can be removed from the key files.
+    /// Whether the key must stay in the key files.
     needed: bool,
 }
 
@@ -43,17 +43,17 @@ struct Holder {
 }
 
 pub(crate) const STATUS: Doc =
-    Doc::new("Shows the cluster keys and what is sealed under them.", &[value::<Status>()]);
+    Doc::new("Lists the cluster keys and their usage.", &[value::<Status>()]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(rendered(&call.shared.node.key_status().await)))
 }
 
-pub(crate) const ROTATE: Doc = Doc::new("Makes a cluster key current.", &[value::<Members<u32>>()])
-    .takes(&[&[optional("key", ParamType::Number, "its number; the newest of the asked node if not given")]]);
+pub(crate) const ROTATE: Doc = Doc::new("Rotates to a new cluster key.", &[value::<Members<u32>>()])
+    .takes(&[&[optional("key", ParamType::Number, "key ID; defaults to this node's newest key")]]);
 
-/// Makes a key current that all nodes hold: `key`, or the newest of the asked node. The leader then reseals what is sealed
-/// under others; [`status`] shows the progress. The call can be repeated.
+/// Switches to a key that all nodes hold. The leader then re-encrypts existing secrets; [`status`] shows the progress.
+/// Idempotent.
 pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     let (from, to) = rotate_key(&call).await?;
     let members = [("from".to_owned(), from.0), ("to".to_owned(), to.0)];

@@ -1,4 +1,4 @@
-//! `POST /cluster/remove` and `POST /cluster/leave`: remove a member for good. For administrators.
+//! `POST /cluster/remove` and `POST /cluster/leave`: permanently remove a member.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,23 +13,23 @@ use super::NODE;
 #[derive(Serialize, JsonSchema)]
 struct Leaving {
     node: u64,
-    /// False if it had been removed before.
+    /// False if the node was already removed.
     begun: bool,
 }
 
 pub(crate) const REMOVE: Doc =
     Doc::new("Removes a member from the cluster.", &[value::<Leaving>()]).takes(&[&[NODE]]);
 
-/// Removes the member `node`. Refused if no majority of responding nodes would remain. A leader hands over first.
+/// Fails if the remaining reachable nodes would lose quorum. A leader transfers leadership first.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
     let begun = remove_node(&call, node).await?;
     Ok(reply::value(Leaving { node, begun }))
 }
 
-pub(crate) const LEAVE: Doc = Doc::new("Removes the asked node from the cluster.", &[value::<Leaving>()]);
+pub(crate) const LEAVE: Doc = Doc::new("Removes this node from the cluster.", &[value::<Leaving>()]);
 
-/// Removes the asked node: its clients are sent elsewhere first, then it is removed and stops.
+/// Drains this node's clients, then removes and stops the node.
 pub(crate) async fn leave(call: Call) -> Result<Reply, Failure> {
     let node = call.shared.node.config().node.id;
     leave_cluster(&call).await?;

@@ -1,4 +1,4 @@
-//! `POST /cluster/snapshot`: makes the member `node`, or every member, take a snapshot. For administrators.
+//! `POST /cluster/snapshot`: triggers a snapshot on one member or on all of them.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -11,15 +11,15 @@ use tessera_core::decide::cluster::membership::Ordered;
 #[derive(Serialize, JsonSchema)]
 struct SnapshotStarted {
     node: u64,
-    /// `null` if the member has started.
+    /// `null` if the snapshot was started.
     problem: Option<String>,
 }
 
 pub(crate) const SNAPSHOT: Doc = Doc::new(
-    "Lets members make a snapshot.",
+    "Triggers a snapshot on cluster members.",
     &[value::<Vec<SnapshotStarted>>()],
 )
-.takes(&[&[optional("node", ParamType::Number, "only this one")]]);
+.takes(&[&[optional("node", ParamType::Number, "only this node")]]);
 
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();

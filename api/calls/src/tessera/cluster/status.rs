@@ -1,5 +1,4 @@
-//! `GET /cluster/status`: what every member of the cluster says about itself. For administrators, even while the cluster cannot
-//! decide anything.
+//! `GET /cluster/status`: the status that each member reports. Works without quorum.
 
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
@@ -10,16 +9,16 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_node::Condition;
 
-/// One member as seen by the asked node.
+/// A member as seen by the responding node.
 #[derive(Serialize, JsonSchema)]
 struct Member {
     id: u64,
-    /// `null` if it did not answer.
+    /// `null` if the member is unreachable.
     role: Option<String>,
     voter: bool,
     /// `settled`, `joining` or `leaving`.
     condition: &'static str,
-    /// What a leaving member is waiting for.
+    /// The condition that blocks a leaving member.
     hindrance: Option<String>,
     term: u64,
     last: u64,
@@ -28,12 +27,12 @@ struct Member {
     lag: u64,
     version: String,
     reachable: bool,
-    /// The highest format level its program supports; 0 if it did not answer.
+    /// The highest format level that the member supports; 0 if it is unreachable.
     supported_level: u32,
-    /// Its newest checkpoint, `null` if it has none yet.
+    /// The member's latest checkpoint, or `null` if it has none yet.
     checkpoint: Option<u64>,
     digest: Option<String>,
-    /// The nodes whose state it found to differ from its own at the last comparison. Any entry is an alarm.
+    /// The nodes whose state differed from this member's at the last comparison. Alert if this is not empty.
     diverged_from: Vec<u64>,
     raft_addr: String,
     api_url: String,
@@ -48,16 +47,16 @@ struct Status {
     clock_offset_ms: i64,
     /// The format level the cluster writes.
     format_level: u32,
-    /// Two nodes hold different states: an alarm.
+    /// Whether any two nodes hold different states. Alert if true.
     diverged: bool,
-    /// How many more voting nodes may fail; `null` if a majority is already missing.
+    /// How many more voter failures the cluster tolerates; `null` if quorum is already lost.
     tolerates: Option<usize>,
     nodes: Vec<Member>,
-    /// First nodes of the cluster that have not joined yet.
+    /// Initial members that have not joined yet.
     expected: Vec<u64>,
     /// Nodes with a join token that have not joined yet.
     invited: Vec<u64>,
-    /// What needs attention soon, one sentence each: disks filling up, clocks that are wrong.
+    /// Problems that need attention soon, such as low disk space or clock skew.
     warnings: Vec<String>,
 }
 

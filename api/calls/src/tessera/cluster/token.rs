@@ -1,4 +1,4 @@
-//! `POST /cluster/token`: an id and a one-time token for a new node. For administrators.
+//! `POST /cluster/token`: issues an ID and a one-time join token for a new node.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -12,19 +12,18 @@ use tessera_core::decide::cluster::membership::Invite;
 struct Token {
     /// The id of the new node, which its certificate must carry.
     node: u64,
-    /// Shown only this once.
+    /// Shown only once.
     token: String,
-    /// Seconds since 1970.
+    /// Unix timestamp in seconds.
     expires: u64,
     replaces: Option<u64>,
 }
 
-pub(crate) const TOKEN: Doc = Doc::new("Invites a node into the cluster.", &[value::<Token>()]).takes(&[&[
-    optional("replaces", ParamType::Number, "the member whose place it takes"),
-    optional("lifetime", ParamType::Number, "life time of the token in seconds"),
+pub(crate) const TOKEN: Doc = Doc::new("Issues a join token for a new node.", &[value::<Token>()]).takes(&[&[
+    optional("replaces", ParamType::Number, "the member that the new node replaces"),
+    optional("lifetime", ParamType::Number, "token lifetime in seconds"),
 ]]);
 
-/// Parameters: `replaces`, the member that the new node replaces; `lifetime` of the token in seconds.
 pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
     let replaces = call.params.number("replaces")?;
     let request = Invite { replaces, lifetime_seconds: call.params.number("lifetime")? };

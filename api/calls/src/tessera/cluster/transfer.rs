@@ -1,4 +1,4 @@
-//! `POST /cluster/transfer`: hands leadership over to the member `node`. For administrators.
+//! `POST /cluster/transfer`: leadership transfer.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,12 +13,12 @@ use super::NODE;
 #[derive(Serialize, JsonSchema)]
 struct Leader {
     leader: u64,
-    /// How long it took, without the checks before.
+    /// Duration of the transfer, excluding the preliminary checks.
     milliseconds: u64,
 }
 
 pub(crate) const TRANSFER: Doc =
-    Doc::new("Hands leadership over to a member.", &[value::<Leader>()]).takes(&[&[NODE]]);
+    Doc::new("Transfers leadership to a member.", &[value::<Leader>()]).takes(&[&[NODE]]);
 
 pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
