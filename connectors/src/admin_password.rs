@@ -5,7 +5,6 @@ use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use tessera_core::secret::SecretText;
 
-/// The hash could not be computed.
 #[derive(Debug, thiserror::Error)]
 #[error("argon2id failed")]
 pub(crate) struct HashError(#[source] argon2::password_hash::Error);
@@ -18,7 +17,7 @@ pub(crate) fn hash(password: &SecretText) -> Result<SecretText, HashError> {
     Ok(SecretText::new(hash.to_string()))
 }
 
-/// Compares a password with a hash. Anything else, such as the `*` of an administrator without a password, matches nothing.
+/// Verifies a password against a hash. An invalid hash, such as the `*` of a passwordless admin, never matches.
 ///
 /// The hash's parameters are trusted: only the cluster itself writes them.
 pub(crate) fn verify(hash: &SecretText, password: &SecretText) -> bool {
@@ -44,7 +43,7 @@ mod tests {
         assert_ne!(hash(&"geheim".into()).unwrap(), hash(&"geheim".into()).unwrap());
     }
 
-    /// Vector of the argon2 reference implementation (its test.c, argon2id, version 19).
+    /// Test vector from the argon2 reference implementation (test.c, argon2id, version 19).
     #[test]
     fn a_hash_of_the_reference_implementation_is_accepted() {
         let stored = "$argon2id$v=19$m=256,t=2,p=1$c29tZXNhbHQ$nf65EOgLrQMR/uIPnA4rEsF5h7TKyQwu9U1bMCHGi/4";

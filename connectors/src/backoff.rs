@@ -1,4 +1,4 @@
-//! Servers that this node blocks for a while after failures: [`tessera_core::backoff`] with the node's own clock.
+//! Temporarily blocks servers after failures: [`tessera_core::backoff`] driven by this node's clock.
 //!
 //! Reachability is a property of the node, so none of this is replicated.
 
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use tessera_core::backoff::Backoff as Rule;
 use tessera_core::time::UnixMillis;
 
-/// The failures of external servers, by address.
+/// Tracks failures of external servers by address.
 #[derive(Debug)]
 pub(crate) struct Backoff {
     /// Time is measured from here, so changes of the system clock do not matter.
@@ -23,29 +23,28 @@ impl Default for Backoff {
 }
 
 impl Backoff {
-    /// Applies the rule at an instant.
+    /// Calls `f` with the backoff state and with `now` converted to its time base.
     pub(crate) fn consult<T>(&self, now: Instant, ask: impl FnOnce(&mut Rule, UnixMillis) -> T) -> T {
         let passed = now.saturating_duration_since(self.started).as_millis();
         let now = UnixMillis(u64::try_from(passed).unwrap_or(u64::MAX));
         ask(&mut self.known.lock().unwrap_or_else(PoisonError::into_inner), now)
     }
 
-    /// How much longer a server is blocked; `None` if it may be used.
+    /// Returns how much longer the server is blocked, or `None` if it may be used.
     pub(crate) fn blocked(&self, server: &str, now: Instant) -> Option<Duration> {
         self.consult(now, |known, now| Some(between(now, known.blocked_until(server, now)?)))
     }
 
-    /// Number of blocked servers.
+    /// Returns the number of blocked servers.
     pub(crate) fn count(&self, now: Instant) -> usize {
         self.consult(now, |known, now| known.count(now))
     }
 
-    /// Whether the last use of a server failed, however long ago.
+    /// Returns true if the last request to the server failed, however long ago.
     pub(crate) fn has_failed(&self, server: &str) -> bool {
         self.consult(self.started, |known, _| known.has_failed(server))
     }
 
-    /// Records a success.
     pub(crate) fn succeeded(&self, server: &str) {
         self.consult(self.started, |known, _| known.reached(server));
     }

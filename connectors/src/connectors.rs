@@ -1,4 +1,4 @@
-//! Answers the core's questions for one node.
+//! Dispatches each [`Question`] from the core to the connector that can answer it.
 
 use std::error::Error;
 use std::fmt;
@@ -31,10 +31,10 @@ use crate::upstream::forward::{ForwardError, ForwardServers};
 use crate::upstream::yubico::{YubicoError, YubicoServers};
 use crate::user_cache::{AskedFor, UserCache};
 
-/// The parameter of a passwd resolver whose file is kept in the cluster.
+/// The passwd resolver parameter that holds the file's content when it is stored in the cluster.
 const CONTENT: &str = "content";
 
-/// Administrator password hashes computed concurrently; each takes 19 MiB of memory.
+/// Limit on concurrent admin password hashes. Each needs 19 MiB of memory.
 const ADMIN_HASHES_AT_ONCE: usize = 4;
 
 /// The node's connections to the outside world.
@@ -49,12 +49,12 @@ pub struct Connectors {
     messenger: Messenger,
 }
 
-/// What a node knows about external servers and files.
+/// This node's view of external servers and files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outlook {
-    /// Number of servers blocked for a while because they failed.
+    /// Number of servers that are temporarily blocked after failures.
     pub blocked_servers: u64,
-    /// The passwd resolvers in use, each with a fingerprint that is equal where the files are.
+    /// Name and file fingerprint of each passwd resolver in use.
     pub files: Vec<(String, u64)>,
 }
 
@@ -65,7 +65,7 @@ impl fmt::Debug for Connectors {
 }
 
 impl Connectors {
-    /// Connectors of a node whose files are in `root_dir`, which replaces `%(here)s`.
+    /// Creates the connectors. `root_dir` replaces `%(here)s` in file names.
     #[must_use]
     pub fn new(root_dir: PathBuf) -> Self {
         let admin_hashes = Semaphore::new(ADMIN_HASHES_AT_ONCE);
@@ -84,18 +84,18 @@ impl Connectors {
         }
     }
 
-    /// Allows e-mail templates to be files in this folder (`file://name`); otherwise they must be in the settings.
+    /// Sets the directory for e-mail template files (`file://name`). Without one, templates must be inline.
     #[must_use]
     pub fn with_mail_templates(self, folder: Option<PathBuf>) -> Self {
         Self { messenger: Messenger::new(self.root_dir.clone(), folder), ..self }
     }
 
-    /// Answers one question. A failure is an [`Answer::ResolverFailed`] or [`Answer::Unavailable`], with a text for
-    /// administrators. The keys open the secrets in resolver definitions.
+    /// Answers a question. Failures become [`Answer::ResolverFailed`] or [`Answer::Unavailable`] with a message for
+    /// administrators. `keyring` decrypts the secrets in resolver definitions.
     ///
     /// Must be called within a tokio runtime.
     pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        // Every login asks for its user. Answering other questions takes tens of kilobytes, which it should not carry along.
+        // Every login looks up its user. The future for the other questions is tens of kilobytes, so it is boxed.
         let answered = if let Question::UserByLogin { resolver, login } = question {
             self.user_by_login(resolver, login, keyring).await
         } else {
@@ -120,7 +120,7 @@ impl Connectors {
         Box::pin(self.try_answer(question, keyring))
     }
 
-    /// What is known about external servers and files, without contacting them.
+    /// Returns the last known status of external servers and files, without contacting them.
     #[must_use]
     pub fn outlook(&self) -> Outlook {
         let now = Instant::now();
@@ -136,7 +136,7 @@ impl Connectors {
     /// Delivers a message. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// [`DeliveryError`]; as far as can be known, the message was not sent.
+    /// On error, the message was not sent, as far as this node can tell.
     pub fn deliver<'a>(
         &'a self,
         message: &'a Outgoing,
@@ -151,7 +151,7 @@ impl Connectors {
             Question::UserById { resolver, user_id } => {
                 Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
             }
-            // A directory would take its time over it, and so reveal that the user exists.
+            // A directory server would be slow to reject it, which would reveal that the user exists.
             Question::CheckPassword { password, .. }
                 if password.expose().len() > crate::password::PASSWORD_BYTES_MAX =>
             {
@@ -171,7 +171,7 @@ impl Connectors {
                 Answer::Users(self.resolver(resolver, keyring).await?.search(terms).await?)
             }
             Question::LoadResolver { resolver } => {
-                // The definition may never be stored, so nothing is kept.
+                // The definition might never be stored, so the resolver is not cached.
                 self.open(resolver, keyring, true, &mut Reading::default()).await?;
                 Answer::Loaded
             }
@@ -203,7 +203,7 @@ impl Connectors {
                 }
                 Answer::Users(users)
             }
-            // The node itself knows whose turn it is.
+            // The node handles queueing itself.
             Question::Turn { .. } => Answer::Loaded,
             Question::VerifySignature { public_key, message, signature } => {
                 Answer::Verdict(signature::verify(public_key, message.as_bytes(), signature)?)
@@ -242,7 +242,7 @@ impl Connectors {
         Ok(user)
     }
 
-    /// A user without their groups. Such an answer is not cached, since a login needs the groups.
+    /// Looks up a user without their groups. The result is not cached, because logins need the groups.
     async fn user_for_list(
         &self,
         resolver: &ResolverRef,
@@ -258,7 +258,7 @@ impl Connectors {
         Ok(self.resolver(resolver, keyring).await?.show_by_uid(id).await?)
     }
 
-    /// The open resolver for this definition; opens it on first use and after a change of the definition.
+    /// Returns the resolver for this definition, opening it on first use and whenever the definition changes.
     async fn resolver(
         &self,
         wanted: &ResolverRef,
@@ -284,7 +284,7 @@ impl Connectors {
         Ok(resolver)
     }
 
-    /// Opens a resolver. With `tried` it must work now; one in use may recover later.
+    /// Opens a resolver. With `must_work`, it has to be usable now; otherwise it may recover later.
     async fn open(
         &self,
         wanted: &ResolverRef,
@@ -342,14 +342,13 @@ impl Connectors {
     }
 }
 
-/// Why a question has no answer.
 #[derive(Debug, thiserror::Error)]
 enum ConnectorError {
     #[error(transparent)]
     Resolver(#[from] ResolverError),
     #[error(transparent)]
     Signature(#[from] signature::NoPublicKey),
-    #[error("password hash failed")]
+    #[error("failed to hash the password")]
     Hash(#[from] admin_password::HashError),
     #[error(transparent)]
     Key(#[from] signing_key::KeyError),
@@ -357,13 +356,13 @@ enum ConnectorError {
     Yubico(#[from] YubicoError),
     #[error(transparent)]
     Forward(#[from] ForwardError),
-    #[error("work was cut off because the node is stopping")]
+    #[error("task cancelled because the node is shutting down")]
     Interrupted(#[from] tokio::task::JoinError),
-    #[error("work was refused because the node is stopping")]
+    #[error("task rejected because the node is shutting down")]
     Stopping(#[from] tokio::sync::AcquireError),
 }
 
-/// The error with all its causes in one line.
+/// Formats an error and all its causes on one line.
 fn explain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

@@ -1,10 +1,10 @@
-//! Servers that check OTPs: the order in which they are asked, and whose answer counts.
+//! Failover between servers that verify OTPs: the order in which they are tried, and which reply wins.
 //!
-//! An OTP works only once. A slow server may have used it up in a back end that it shares with the next one. So a yes
-//! always counts, and a no only if no server asked earlier can still say yes.
+//! An OTP works only once, and a slow server may have consumed it in a backend shared with the next server. So an
+//! accept is always final, but a reject is final only once no earlier server can still accept.
 //!
-//! A silent server moves to the end of the order until it is heard again. It is never left out: some logins have no other
-//! server. After several silences in a row, logins that depend on it alone wait only briefly.
+//! An unresponsive server is tried last until it responds again. It is never skipped, because some logins have no other
+//! server. After several consecutive timeouts, logins that depend on it alone use a shorter timeout.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -17,19 +17,18 @@ use futures::stream::FuturesUnordered;
 use tessera_core::secret::SecretText;
 use tokio::time::timeout;
 
-/// A server that says nothing for this long is silent. Longer than the second by which `FreeRADIUS` delays its rejects.
-/// Refused connections cost no time.
+/// A server counts as unresponsive after this long. Exceeds the one-second reject delay of `FreeRADIUS`. Refused
+/// connections fail immediately and do not count.
 pub(crate) const SILENCE: Duration = Duration::from_millis(1200);
-/// After this many unanswered requests in a row a server counts as down. A single one may be a request it rejects silently.
+/// Consecutive timeouts after which a server counts as down. A single one may just be a dropped request.
 const TIMES: u32 = 3;
-/// After this time the count starts again.
+/// The timeout count resets after this long.
 const PAUSE: Duration = Duration::from_secs(20);
-/// How long a login waits for servers that are down. Most answer within this time if they are back.
+/// Timeout for servers that are down. Most respond within this time once they have recovered.
 const BRIEFLY: Duration = Duration::from_millis(1500);
-/// Servers remembered; above this, those not silent recently are forgotten.
+/// Limit on tracked servers. Above it, servers without a recent timeout are evicted.
 const SERVERS_MAX: usize = 1000;
 
-/// The key under which a server is remembered.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Name {
     /// Host and port, which are safe to show.
@@ -38,33 +37,30 @@ pub(crate) struct Name {
     digest: u64,
 }
 
-/// A server's answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Said<T> {
-    /// Decides at once.
+    /// Final immediately.
     Yes(T),
-    /// Decides unless a server asked earlier says yes.
+    /// Final unless an earlier server accepts.
     No(T),
-    /// Decides nothing: the next server is asked.
+    /// The next server is tried.
     Nothing(T),
 }
 
-/// What is known about a server.
 #[derive(Clone, Copy, Debug, Default)]
 struct Record {
-    /// When its silence was noticed; `None` once it has been heard again.
+    /// Time of the last timeout, or `None` if the server has responded since.
     silent: Option<Instant>,
-    /// Number of silences in a row.
     times: u32,
     /// Whether it has ever been slow to answer.
     is_slow: bool,
 }
 
-/// What is known about servers since this node started; those that were always quick are not listed.
+/// Server health observed since this node started. Servers that have always been fast are not tracked.
 #[derive(Default)]
 pub(crate) struct Heard {
     known: Mutex<HashMap<Name, Record>>,
-    /// Its keys are random, so that nobody can try secrets against a digest.
+    /// Randomly keyed, so that a digest cannot be used to guess the secret.
     digests: RandomState,
 }
 
@@ -75,20 +71,18 @@ impl fmt::Debug for Heard {
 }
 
 impl Heard {
-    /// The name under which a server is remembered.
     pub(crate) fn name(&self, place: String, secret: Option<&SecretText>) -> Name {
         Name { place, digest: self.digests.hash_one(secret.map(SecretText::expose)) }
     }
 
-    /// The servers in the order in which to ask them: silent ones come last, starting with the one whose silence is longest
-    /// ago.
+    /// Sorts servers into the order in which to try them. Unresponsive servers come last, oldest timeout first.
     pub(crate) fn in_order<S>(&self, mut servers: Vec<(Name, S)>) -> Vec<(Name, S)> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         servers.sort_by_key(|(name, _)| known.get(name).and_then(|record| record.silent));
         servers
     }
 
-    /// How long a login waits for these servers: only briefly if all are down and used to be quick.
+    /// Returns how long a login waits for these servers. The timeout is short if all are down and none was ever slow.
     pub(crate) fn patience<S>(&self, servers: &[(Name, S)], now: Instant) -> Duration {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let is_hopeless = |(name, _): &(Name, S)| {
@@ -97,19 +91,19 @@ impl Heard {
         if servers.iter().all(is_hopeless) { BRIEFLY } else { Duration::MAX }
     }
 
-    /// Number of servers that are down.
+    /// Returns the number of servers that are down.
     pub(crate) fn count_down(&self, now: Instant) -> usize {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.values().filter(|record| record.is_down(now)).count()
     }
 
-    /// Asks servers in turn until one decides, and records those that are silent.
+    /// Tries the servers in order until one gives a final reply, and records timeouts.
     ///
-    /// The next server is asked when one decides nothing or the last one has used up its patience; earlier attempts go on.
-    /// Every attempt must end by itself. With `asks_all` the others are asked even after a no: only the server that posed a
-    /// challenge knows it.
+    /// The next attempt starts when a reply is inconclusive or the latest attempt's delay has elapsed. Earlier attempts
+    /// keep running, so each needs its own timeout. With `try_all`, the remaining servers are tried even after a
+    /// reject, because only the server that issued a challenge knows about it.
     ///
-    /// Returns the deciding answer, or else the last one; `None` without servers.
+    /// Returns the final reply, otherwise the last one, or `None` if there are no servers.
     pub(crate) async fn ask<T, F>(
         &self,
         attempts: Vec<(&Name, Duration, F)>,
@@ -177,7 +171,7 @@ impl Heard {
         }
     }
 
-    /// Records that a server has not answered a request made at `asked`. Concurrent requests count as one.
+    /// Records that a request sent at `sent_at` timed out. Concurrent requests count as one.
     fn was_silent(&self, name: &Name, asked: Instant, now: Instant) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         if known.len() >= SERVERS_MAX {
@@ -190,7 +184,7 @@ impl Heard {
         let times = if before.is_recent(asked) { before.times.saturating_add(1) } else { 1 };
         if times == TIMES {
             let server = &name.place;
-            tracing::warn!(server, "a server does not answer: logins wait for it only briefly until it does");
+            tracing::warn!(server, "server is unresponsive, using a shorter timeout until it recovers");
         }
         known.insert(name.clone(), Record { silent: Some(now), times, ..before });
     }
@@ -236,7 +230,7 @@ mod tests {
         heard.was_silent(&b, after(2), after(3));
         assert_eq!(order(&heard), "cab");
         heard.was_heard(&b, after(4), after(5));
-        assert_eq!(order(&heard), "bca", "however long ago it was");
+        assert_eq!(order(&heard), "bca", "timeouts affect the order regardless of their age");
     }
 
     #[test]
@@ -254,12 +248,12 @@ mod tests {
             heard.was_silent(&a, begin, after(second));
             assert_eq!(is_brief(&[&a], second), is_down);
         }
-        assert!(!is_brief(&[&a, &b], 6), "another one may answer");
+        assert!(!is_brief(&[&a, &b], 6), "the other server may respond");
         assert_eq!((heard.count_down(after(6)), heard.count_down(after(26))), (1, 0));
         heard.was_silent(&a, after(27), after(29));
-        assert!(!is_brief(&[&a], 29), "it begins again after a pause");
+        assert!(!is_brief(&[&a], 29), "the count should reset after a while");
 
-        // A slow server needs more time for a yes, even when it is back.
+        // A slow server still needs the full timeout once it has recovered.
         heard.was_heard(&a, after(30), after(32));
         heard.was_heard(&a, after(33), after(33));
         for second in [35, 37, 39] {
@@ -311,7 +305,7 @@ mod tests {
         }
     }
 
-    /// The first server answers after the second one, which may share its back end, where the OTP is used up.
+    /// The first server replies after the second. They may share a backend, in which the OTP is already consumed.
     #[tokio::test]
     async fn a_no_waits_for_those_who_were_asked_before() {
         for (first, expected) in [(Said::Yes(1), 1), (Said::No(1), 2), (Said::Nothing(1), 2)] {
@@ -326,7 +320,7 @@ mod tests {
                     has_answered.notify_one();
                     Said::No(2)
                 }
-                _ => panic!("nobody else is asked after a no"),
+                _ => panic!("no further server should be tried after a reject"),
             };
             let attempts =
                 vec![(&a, Duration::ZERO, attempt(1)), (&b, PATIENT, attempt(2)), (&c, PATIENT, attempt(3))];

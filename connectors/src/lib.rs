@@ -1,12 +1,12 @@
-//! The outside world of Tessera: user stores, message providers and remote OTP servers.
+//! Connectors to external systems: resolvers, message providers and remote OTP servers.
 //!
-//! A connector translates between one foreign protocol or file format and the questions and effects of the core. It
-//! decides nothing about tokens or policies and keeps no replicated state; what it caches is local to the node and
-//! can be dropped at any time.
+//! A connector translates between one external protocol or file format and the core's questions and effects. It makes
+//! no decisions about tokens or policies and keeps no replicated state. Its caches are local to the node and can be
+//! dropped at any time.
 //!
-//! Start reading at [`Connectors::answer`], then [`resolver::UserIdResolver`], the trait every user store implements.
+//! Start reading at [`Connectors::answer`], then [`resolver::UserIdResolver`], which every resolver implements.
 
-// The servers of the integration tests are written against the crate's outside name.
+// The test servers are shared with the integration tests, which use the crate's external name.
 #[cfg(test)]
 extern crate self as tessera_connectors;
 

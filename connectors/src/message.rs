@@ -1,7 +1,7 @@
-//! Delivery of messages: SMS, e-mails and calls.
+//! Message delivery by SMS, e-mail and voice call.
 //!
-//! The core decides which providers may be tried and what a message says. This module hands the message to one provider
-//! after the other until one is reached. There is one file per protocol.
+//! The core chooses the providers and the message content. This module tries the providers in order until one is
+//! reachable. There is one file per protocol.
 
 mod device;
 mod digest;
@@ -28,65 +28,58 @@ use tokio::time::{Instant, timeout, timeout_at};
 use self::settings::Settings;
 use crate::backoff::Backoff;
 
-/// How much of a reply is shown to whoever tests a provider, in letters.
+/// Maximum number of characters of a reply shown in a provider test.
 const SAID_MAX: usize = 2000;
 
-/// Why a provider did not accept a message. The texts contain neither the message nor a password.
+/// A provider did not accept a message. The error text never contains the message or a password.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Problem {
-    /// It was not reached, so another one may be tried.
+    /// The provider is unreachable, so another one may be tried.
     #[error("{0}")]
     Unavailable(String),
-    /// It is busy. Another one may be tried, and this one again with the next message.
+    /// Another provider may be tried, but this one is not blocked for later messages.
     #[error("{0}")]
     Busy(String),
-    /// It refused the message, or its settings are unusable.
+    /// The provider rejected the message, or its settings are invalid.
     #[error("{0}")]
     Refused(String),
-    /// It refused the message by a reply that may repeat it, so only somebody who tests a provider sees that.
+    /// The provider rejected the message. Its reply may echo the message, so it is shown only in provider tests.
     #[error("{problem}")]
     Answered {
-        /// Why this is a refusal.
         problem: String,
-        /// What it said.
         reply: String,
     },
 }
 
-/// Why a message was not delivered, for the log.
+/// A failed delivery, as it is logged.
 #[derive(Debug, thiserror::Error)]
 pub enum DeliveryError {
-    /// A provider was reached and refused it.
-    #[error("provider {name} did not take the message: {problem}")]
+    /// A provider was reachable but rejected the message.
+    #[error("provider {name} did not accept the message: {problem}")]
     Refused {
-        /// The provider.
         name: String,
-        /// What it said.
         problem: String,
     },
-    /// No provider can be reached.
-    #[error("no {channel} provider can be reached{last}")]
+    #[error("no {channel} provider is reachable{last}")]
     NoneReachable {
-        /// The channel.
         channel: &'static str,
-        /// What the last one tried said.
+        /// The error from the last provider tried.
         last: String,
     },
 }
 
-/// Delivers a node's messages and remembers the providers it has blocked for a while.
+/// Delivers messages and tracks temporarily blocked providers.
 #[derive(Debug)]
 pub(crate) struct Messenger {
-    /// The folder that relative file names refer to.
+    /// Base directory for relative file names.
     here: PathBuf,
-    /// The folder for e-mail templates.
     templates: Option<PathBuf>,
     backoff: Backoff,
     centres: smpp::Sessions,
 }
 
 impl Messenger {
-    /// Number of gateways that are blocked now.
+    /// Returns the number of currently blocked providers.
     pub(crate) fn blocked(&self, now: std::time::Instant) -> usize {
         self.backoff.count(now)
     }
@@ -95,14 +88,11 @@ impl Messenger {
         Self { here, templates, backoff: Backoff::default(), centres: smpp::Sessions::default() }
     }
 
-    /// Hands a message to its providers until one accepts it, within [`DELIVERY_SECONDS`].
-    ///
-    /// # Errors
-    /// [`DeliveryError`].
+    /// Tries the message's providers until one accepts it, for at most [`DELIVERY_SECONDS`].
     pub(crate) async fn deliver(&self, message: &Outgoing, keyring: &Keyring) -> Result<(), DeliveryError> {
         let end = Instant::now() + Duration::from_secs(DELIVERY_SECONDS);
         let mut route = Route::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
-        // Only SMS have more than one provider; a single one is always tried.
+        // Only SMS can have several providers. A sole provider is always tried.
         let own = Backoff::default();
         let backoff = if message.channel == Channel::Sms { &self.backoff } else { &own };
         let mut next = backoff.consult(now(), |known, now| route.begin(known, now));
@@ -122,7 +112,7 @@ impl Messenger {
             let provider = message.providers.iter().find(|provider| provider.name == name);
             let handed = match provider {
                 Some(provider) => self.hand_over(message, provider, keyring, share).await,
-                None => Err(Problem::Refused("it does not exist any more".to_owned())),
+                None => Err(Problem::Refused("the provider no longer exists".to_owned())),
             };
             let problem = match handed {
                 Ok(_) => {
@@ -134,10 +124,10 @@ impl Messenger {
                 }
                 Err(problem) => problem,
             };
-            tracing::warn!(provider = %name, %problem, "a message provider cannot be reached");
+            tracing::warn!(provider = %name, %problem, "message provider is unreachable");
             last = format!(": {name}: {problem}");
             next = backoff.consult(now(), |known, now| {
-                // Only this message skips a busy one.
+                // A busy provider is skipped for this message only.
                 let mut forgotten = known.clone();
                 let known = if matches!(problem, Problem::Busy(_)) { &mut forgotten } else { known };
                 route.report(Handover::Unavailable, known, now)
@@ -145,7 +135,7 @@ impl Messenger {
         }
     }
 
-    /// Sends a message by this provider even if it is blocked; without a message, tests whether it accepts the login.
+    /// Sends a test message, even if the provider is blocked. Without `content`, only checks the credentials.
     pub(crate) async fn test(
         &self,
         channel: Channel,
@@ -166,7 +156,7 @@ impl Messenger {
             }
             None => {
                 let reached = timeout(limit, self.reach(channel, provider, &settings)).await;
-                reached.unwrap_or_else(|_| Err(Problem::Unavailable("no answer in time".to_owned())))
+                reached.unwrap_or_else(|_| Err(Problem::Unavailable("timed out".to_owned())))
             }
         };
         let (problem, said) = match tried {
@@ -192,13 +182,13 @@ impl Messenger {
             ProviderClass::SmppSms => smpp::reach(&self.centres, settings).await,
             ProviderClass::SmtpEmail => mail::reach_mail(settings).await,
             ProviderClass::DeviceSms | ProviderClass::FileSms => Err(Problem::Refused(
-                "it can only be tested with a message: say whom to send it to".to_owned(),
+                "this provider can only be tested by sending a message; specify a recipient".to_owned(),
             )),
         };
         reached.map(|()| String::new())
     }
 
-    /// Returns what the provider said.
+    /// Returns the provider's reply.
     async fn hand_over(
         &self,
         message: &Outgoing,
@@ -209,7 +199,7 @@ impl Messenger {
         let settings = Settings::open(message.channel, provider, keyring, limit)?;
         let end = Instant::now() + limit;
         let sent = timeout_at(end, self.send(message, provider, &settings));
-        sent.await.unwrap_or_else(|_| Err(Problem::Unavailable("no answer in time".to_owned())))
+        sent.await.unwrap_or_else(|_| Err(Problem::Unavailable("timed out".to_owned())))
     }
 
     async fn send(
@@ -238,7 +228,7 @@ impl Messenger {
                 let (to, text) = (settings.number(to), text.fill(carried));
                 self.send_sms(class, settings, &to, &text).await
             }
-            _ => Err(Problem::Refused("it cannot send such a message".to_owned())),
+            _ => Err(Problem::Refused("the provider does not support this message type".to_owned())),
         }
     }
 
@@ -257,7 +247,7 @@ impl Messenger {
             ProviderClass::DeviceSms => device::run(settings, to, text).await,
             ProviderClass::FileSms => device::write(settings, &self.here, to, text).await,
             ProviderClass::SmtpEmail | ProviderClass::CustomVoice | ProviderClass::DefaultPush => {
-                Err(Problem::Refused("it sends no SMS".to_owned()))
+                Err(Problem::Refused("the provider does not support SMS".to_owned()))
             }
         };
         silent.map(|()| String::new())
@@ -266,7 +256,7 @@ impl Messenger {
 
 fn class_of(channel: Channel, provider: &ProviderRef) -> Result<ProviderClass, Problem> {
     let class = ProviderClass::find(channel, &provider.definition.class);
-    class.ok_or_else(|| Problem::Refused("its class is not known".to_owned()))
+    class.ok_or_else(|| Problem::Refused("unknown provider class".to_owned()))
 }
 
 fn now() -> std::time::Instant {

@@ -1,4 +1,4 @@
-//! Resolvers that are kept open.
+//! Cache of open resolvers.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,12 +13,12 @@ use tokio::task::{JoinError, JoinHandle, spawn_blocking};
 
 use crate::resolver::{PasswdResolver, ResolverError, UserIdResolver};
 
-/// Resolvers kept open; above this, all are closed and reopened as needed.
+/// Limit on open resolvers. When it is reached, all are closed and reopened on demand.
 const OPEN_MAX: usize = 1024;
-/// Definitions of one resolver that may be open at the same time.
+/// Limit on simultaneously open definitions of one resolver.
 const DEFINITIONS_MAX: usize = 4;
-/// How long an old definition stays open after its last use: a long list continues with the one it started with, while
-/// logins use the new one.
+/// How long an old definition stays open after its last use. A long listing keeps the definition it started with,
+/// while logins use the new one.
 const UNUSED_MAX: Duration = Duration::from_secs(60);
 
 /// The open resolvers of a node. A resolver is reopened when its definition changes.
@@ -28,16 +28,15 @@ pub(crate) struct OpenResolvers {
     turns: Mutex<BTreeMap<ResolverSpec, Arc<tokio::sync::Mutex<Reading>>>>,
 }
 
-/// What came of reading a list of users.
 type Read = Result<PasswdResolver, ResolverError>;
 
-/// The reading of a list of users that is under way, if any. A long list takes longer than a request waits, so the next
-/// request goes on waiting for the same reading.
+/// A user file that is being loaded, if any. Loading a large file can outlast a request, so the next request resumes
+/// waiting for the same load.
 #[derive(Default)]
 pub(crate) struct Reading(Option<(Arc<ResolverV1>, JoinHandle<Read>)>);
 
 impl Reading {
-    /// Reads on a thread that may block, unless this definition is being read already.
+    /// Loads on a blocking thread, or joins the load in progress for this definition.
     pub(crate) async fn finish(
         &mut self,
         definition: &Arc<ResolverV1>,
@@ -77,7 +76,7 @@ impl Open {
 }
 
 impl OpenResolvers {
-    /// The resolver with exactly this definition, if it is open.
+    /// Returns the open resolver with exactly this definition.
     pub(crate) fn get(&self, wanted: &ResolverRef, now: Instant) -> Option<Arc<dyn UserIdResolver>> {
         let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let definitions = all.get_mut(&wanted.spec)?;
@@ -87,8 +86,7 @@ impl OpenResolvers {
         Some(Arc::clone(&known.resolver))
     }
 
-    /// Waits for the turn to open a resolver. Otherwise each of the requests that find it closed would read all users into
-    /// memory.
+    /// Takes the lock for opening a resolver, so that concurrent requests do not each load all users into memory.
     pub(crate) async fn turn(&self, wanted: &ResolverRef) -> OwnedMutexGuard<Reading> {
         let turn = {
             let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
@@ -100,7 +98,6 @@ impl OpenResolvers {
         turn.lock_owned().await
     }
 
-    /// Keeps a resolver that was opened.
     pub(crate) fn put(&self, wanted: &ResolverRef, resolver: Arc<dyn UserIdResolver>, now: Instant) {
         let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= OPEN_MAX {
@@ -119,7 +116,7 @@ impl OpenResolvers {
         });
     }
 
-    /// The names of resolvers that read a file, each with a fingerprint that is equal where the files are.
+    /// Returns the name and file fingerprint of each file-based resolver.
     pub(crate) fn fingerprints(&self) -> Vec<(String, u64)> {
         let all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let current = |(spec, open): (&ResolverSpec, &Vec<Open>)| {
@@ -183,7 +180,7 @@ mod tests {
         let is_open = |wanted, now| open.get(wanted, now).is_some();
         assert!(is_open(&old, begun) && is_open(&new, begun));
 
-        // Once the list has ended, the old one is closed.
+        // The old definition is closed once the listing has finished.
         let later = begun + UNUSED_MAX;
         assert!(is_open(&new, later) && !is_open(&old, later));
         let (newest, resolver) = definition("carol:x:3:3:Carol:/:/");

@@ -1,12 +1,12 @@
 //! Verification of passwords against hashes from password files and databases.
 //!
-//! Password files may use five schemes, recognised in this order: md5-crypt (`$1$`), DES crypt (13 characters), sha1-crypt
-//! (`$sha1$`), sha256-crypt (`$5$`) and sha512-crypt (`$6$`). Databases may also use bcrypt, phpass, the `{SCHEME}` hashes
-//! of directories, MySQL's hashes and BSDi's extension of DES crypt. A hash that cannot be checked is neither an error nor a
-//! success: the verdict says why, so that it can be logged.
+//! Password files may use five schemes, recognised in this order: md5-crypt (`$1$`), DES crypt (13 characters),
+//! sha1-crypt (`$sha1$`), sha256-crypt (`$5$`) and sha512-crypt (`$6$`). Databases may also use bcrypt, phpass, the
+//! `{SCHEME}` hashes of directories, MySQL's hashes and BSDi's extension of DES crypt. A hash that cannot be checked is
+//! neither an error nor a success: the verdict says why, so that it can be logged.
 //!
-//! The `sha-crypt` crate computes the SHA-2 schemes. The crates for the three older schemes would pull in a second version
-//! of `hmac`, `sha1` or `md-5`, so those schemes are implemented here.
+//! The `sha-crypt` crate computes the SHA-2 schemes. The crates for the three older schemes would pull in a second
+//! version of `hmac`, `sha1` or `md-5`, so those schemes are implemented here.
 
 mod bcrypt_scheme;
 mod crypt64;
@@ -22,10 +22,10 @@ use std::fmt;
 
 use subtle::ConstantTimeEq;
 
-/// Most rounds a stored hash may ask for.
+/// Maximum number of rounds in a stored hash.
 ///
-/// A hostile or mistyped hash would otherwise occupy a thread for minutes. The defaults of the tools that write
-/// such hashes lie below (passlib: 656,000 for sha512-crypt, 480,000 for sha1-crypt; glibc: 5,000).
+/// A hostile or mistyped hash would otherwise occupy a thread for minutes. Common tools default to fewer rounds
+/// (passlib: 656,000 for sha512-crypt, 480,000 for sha1-crypt; glibc: 5,000).
 pub const ROUNDS_MAX: u32 = 1_000_000;
 
 /// Longest submitted password in bytes, the limit of `crypt(3)` (`CRYPT_MAX_PASSPHRASE_SIZE`).
@@ -33,36 +33,34 @@ pub const ROUNDS_MAX: u32 = 1_000_000;
 /// The cost of the SHA-2 schemes grows with the length of the password; anything longer does not match.
 pub const PASSWORD_BYTES_MAX: usize = 512;
 
-/// No hash that names its scheme is shorter.
+/// Minimum length of a hash with a scheme prefix.
 const HASH_BYTES_MIN: usize = 20;
 
 /// The result of comparing a submitted password with a stored hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PasswordVerdict {
-    /// The password belongs to the hash.
     Match,
-    /// The password does not belong to the hash, or there is no hash.
+    /// The password is wrong, or there is no hash.
     Mismatch,
-    /// The stored hash cannot be checked; counts as a mismatch and deserves a log line.
+    /// The stored hash cannot be checked. Counts as a mismatch and should be logged.
     Unusable(UnusableHash),
 }
 
 impl PasswordVerdict {
-    /// True only for [`PasswordVerdict::Match`].
     #[must_use]
     pub const fn is_match(self) -> bool {
         matches!(self, Self::Match)
     }
 }
 
-/// Why a stored hash cannot be checked; the `Display` text is meant for the log and never contains the hash.
+/// The reason a stored hash cannot be checked. The `Display` text is logged and never contains the hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UnusableHash {
     /// `x` or `*`: the hash is kept in a shadow file, which is not supported.
     Shadowed,
-    /// The marker is none of the accepted schemes.
+    /// The prefix matches no supported scheme.
     UnsupportedScheme,
-    /// The marker is known but what follows is not well-formed.
+    /// The prefix is known, but the rest is malformed.
     Malformed,
     /// The hash asks for more than [`ROUNDS_MAX`] rounds.
     TooManyRounds,
@@ -74,7 +72,7 @@ impl fmt::Display for UnusableHash {
             Self::Shadowed => "shadow passwords are not supported",
             Self::UnsupportedScheme => "unsupported hash scheme",
             Self::Malformed => "malformed password hash",
-            Self::TooManyRounds => "password hash asks for too many rounds",
+            Self::TooManyRounds => "password hash has too many rounds",
         })
     }
 }
@@ -101,7 +99,7 @@ pub fn check_password(stored: &str, submitted: &[u8]) -> PasswordVerdict {
     }
 }
 
-/// Checks `submitted` against `stored`, a hash from a database. Otherwise as [`check_password`].
+/// Like [`check_password`], but also supports the schemes found in databases.
 #[must_use]
 pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdict {
     if submitted.len() > PASSWORD_BYTES_MAX || submitted.contains(&0) {
@@ -132,7 +130,7 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
     }
 }
 
-/// Whether a text looks like a hash. A few passwords do, too: 13 letters and digits may be DES crypt.
+/// Returns true if `text` looks like a hash. Some passwords do too: any 13 alphanumerics could be DES crypt.
 #[must_use]
 pub fn is_hash(text: &str) -> bool {
     has_scheme(text)
@@ -141,7 +139,7 @@ pub fn is_hash(text: &str) -> bool {
         || des_crypt::recognises_extended(text)
 }
 
-/// Whether a text names its scheme, as `$6$…` and `{SSHA}…` do.
+/// Returns true if `text` has a scheme prefix such as `$6$` or `{SSHA}`.
 #[must_use]
 pub fn has_scheme(text: &str) -> bool {
     let markers = [md5_crypt::MARKER, sha1_crypt::MARKER, sha2_crypt::MARKER_256, sha2_crypt::MARKER_512];
@@ -152,10 +150,10 @@ pub fn has_scheme(text: &str) -> bool {
     is_known && text.len() >= HASH_BYTES_MIN
 }
 
-/// The sha512-crypt hash of a password, with the rounds of `crypt(3)`. The salt has up to 16 letters and digits.
+/// Hashes a password with sha512-crypt and the default rounds. The salt is up to 16 letters and digits.
 ///
 /// # Errors
-/// If the password cannot belong to a user, or the salt is invalid.
+/// Fails if the password is too long or contains NUL, or if the salt is invalid.
 pub fn hash_password(password: &str, salt: &str) -> Result<String, UnusableHash> {
     if password.len() > PASSWORD_BYTES_MAX || password.contains('\0') {
         return Err(UnusableHash::Malformed);
@@ -165,7 +163,7 @@ pub fn hash_password(password: &str, salt: &str) -> Result<String, UnusableHash>
     sha2_crypt::hash_like_512(&settings, password.as_bytes())
 }
 
-/// Hashes `submitted` with the scheme, salt and rounds of `stored`; equal passwords give equal text.
+/// Hashes `submitted` with the scheme, salt and rounds of `stored`, so that the right password reproduces `stored`.
 fn hash_like(stored: &str, submitted: &[u8]) -> Result<String, UnusableHash> {
     if let Some(rest) = stored.strip_prefix(md5_crypt::MARKER) {
         md5_crypt::hash_like(rest, submitted)
@@ -343,7 +341,7 @@ mod tests {
         }
     }
 
-    /// The last row is a correct glibc hash, so nothing but the limit refuses it.
+    /// The last row is a valid glibc hash, so only the limit can reject it.
     #[test]
     fn more_rounds_than_the_limit_are_refused_without_hashing() {
         for stored in [
@@ -356,8 +354,8 @@ mod tests {
         }
     }
 
-    /// Vectors from passlib 1.7.4 and bcrypt 4.0; the first of MySQL's also from its manual. Those of WordPress are made by
-    /// `openssl dgst -sha384 -hmac wp-sha384 -binary | base64 -w0` and glibc's `crypt(3)`.
+    /// Vectors from passlib 1.7.4 and bcrypt 4.0; the first MySQL one is also in its manual. The WordPress ones are
+    /// from `openssl dgst -sha384 -hmac wp-sha384 -binary | base64 -w0` and glibc's `crypt(3)`.
     #[test]
     fn hashes_of_databases_accept_only_the_right_password() {
         for (password, stored) in [
@@ -402,7 +400,7 @@ mod tests {
         }
     }
 
-    /// Unsupported schemes and damaged hashes never match.
+    /// Unsupported schemes and corrupt hashes never match.
     #[test]
     fn hashes_of_databases_that_cannot_be_checked_say_why() {
         use UnusableHash::{Malformed, TooManyRounds, UnsupportedScheme};

@@ -1,8 +1,8 @@
-//! User stores: where logins, names and addresses come from.
+//! Resolvers: the sources of logins, names and addresses.
 //!
-//! Every store implements [`UserIdResolver`] and answers questions about its own users only; realms, the order of resolvers
-//! and caching are decided elsewhere. "Not found" and "wrong password" are values; an error always means that the store
-//! could not answer.
+//! Every resolver implements [`UserIdResolver`] and knows only its own users. Realms, resolver order and caching are
+//! handled elsewhere. "Not found" and "wrong password" are ordinary results; an error always means that the resolver
+//! itself failed.
 
 mod cause;
 mod definition;
@@ -31,38 +31,31 @@ use tessera_core::user::{UserEntry, UserId};
 
 use crate::password::PasswordVerdict;
 
-/// Field name of a [`SearchTerm`] that at least one searchable field must match.
+/// The [`SearchTerm`] field name that matches any searchable field.
 pub const ANY_FIELD: &str = "searchTerm";
 
-/// Why a store could not answer. Never means "not found" or "wrong password".
+/// A resolver failure. Never means "not found" or "wrong password".
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ResolverError {
-    /// The store is temporarily unreachable; asking again later may help.
-    #[error("user store {resolver} is unavailable")]
+    /// The resolver is temporarily unreachable; a retry may succeed.
+    #[error("resolver {resolver} is unavailable")]
     Unavailable {
-        /// Name of the resolver.
         resolver: String,
-        /// The category of the failure.
         cause: FailureCause,
-        /// What went wrong.
         #[source]
         source: Arc<dyn Error + Send + Sync>,
     },
-    /// The store is unusable until an administrator changes its configuration.
-    #[error("user store {resolver} is misconfigured")]
+    /// The resolver is unusable until an administrator changes its configuration.
+    #[error("resolver {resolver} is misconfigured")]
     Misconfigured {
-        /// Name of the resolver.
         resolver: String,
-        /// The category of the failure.
         cause: FailureCause,
-        /// What is wrong.
         #[source]
         source: Arc<dyn Error + Send + Sync>,
     },
 }
 
 impl ResolverError {
-    /// The category of the failure.
     #[must_use]
     pub const fn failure_cause(&self) -> &FailureCause {
         let (Self::Unavailable { cause, .. } | Self::Misconfigured { cause, .. }) = self;
@@ -73,17 +66,14 @@ impl ResolverError {
 /// The future every method of [`UserIdResolver`] returns; boxed so that resolvers can be trait objects.
 pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, ResolverError>> + Send + 'a>>;
 
-/// A user store. Must be called within a tokio runtime.
-///
-/// Every method fails with [`ResolverError`] when the store cannot answer.
+/// A source of users. Must be called within a tokio runtime.
 pub trait UserIdResolver: fmt::Debug + Send + Sync {
-    /// The users with this login name: more than one only if the store gives it to several, who cannot be told apart.
+    /// Returns the users with this login. More than one means that the login is ambiguous.
     fn find_by_login<'a>(&'a self, login: &'a str) -> Answer<'a, Vec<Arc<UserEntry>>>;
 
-    /// The user with this identifier.
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>>;
 
-    /// As [`Self::find_by_uid`], for a list. Attributes that only policies use may be missing.
+    /// Like [`Self::find_by_uid`], but may omit attributes that only policies use.
     fn show_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
         self.find_by_uid(uid)
     }
@@ -95,23 +85,23 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         submitted: &'a SecretText,
     ) -> Answer<'a, PasswordVerdict>;
 
-    /// A value that changes with the password of the user `uid`: its hash, or the time of the change. Empty if the store has
-    /// or shows neither.
+    /// Returns a value that changes with the user's password: its hash or the time of the last change. Empty if
+    /// neither is available.
     fn password_mark<'a>(&'a self, uid: &'a UserId) -> Answer<'a, SecretText>;
 
-    /// The users that match all terms, in the order of the store; no terms match everybody.
+    /// Returns the users that match all terms, in the resolver's order. An empty list of terms matches all users.
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> Answer<'a, Vec<Arc<UserEntry>>>;
 
-    /// All users, in the order of the store.
+    /// Returns all users, in the resolver's order.
     fn list(&self) -> Answer<'_, Vec<Arc<UserEntry>>> {
         Box::pin(async { self.search(&[]).await })
     }
 
-    /// A fingerprint of all users, for stores of which each node has its own copy. Below 2^48, so that it fits a metric.
+    /// Returns a fingerprint of the users if each node has its own copy. Less than 2^48, so that it fits in a metric.
     fn fingerprint(&self) -> Option<u64> {
         None
     }
 
-    /// Tests the store itself, bypassing every cache.
+    /// Tests the resolver, bypassing every cache.
     fn test(&self) -> Answer<'_, ResolverTest>;
 }

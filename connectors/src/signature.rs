@@ -6,12 +6,11 @@ use rustls::pki_types::{SubjectPublicKeyInfoDer, alg_id};
 use x509_parser::prelude::FromDer as _;
 use x509_parser::x509::SubjectPublicKeyInfo;
 
-/// The public keys cannot be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("there is no RSA public key in PEM form (-----BEGIN PUBLIC KEY-----)")]
+#[error("no RSA public key in PEM format found (-----BEGIN PUBLIC KEY-----)")]
 pub(crate) struct NoPublicKey;
 
-/// Whether one of the keys made the signature.
+/// Returns true if the signature is valid for any of the keys.
 pub(crate) fn verify(public_keys: &str, message: &[u8], signature: &[u8]) -> Result<bool, NoPublicKey> {
     let keys: Vec<SubjectPublicKeyInfoDer<'_>> =
         SubjectPublicKeyInfoDer::pem_slice_iter(public_keys.as_bytes())

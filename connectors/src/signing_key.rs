@@ -1,4 +1,4 @@
-//! A new key pair that signs requests to phones.
+//! Generates the key pair that signs push requests.
 
 use data_encoding::BASE64;
 use getrandom::SysRng;
@@ -6,21 +6,18 @@ use rsa::PrivateKey;
 use rsa::pkcs8::EncodePrivateKey as _;
 use tessera_core::secret::SecretText;
 
-/// What apps verify quickly; longer keys would only make their QR codes and requests longer.
+/// Fast for apps to verify. Longer keys would only enlarge QR codes and requests.
 const BITS: usize = 2048;
 
-/// The key could not be made.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeyError {
-    /// No primes, or no random numbers.
-    #[error("no RSA key could be made")]
+    #[error("failed to generate an RSA key")]
     Made(#[from] rsa::Error),
-    /// It cannot be written.
-    #[error("the new RSA key cannot be written")]
+    #[error("failed to encode the new RSA key")]
     Written(#[from] rsa::pkcs8::Error),
 }
 
-/// An RSA key in PKCS#8 and base64. It takes up to some seconds.
+/// Generates an RSA key as Base64-encoded PKCS#8. May take a few seconds.
 pub(crate) fn make() -> Result<SecretText, KeyError> {
     let key = PrivateKey::new(&mut SysRng, BITS)?;
     Ok(SecretText::new(BASE64.encode(key.to_pkcs8_der()?.as_bytes())))
@@ -38,7 +35,7 @@ mod tests {
         let key = SigningKey::read(&BASE64.decode(made.expose().as_bytes()).unwrap()).unwrap();
         assert_eq!(key.sign("text"), key.sign("text"));
         assert_ne!(key.sign("text"), key.sign("texts"));
-        // Its public half in PKCS#1 is no key of a phone.
+        // The PKCS#1 public key is not a valid phone key.
         assert!(!PhoneKey::stored(&key.public()).is_usable());
     }
 }

@@ -11,25 +11,24 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::{ClientConfig, ConfigBuilder, DigitallySignedStruct, RootCertStore, SignatureScheme};
 
-/// Whose certificates are accepted.
+/// The server certificates to accept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Trust<'a> {
-    /// Those this machine trusts: `/etc/ssl/certs`, or what `SSL_CERT_FILE` names. On a machine without any, as in a bare
-    /// container, those under Mozilla's roots, which are compiled in.
+    /// The system trust store: `/etc/ssl/certs` or `SSL_CERT_FILE`. If it is empty, as in a bare container, the
+    /// built-in Mozilla roots are used.
     System,
-    /// As [`Self::System`], and always those under Mozilla's roots: for public servers that a site uses beside its own, whose
-    /// authority may be the only one in `SSL_CERT_FILE`.
+    /// The system trust store plus the Mozilla roots. For public servers, since `SSL_CERT_FILE` may contain only the
+    /// site's own CA.
     Public,
-    /// Those under one of these certificates, in PEM.
+    /// Only these CA certificates (PEM).
     Only(&'a str),
-    /// All: the connection is encrypted, but the peer is unknown.
+    /// Any certificate: the connection is encrypted, but the peer is not authenticated.
     Anybody,
 }
 
-/// Why these trust anchors cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TrustError {
-    #[error("TLS cannot be set up")]
+    #[error("failed to set up TLS")]
     Tls(#[from] rustls::Error),
     #[error("the CA certificate is not in PEM format")]
     Pem,
@@ -37,18 +36,12 @@ pub(crate) enum TrustError {
     Identity,
 }
 
-/// The configuration of a client that accepts these certificates.
-///
-/// # Errors
-/// When there are no usable trust anchors.
+/// Builds a client configuration with the given trust anchors.
 pub(crate) fn client_config(trust: Trust<'_>) -> Result<ClientConfig, TrustError> {
     client_config_as(trust, None)
 }
 
-/// As [`client_config`], with a client certificate: PEM with the chain and its private key.
-///
-/// # Errors
-/// As [`client_config`], and when the PEM does not have both.
+/// Like [`client_config`], with a client certificate: PEM with the chain and its private key.
 pub(crate) fn client_config_as(trust: Trust<'_>, identity: Option<&str>) -> Result<ClientConfig, TrustError> {
     let provider = Arc::new(ring::default_provider());
     let builder =
@@ -65,10 +58,7 @@ pub(crate) fn client_config_as(trust: Trust<'_>, identity: Option<&str>) -> Resu
     shown(builder.with_root_certificates(roots), identity)
 }
 
-/// As [`client_config`], but the certificate must be for this address, whatever server name a library passes.
-///
-/// # Errors
-/// As [`client_config`].
+/// Like [`client_config`], but the certificate must be for this address, whatever server name a library passes.
 pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<ClientConfig, TrustError> {
     let mut config = client_config(trust)?;
     config.enable_sni = false;
@@ -116,16 +106,16 @@ fn own_roots(pem: &str) -> Result<RootCertStore, TrustError> {
     if roots.is_empty() { Err(TrustError::Pem) } else { Ok(roots) }
 }
 
-/// The TLS error, if that is why a connection failed: rustls hides it inside the socket's error.
+/// Describes the TLS error, if any, that rustls has wrapped in an I/O error.
 pub(crate) fn problem_of(error: &io::Error) -> Option<String> {
     let inner = error.get_ref()?.downcast_ref::<rustls::Error>()?;
     if let rustls::Error::InvalidCertificate(problem) = inner {
-        return Some(format!("its certificate is not accepted: {problem}"));
+        return Some(format!("the server certificate is not accepted: {problem}"));
     }
     Some(format!("TLS: {inner}"))
 }
 
-/// Accepts every certificate, for servers whose check an administrator has switched off.
+/// Accepts every certificate. Used when an administrator has disabled verification.
 #[derive(Debug)]
 struct TrustsEverybody(Arc<CryptoProvider>);
 
@@ -164,7 +154,7 @@ impl ServerCertVerifier for TrustsEverybody {
     }
 }
 
-/// Accepts certificates for an address.
+/// Verifies certificates against a fixed IP address.
 #[derive(Debug)]
 struct OfAddress {
     address: ServerName<'static>,
@@ -210,7 +200,7 @@ impl ServerCertVerifier for OfAddress {
 mod tests {
     use super::*;
 
-    /// `SSL_CERT_FILE` may name the authority of a site's own servers and nothing else.
+    /// `SSL_CERT_FILE` may contain only the site's own CA.
     #[test]
     fn public_authorities_stand_beside_own_ones() {
         let own = rcgen::generate_simple_self_signed(vec!["otp.example".to_owned()]).unwrap();

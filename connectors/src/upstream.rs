@@ -13,16 +13,15 @@ use tracing::Instrument as _;
 
 use crate::tls::{Trust, TrustError, client_config};
 
-/// Time limit for all servers of a question together; the node waits 4 s for the whole answer.
+/// Total timeout across all servers. The node waits 4 s for the answer.
 const TIMEOUT: Duration = Duration::from_millis(3600);
 
-/// Limit for connecting, shared by all addresses of a name: a lost packet is sent again after a second.
+/// Connect timeout, shared by all addresses of a host. Allows for one retransmission after a second.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(1200);
 
-/// The answer of servers, if it comes in time.
+/// Runs `query` in its own task and returns its result if it finishes in time.
 ///
-/// The attempts run to their end even if the login had to be quick or the client hung up. Otherwise nobody would learn that
-/// a server is silent, or back.
+/// The task runs to completion even after a timeout or a client disconnect, so that the server's health is recorded.
 async fn answer_of<T: Send + 'static>(
     asking: impl Future<Output = T> + Send + 'static,
     patience: Duration,
@@ -30,7 +29,7 @@ async fn answer_of<T: Send + 'static>(
     timeout(patience, tokio::spawn(asking.in_current_span())).await.ok()?.ok()
 }
 
-/// An HTTP client that sends an OTP only to the intended server.
+/// Builds an HTTP client that never follows redirects, so that an OTP goes only to the intended server.
 fn client(trust: Trust<'_>) -> Result<ClientBuilder, TrustError> {
     Ok(reqwest::Client::builder()
         .use_preconfigured_tls(client_config(trust)?)
@@ -39,14 +38,14 @@ fn client(trust: Trust<'_>) -> Result<ClientBuilder, TrustError> {
         .user_agent(concat!("tessera/", env!("CARGO_PKG_VERSION"))))
 }
 
-/// Host and port of a URL, for messages: the rest may be secret.
+/// Returns the host and port of a URL, for messages. The rest of the URL may be secret.
 fn place_of(url: &str) -> String {
     let url = Url::parse(url).ok();
     let place = url.as_ref().and_then(|url| Some((url.host_str()?, url.port_or_known_default()?)));
     place.map_or_else(String::new, |(host, port)| format!("{host}:{port}"))
 }
 
-/// The root cause: the errors above it only say that there was no connection.
+/// Returns the innermost error message. The outer errors only say that the connection failed.
 fn last_cause(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();

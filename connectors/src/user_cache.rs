@@ -1,7 +1,7 @@
-//! The cache of answers about single users (`user_lookup_cache`).
+//! Cache of single-user lookups (`user_lookup_cache`).
 //!
-//! An answer belongs to the resolver definition it came from, so every node forgets it as soon as it learns of a change to
-//! the definition. That a user does not exist is never cached.
+//! An entry is tied to the resolver definition it came from, so it becomes invalid as soon as the node learns of a
+//! change to that definition. Negative results are never cached.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,15 +11,14 @@ use tessera_core::facts::ResolverRef;
 use tessera_core::record::ResolverV1;
 use tessera_core::user::{ResolverSpec, UserEntry};
 
-/// Answers cached; above this, all are dropped.
+/// Limit on entries. When it is reached, the cache is cleared.
 const USERS_MAX: usize = 100_000;
-/// The same limit for their memory. A directory user can have thousands of groups, and one answer per spelling of the login.
+/// Memory limit. An LDAP user can have thousands of groups, and one entry per spelling of the login.
 const BYTES_MAX: usize = 128 * 1024 * 1024;
-/// Approximate overhead of an answer beyond its texts, and of a text beyond its letters.
+/// Approximate overhead per entry and per string, in bytes.
 const ANSWER_BYTES: usize = 400;
 const TEXT_BYTES: usize = 40;
 
-/// What a user was looked up by.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum AskedFor {
     Login(Box<str>),
@@ -35,7 +34,6 @@ struct Remembered {
     bytes: usize,
 }
 
-/// Answers by question.
 #[derive(Debug, Default)]
 struct Users {
     known: HashMap<(ResolverSpec, AskedFor), Remembered>,
@@ -59,13 +57,11 @@ impl Users {
     }
 }
 
-/// The answers this node has cached.
 #[derive(Debug, Default)]
 pub(crate) struct UserCache {
     users: Mutex<Users>,
 }
 
-/// Approximate memory of an answer.
 fn bytes_of(user: &UserEntry) -> usize {
     let one = user.attributes.iter().flat_map(|(name, value)| [name, value]);
     let several = user.several.iter().flat_map(|(name, values)| values.iter().chain([name]));
@@ -73,7 +69,7 @@ fn bytes_of(user: &UserEntry) -> usize {
 }
 
 impl UserCache {
-    /// The cached answer, if it is recent enough for the question.
+    /// Returns the cached user, unless the entry is older than the resolver's `max_age`.
     pub(crate) fn get(
         &self,
         resolver: &ResolverRef,
@@ -82,7 +78,7 @@ impl UserCache {
     ) -> Option<Arc<UserEntry>> {
         let mut users = self.users.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(max_age) = resolver.max_age else {
-            // The cache is off; nothing old may reappear when it is switched on again.
+            // The cache is disabled. Clear it, so that no stale entries reappear when it is enabled again.
             *users = Users::default();
             return None;
         };
@@ -93,7 +89,7 @@ impl UserCache {
         (same && young && known.attributes == resolver.attributes).then(|| known.user.clone())
     }
 
-    /// Caches a fresh answer of the user store.
+    /// Caches a lookup result, or evicts the entry if the user was not found.
     pub(crate) fn put(
         &self,
         resolver: &ResolverRef,
@@ -144,11 +140,11 @@ mod tests {
         cache.put(&on, asked.clone(), Some(&user), begin);
         assert_eq!(cache.get(&on, &asked, after(59)), Some(user.clone()));
         assert_eq!(cache.get(&on, &asked, after(60)), None);
-        // A login has to ask again.
+        // Logins bypass the cache.
         assert_eq!(cache.get(&resolver(Some(0), false), &asked, begin), None);
         assert_eq!(cache.get(&resolver(Some(60), true), &asked, begin), None);
         assert_eq!(cache.get(&on, &AskedFor::Id("a".into()), begin), None);
-        // Deleted in the user store.
+        // The user was deleted from the resolver.
         cache.put(&on, asked.clone(), None, begin);
         assert_eq!(cache.get(&on, &asked, begin), None);
         // Switching it off and on again.
@@ -167,7 +163,7 @@ mod tests {
         let user = Arc::new(user);
         let asked = |number: usize| AskedFor::Login(number.to_string().into());
         for number in 0..1000 {
-            // An answer that is replaced counts once.
+            // A replaced entry counts once.
             for _ in 0..2 {
                 cache.put(&on, asked(number), Some(&user), now);
             }

@@ -1,8 +1,8 @@
-//! How a node joins a cluster, and how it learns that it is not, or no longer, wanted.
+//! Joins or creates a cluster, and detects when this node has been rejected or removed.
 //!
-//! A node with an empty data folder takes no part in anything until the cluster has admitted this very folder. It asks
-//! the nodes it knows. One of them decides in a transaction, so that two folders never share an id, whichever answers
-//! are lost. A node creates a cluster only when told to, and only if no node it asks belongs to one.
+//! A node with an empty data directory stays passive until the cluster has admitted that specific directory. It asks
+//! its known peers, and one of them decides in a transaction, so two directories never share an ID even if replies are
+//! lost. A node creates a cluster only when told to, and only if none of its peers belongs to one.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,21 +20,19 @@ use crate::keys::{self, KeyCheck};
 use crate::node::{Fatal, Node};
 use crate::start_request::{self, StartRequest};
 
-/// Between two rounds of asking.
 const ASK_AGAIN: Duration = Duration::from_millis(150);
-/// How long the node that creates the cluster looks for peers that do not answer; they may still be starting.
+/// How long a bootstrapping node waits for unreachable peers, which may still be starting.
 const FOUNDING_PATIENCE: Duration = Duration::from_secs(3);
-/// How long a node with nobody to ask listens for members that take it for one of theirs. A leader calls every member
-/// at least once a second.
+/// How long a node without peers listens for a cluster that considers it a member. A leader contacts every member at
+/// least once a second.
 const LISTENING: Duration = Duration::from_millis(1500);
-/// Pause between two attempts while the cluster has no leader yet.
+/// Retry delay while the cluster has no leader yet.
 const RETRY: Duration = Duration::from_millis(50);
-/// How often a node looks at its own place in the cluster.
 const PLACE_INTERVAL: Duration = Duration::from_millis(500);
-/// After this long without a leader, a node asks the others whether it still belongs to them.
+/// After this long without a leader, a node asks its peers whether it is still a member.
 const LEADERLESS: Duration = Duration::from_secs(3);
 
-/// What a node with an empty folder has been told.
+/// The start instructions for a node with an empty data directory.
 struct Intent {
     /// Create the cluster if there is none.
     found: bool,
@@ -61,7 +59,7 @@ impl Intent {
             && let Some(configured) = &config.cluster.join_token
         {
             token = Some(
-                configured.read().map_err(|problem| format!("the join token cannot be read: {problem}"))?,
+                configured.read().map_err(|problem| format!("failed to read the join token: {problem}"))?,
             );
         }
         peers.remove(&config.cluster.advertise);
@@ -69,24 +67,24 @@ impl Intent {
     }
 }
 
-/// The result of a round of asking.
+/// The result of asking all peers once.
 enum Round {
     Admitted,
     Refused(String),
-    /// Nobody belongs to a cluster, and everybody has said so.
+    /// All peers replied that they belong to no cluster.
     NoCluster,
-    /// Somebody did not answer, and nobody belongs to a cluster.
+    /// Some peers are unreachable, and the rest belong to no cluster.
     Silence,
-    /// There is a cluster that cannot decide now.
+    /// A cluster exists but cannot commit at the moment.
     Wait,
 }
 
-/// Brings the node into its cluster, or creates the cluster; returns when that is done or can never be.
+/// Joins or creates the cluster. Returns on success or on a fatal error.
 pub(crate) async fn enter(node: Node) {
     if let Err(error) = node.store().complete_founding().await {
         return node.fail(Fatal::NotAdmitted(error.to_string()));
     }
-    // A refusal of an earlier start says nothing about this one.
+    // Clear any rejection left by an earlier start.
     let _ = start_request::note_refusal(&node.config().node.data_dir, None);
     let begin = Instant::now();
     let mut said = String::new();
@@ -99,14 +97,14 @@ pub(crate) async fn enter(node: Node) {
         let found = intent.found && may_found(&node, &intent, &round, begin);
         match round {
             Round::Refused(reason) => return refuse(&node, reason),
-            // A node that is just being admitted is called too, but it has somebody to ask.
+            // A node that is being admitted is also contacted by the cluster, but it has peers configured.
             Round::NoCluster | Round::Silence
                 if (intent.found || intent.peers.is_empty()) && node.store().is_claimed_by_others() =>
             {
                 return refuse(&node, emptied(node.config().node.id));
             }
             _ if found => {
-                tracing::info!(node.id = node.config().node.id, "making a new cluster");
+                tracing::info!(node.id = node.config().node.id, "creating a new cluster");
                 if let Err(error) = node.store().found().await {
                     return node.fail(Fatal::NotAdmitted(error.to_string()));
                 }
@@ -123,14 +121,14 @@ pub(crate) async fn enter(node: Node) {
         }
     }
     if let Err(error) = StartRequest::remove(&node.config().node.data_dir) {
-        tracing::warn!(error = %error, "the start request is done and could not be removed");
+        tracing::warn!(error = %error, "failed to remove the completed start request");
     }
     complete_first_start(&node).await;
 }
 
-/// Whether nobody knows of a cluster, as far as can be told.
+/// Returns true if no cluster exists, as far as this node can tell.
 fn may_found(node: &Node, intent: &Intent, round: &Round, begin: Instant) -> bool {
-    // Nobody knows the address of a node that listens on any free port.
+    // No other node can know the address of a node that listens on an ephemeral port.
     let unknown = node.config().cluster.listen.port() == 0;
     match round {
         Round::NoCluster if !intent.peers.is_empty() => true,
@@ -142,16 +140,16 @@ fn may_found(node: &Node, intent: &Intent, round: &Round, begin: Instant) -> boo
 
 fn emptied(id: u64) -> String {
     format!(
-        "node {id} has an empty data directory, but other nodes take it for a member of their cluster: it makes no second \
-         cluster, and must not come back under its old id; run `tessera cluster replace {id}` there and let this machine \
-         join as the new node it names"
+        "node {id} has an empty data directory, but other nodes consider it a member of their cluster; it will not \
+         create a second cluster and must not rejoin under its old id: run `tessera cluster replace {id}` on the \
+         cluster, then join this machine with the new id"
     )
 }
 
-/// The node stops; the reason stays in its folder for `tessera cluster join`.
+/// Stops the node, and saves the reason in the data directory for `tessera cluster join`.
 fn refuse(node: &Node, reason: String) {
     if let Err(error) = start_request::note_refusal(&node.config().node.data_dir, Some(&reason)) {
-        tracing::debug!(error = %error, "the refusal could not be noted");
+        tracing::debug!(error = %error, "failed to save the rejection reason");
     }
     let fatal = Fatal::NotAdmitted(reason);
     tracing::error!("{fatal}");
@@ -172,7 +170,7 @@ fn waiting(intent: &Intent, round: &Round) -> String {
     }
 }
 
-/// Presents the node to its peers, one after the other, until one of them knows.
+/// Sends a join request to each peer until one gives a definite answer.
 async fn ask(node: &Node, intent: &Intent) -> Round {
     let mut round = Round::NoCluster;
     for peer in &intent.peers {
@@ -187,7 +185,7 @@ async fn ask(node: &Node, intent: &Intent) -> Round {
             JoinAnswer::TryAgain => round = Round::Wait,
             JoinAnswer::NoCluster => {}
             JoinAnswer::Unreachable(reason) => {
-                tracing::debug!(peer, reason, "a peer does not answer");
+                tracing::debug!(peer, reason, "peer is unreachable");
                 if matches!(round, Round::NoCluster) {
                     round = Round::Silence;
                 }
@@ -197,7 +195,6 @@ async fn ask(node: &Node, intent: &Intent) -> Round {
     round
 }
 
-/// How this node presents itself.
 fn own_registration(node: &Node) -> Register {
     let place = node.store().place();
     Register {
@@ -209,8 +206,7 @@ fn own_registration(node: &Node) -> Register {
     }
 }
 
-/// Writes what every cluster has from the beginning, unless it exists already. The node that created the cluster does
-/// this, and retries until it succeeds.
+/// Writes the cluster's initial state unless it exists. Runs on the founding node and retries until it succeeds.
 async fn complete_first_start(node: &Node) {
     if !node.store().is_founder() {
         return;
@@ -219,7 +215,7 @@ async fn complete_first_start(node: &Node) {
     let others = node.config().members.iter().map(|member| member.id).filter(|id| *id != own);
     let found = FoundCluster { founder: own_registration(node), expected: others.collect() };
     let caller = Caller { action: "bootstrap".to_owned(), ..Caller::default() };
-    // The nodes first: the others may join as soon as they are listed.
+    // Write the node list first, so that the other nodes can start joining.
     while nodes(&*node.store().view()) == <_>::default() {
         if let Err(error) = node.run(found.clone(), caller.clone()).await {
             tracing::debug!(error = %error, "the cluster is not available yet");
@@ -231,9 +227,9 @@ async fn complete_first_start(node: &Node) {
         let site_name = Some(site_name(&own_registration(node).api_url));
         let request = Bootstrap { admin: node.config().admin.first.clone(), level, site_name };
         match node.run(request, caller.clone()).await {
-            Ok(Ok(_)) => return tracing::info!("the first start of the cluster is complete"),
+            Ok(Ok(_)) => return tracing::info!("cluster bootstrap complete"),
             Ok(Err(refusal)) => {
-                tracing::error!(error = %refusal, "the first start of the cluster was refused");
+                tracing::error!(error = %refusal, "cluster bootstrap was rejected");
                 return;
             }
             Err(error) => tracing::debug!(error = %error, "the cluster is not available yet"),
@@ -242,21 +238,20 @@ async fn complete_first_start(node: &Node) {
     }
 }
 
-/// What authenticator apps call a new cluster until somebody names it: the domain of its nodes, or the name of this
-/// program if they have no recognizable one.
+/// Returns the default name that authenticator apps show: the nodes' public domain, or else the product name.
 fn site_name(url: &str) -> String {
     const PRIVATE: [&str; 5] = ["svc", "local", "internal", "localdomain", "lan"];
     let host = url.split("://").last().unwrap_or_default().split([':', '/']).next().unwrap_or_default();
     let domain = host.split_once('.').map_or("", |(_, domain)| domain);
     match domain.rsplit_once('.') {
-        // `co.uk` and the like are nobody's domain.
+        // Public suffixes such as `co.uk` do not identify a site.
         Some((first, last)) if first.len() <= 3 && last.len() == 2 => host.to_owned(),
         Some((_, last)) if last.parse::<u8>().is_err() && !PRIVATE.contains(&last) => domain.to_owned(),
         Some(_) | None => "Tessera".to_owned(),
     }
 }
 
-/// Decides about the nodes that present themselves here.
+/// Handles join requests from other nodes.
 pub(crate) async fn answer_joins(node: Node) {
     let Some(mut requests) = node.store().take_join_requests() else { return };
     while let Some(request) = requests.recv().await {
@@ -264,7 +259,7 @@ pub(crate) async fn answer_joins(node: Node) {
         tokio::spawn(async move {
             let decision = decide(&node, &request).await;
             if let JoinDecision::Refused(reason) = &decision {
-                tracing::warn!(node.id = request.node, reason, "a node was refused");
+                tracing::warn!(node.id = request.node, reason, "rejected a join request");
             }
             request.answer(decision);
         });
@@ -272,7 +267,7 @@ pub(crate) async fn answer_joins(node: Node) {
 }
 
 async fn decide(node: &Node, request: &JoinRequest) -> JoinDecision {
-    // A member that only asks whether it still is one does not need a transaction.
+    // An existing member that is only confirming its membership needs no transaction.
     let Ok(state) = node.store().barrier().await else { return JoinDecision::TryAgain };
     let record = nodes(&*state);
     if *record == NodesV1::default() {
@@ -304,8 +299,8 @@ async fn decide(node: &Node, request: &JoinRequest) -> JoinDecision {
     }
 }
 
-/// Notes in the data folder that this node was removed, once it no longer votes: until then the others may need its
-/// data to complete the removal.
+/// Marks the data directory as removed once this node is no longer a voter. Until then, the cluster may need its data
+/// to complete the removal.
 pub(crate) fn note_removal(node: &Node) {
     let (own, store) = (node.config().node.id, node.store());
     let is_retired = matches!(nodes(&*store.view()).nodes.get(&own), Some(NodeEntry::Retired(_)));
@@ -313,11 +308,11 @@ pub(crate) fn note_removal(node: &Node) {
         && !store.status().voters.contains(&own)
         && let Err(error) = start_request::note_removal(&node.config().node.data_dir)
     {
-        tracing::warn!(%error, "the removal could not be noted");
+        tracing::warn!(%error, "failed to mark the data directory as removed");
     }
 }
 
-/// Stops the node when it was removed, and tells the cluster when its address has changed.
+/// Stops the node if it has been removed, and notifies the cluster if its address has changed.
 pub(crate) async fn watch_place(node: Node) {
     let own = node.config().node.id;
     let mut led = Instant::now();
@@ -363,7 +358,7 @@ pub(crate) async fn watch_place(node: Node) {
     }
 }
 
-/// Asks the other members whether this node belongs to them; `Some` when it does not.
+/// Asks the peers whether this node is still a member. Returns an error if it is not.
 async fn still_member(node: &Node) -> Option<Fatal> {
     let own = node.config().node.id;
     let configured = node.config().cluster.join.iter().cloned();

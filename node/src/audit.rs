@@ -1,8 +1,7 @@
-//! The audit trail and the reports as administrators see them: searched in this node's history, each row marked as
-//! verified or not.
+//! Searches the audit log and reports in this node's history, marking each row as verified or not.
 //!
-//! Nothing here waits for the log or delays it: a search reads what is already written, on a thread for blocking work,
-//! and only a few run at the same time.
+//! Searches never block the Raft log. They read rows that are already written, run on blocking threads, and are limited
+//! to a few at a time.
 
 mod export;
 mod proof;
@@ -28,34 +27,31 @@ use crate::run::RunError;
 use crate::turns::Turns;
 pub use tessera_raft::history::SearchResult;
 
-/// This many numbers take about a megabyte; callers that keep more for long take turns.
+/// This many row numbers take about a megabyte. Holding more for a long time requires a permit.
 const NUMBERS_MAX: u64 = 100_000;
-/// How backups appear in the audit log: taken with the command, and in the browser.
+/// The audit actions for backups from the CLI and from the admin UI.
 const BACKUPS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 
-/// Why a search has no answer.
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
-    /// The cluster cannot say how long the trail is, or this node still lacks rows.
+    /// The cluster is unavailable, or this node is still missing rows.
     #[error(transparent)]
     Run(#[from] RunError),
     /// The rows cannot be read, or not in the requested order.
-    #[error("the audit trail cannot be searched")]
+    #[error("failed to search the audit log")]
     History(#[from] HistoryError),
 }
 
-/// A row of the audit trail.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrailRow {
-    /// Its number. Numbers rise from row to row; reports and signatures, which are rows of the same chain, take some.
+    /// Increasing but not contiguous, because reports and signatures are rows in the same chain.
     pub number: u64,
-    /// The row.
     pub row: AuditRowV1,
-    /// Whether it is unchanged: a later signature, or the head of the chain in the replicated state, vouches for it.
+    /// Whether a later signature, or the replicated chain head, proves that the row is unchanged.
     pub proven: bool,
 }
 
-/// The history of this node up to a certain row.
+/// This node's history up to a fixed row.
 #[derive(Clone, Debug)]
 pub struct Trail {
     node: Node,
@@ -65,10 +61,10 @@ pub struct Trail {
 }
 
 impl Node {
-    /// The history up to the newest row committed before this call, on whichever node.
+    /// Returns a reader that sees every row committed on any node before this call.
     ///
     /// # Errors
-    /// [`RunError::Unavailable`] when the cluster does not answer, or this node lacks rows, which it fetches by itself.
+    /// [`RunError::Unavailable`] if the cluster is unavailable or this node is still fetching missing rows.
     pub async fn trail(&self) -> Result<Trail, RunError> {
         let head = self.store().barrier().await?.history();
         self.store().settle_history().await.map_err(|_| RunError::Unavailable)?;
@@ -79,14 +75,14 @@ impl Node {
         Ok(Trail { node: self.clone(), history, head, key: self.audit_key() })
     }
 
-    /// The history as far as this node has it; works even when the cluster cannot decide anything.
+    /// Returns a reader for the rows that this node has. Works without a quorum.
     #[must_use]
     pub fn known_trail(&self) -> Trail {
         let (head, history) = (self.store().view().history(), self.store().history());
         Trail { node: self.clone(), history, head, key: self.audit_key() }
     }
 
-    /// When the last backup was taken; `None` if the audit log on this node has none, or cannot be searched.
+    /// Returns the time of the last backup, or `None` if the local audit log has none or cannot be searched.
     pub async fn last_backup(&self) -> Option<UnixMillis> {
         let exactly = |column, texts: &[&str]| Condition {
             column,
@@ -105,7 +101,7 @@ impl Node {
 }
 
 impl Trail {
-    /// The newest row.
+    /// Returns the newest row.
     #[must_use]
     pub const fn head(&self) -> HistoryHead {
         self.head
@@ -124,18 +120,12 @@ impl Trail {
         Ok(read.await.map_err(|_| RunError::Unavailable)??)
     }
 
-    /// The numbers of the matching rows.
-    ///
-    /// # Errors
-    /// [`SearchError`].
+    /// Returns the numbers of the matching rows.
     pub async fn search(&self, query: Query) -> Result<SearchResult, SearchError> {
         self.read(move |trail| trail.history.search(&query, trail.head.number)).await
     }
 
-    /// Rows of the audit trail by number, in the order given. Those removed by the retention meanwhile are left out.
-    ///
-    /// # Errors
-    /// [`SearchError`].
+    /// Returns audit rows by number, in the given order. Omits rows that have been pruned in the meantime.
     pub async fn rows(&self, numbers: Vec<u64>) -> Result<Vec<TrailRow>, SearchError> {
         self.read(move |trail| trail.read_rows(&numbers)).await
     }
@@ -163,10 +153,7 @@ impl Trail {
         Ok(numbers.iter().filter_map(|number| rows.remove(number)).collect())
     }
 
-    /// Rows of any kind from a number on, at most `limit`, with their hashes.
-    ///
-    /// # Errors
-    /// [`SearchError`].
+    /// Returns up to `limit` rows of any kind with their hashes, starting at `from`.
     pub async fn chained(
         &self,
         from: u64,
@@ -181,10 +168,7 @@ impl Trail {
         .await
     }
 
-    /// The position just before a row, or before the oldest one kept.
-    ///
-    /// # Errors
-    /// [`SearchError`].
+    /// Returns the chain position just before a row, or before the oldest retained row.
     pub async fn before(&self, number: u64) -> Result<HistoryHead, SearchError> {
         self.read(move |trail| {
             let anchor = trail.history.anchor();
@@ -198,11 +182,11 @@ impl Trail {
         .await
     }
 
-    /// Like [`Self::search`], for callers that keep the numbers for long. Very long lists wait for their turn, which
-    /// lasts as long as the second value.
+    /// Like [`Self::search`], for callers that hold the result for a long time. Very large results need a permit,
+    /// which is returned as the second value.
     ///
     /// # Errors
-    /// [`SearchError`]; [`RunError::Busy`] if no turn comes within some seconds.
+    /// [`RunError::Busy`] if no permit becomes available within a few seconds.
     pub async fn list(&self, query: Query) -> Result<(SearchResult, Turns), SearchError> {
         let few = Query { take: query.take.min(NUMBERS_MAX), ..query.clone() };
         let found = self.search(few).await?;
@@ -216,10 +200,7 @@ impl Trail {
         Ok((self.search(query).await?, turns))
     }
 
-    /// Reporting rows by number, in the order given. Those removed by the retention meanwhile are left out.
-    ///
-    /// # Errors
-    /// [`SearchError`].
+    /// Returns report rows by number, in the given order. Omits rows that have been pruned in the meantime.
     pub async fn reports(&self, numbers: Vec<u64>) -> Result<Vec<(u64, ReportRowV1)>, SearchError> {
         self.read(move |trail| {
             let mut reports = Vec::new();

@@ -1,7 +1,7 @@
-//! The leader aligns Raft's membership with the record of the nodes, and monitors the members.
+//! On the leader, reconciles Raft's membership with the `Nodes` record and monitors the members.
 //!
-//! The record says what is wanted and survives every change of leader; `plan` says what to do next. So the next leader
-//! finishes what the last one began.
+//! The record holds the desired state and survives leader changes, and `plan` derives the next step from it. A new
+//! leader therefore finishes what its predecessor started.
 
 mod plan;
 mod watch;
@@ -20,15 +20,15 @@ use self::plan::{Rules, Sight, Step};
 use self::watch::Watch;
 use crate::node::Node;
 
-/// How often the leader compares the actual members with the wanted ones; this is cheap.
+/// Interval of the cheap comparison between actual and desired membership.
 const GLANCE: Duration = Duration::from_millis(100);
-/// How often it asks the members for their status.
+/// Interval for polling the members' status.
 const ROUND: Duration = Duration::from_secs(1);
 /// Defaults of the settings.
 const PROMOTE_AFTER_SECONDS: u64 = 2;
 const VOTERS_MIN: u32 = 3;
 
-/// Manages the members whenever this node leads.
+/// Manages membership whenever this node is the leader.
 pub(crate) async fn run(node: Node) {
     let mut watch = Watch::default();
     let mut looked: Option<Instant> = None;
@@ -39,7 +39,7 @@ pub(crate) async fn run(node: Node) {
             watch = Watch::default();
             continue;
         }
-        // A change is under way; what is known of the members stays valid.
+        // A membership change is in progress. The health data remains valid.
         if status.joint {
             continue;
         }
@@ -53,16 +53,16 @@ pub(crate) async fn run(node: Node) {
         watch.note(&answers, Instant::now(), |id| node.store().lag(id));
         let sight = sight(&status, &watch);
         if let Some(step) = plan::next(&record, &sight, &rules(&node)) {
-            tracing::info!(?step, "changing the members");
+            tracing::info!(?step, "changing cluster membership");
             if let Err(error) = take(&node, step).await {
-                tracing::warn!(error, "the members were not changed; trying again");
+                tracing::warn!(error, "failed to change cluster membership, retrying");
                 sleep(ROUND).await;
             }
         }
     }
 }
 
-/// Whether members and record differ, so that there is work to do.
+/// Returns true if Raft's membership differs from the record.
 fn is_unsettled(record: &NodesV1, status: &LocalStatus) -> bool {
     let wanted: BTreeSet<u64> = record
         .nodes
@@ -117,14 +117,13 @@ async fn take(node: &Node, step: Step) -> Result<(), String> {
     }
 }
 
-/// Where a member stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Condition {
-    /// It is where it should be.
+    /// No change is pending.
     Settled,
-    /// It receives the log and gets a vote when it has caught up.
+    /// A learner that becomes a voter once it has caught up.
     Joining,
-    /// It is being removed; the text says what blocks that, if anything.
+    /// Being removed. Contains the reason if the removal is blocked.
     Leaving(Option<String>),
 }
 
@@ -133,19 +132,16 @@ pub enum Condition {
 pub struct Members {
     /// Every member, and those that are about to become one.
     pub nodes: Vec<(NodeStatus, Condition)>,
-    /// First nodes of the cluster that have not joined yet.
+    /// Initial members that have not joined yet.
     pub expected: Vec<u64>,
     /// Nodes that have a token but have not joined yet.
     pub invited: Vec<u64>,
-    /// How many more voters may fail; `None` if the majority is already lost.
+    /// How many more voters may fail, or `None` if quorum is already lost.
     pub tolerates: Option<usize>,
 }
 
 impl Members {
-    /// As [`Node::may_remove`], by the answers at hand.
-    ///
-    /// # Errors
-    /// As there.
+    /// Like [`Node::may_remove`], but uses the statuses already collected.
     pub fn may_remove(&self, node: u64) -> Result<(), Refused> {
         let counts = |(status, condition): &&(NodeStatus, Condition)| {
             status.voter && (status.id == node || !matches!(condition, Condition::Leaving(_)))
@@ -157,7 +153,7 @@ impl Members {
 }
 
 impl Node {
-    /// The members; each is asked for its status, with a timeout of one second.
+    /// Returns the members, querying each for its status with a one-second timeout.
     pub async fn members(&self) -> Members {
         let record = nodes(&*self.store().view());
         let answers = self.store().cluster_status().await;
@@ -179,10 +175,10 @@ impl Node {
         }
     }
 
-    /// Whether a node may be removed now: it must exist, and a majority of the others must answer.
+    /// Checks that the node exists and that the remaining voters would have a quorum.
     ///
     /// # Errors
-    /// A sentence that tells the administrator what to do instead.
+    /// The message tells the administrator what to do instead.
     pub async fn may_remove(&self, node: u64) -> Result<(), Refused> {
         let record = nodes(&*self.store().view());
         let answers = self.store().cluster_status().await;
@@ -196,25 +192,22 @@ impl Node {
         plan::removal(&voters, &live, node)
     }
 
-    /// Whether leadership may be handed over to a node.
-    ///
-    /// # Errors
-    /// A sentence for the administrator.
+    /// Checks that leadership can be transferred to the node.
     pub async fn may_lead(&self, node: u64) -> Result<(), Refused> {
         let answers = self.store().cluster_status().await;
         let (voters, live) = votes(&answers);
         if !voters.contains(&node) {
             let known = enumerated(voters.iter().copied());
-            return Err(Refused(format!("node {node} has no vote and cannot lead: {known} can")));
+            return Err(Refused(format!("node {node} is not a voter and cannot become leader; voters: {known}")));
         }
         if !live.contains(&node) {
-            return Err(Refused(format!("node {node} does not answer and cannot lead now: start it first")));
+            return Err(Refused(format!("node {node} is unreachable and cannot become leader: start it first")));
         }
         Ok(())
     }
 }
 
-/// The voters, and the members that answer and can write.
+/// Returns the voters, and the members that are reachable and able to write.
 fn votes(answers: &[NodeStatus]) -> (BTreeSet<u64>, BTreeSet<u64>) {
     let voters = answers.iter().filter(|status| status.voter).map(|status| status.id).collect();
     let live = answers.iter().filter(|status| status.is_live()).map(|status| status.id).collect();
@@ -230,11 +223,11 @@ fn condition(
     match record.nodes.get(&status.id) {
         Some(NodeEntry::Member(_)) if !status.voter => Condition::Joining,
         Some(NodeEntry::Member(_)) => Condition::Settled,
-        // Before the first start is complete nothing is recorded.
+        // The record is empty until the cluster is bootstrapped.
         None if record.nodes.is_empty() => Condition::Settled,
         _ => Condition::Leaving(plan::removal(voters, live, status.id).err().map(|refused| refused.0)),
     }
 }
 
-/// Times by member.
+/// For each member, the time since which a condition has held.
 type Since = BTreeMap<u64, Instant>;

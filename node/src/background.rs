@@ -1,4 +1,4 @@
-//! What a node does besides requests: removing expired records, watching its store and clock.
+//! Background jobs: removing expired records, raising the format level, and monitoring the store and clock.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ const EXPIRED_AT_ONCE: usize = 256;
 const LEVEL_INTERVAL: Duration = Duration::from_secs(10);
 const STORE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The leader removes expired records.
+/// Removes expired records while this node is the leader.
 pub(crate) async fn remove_expired(node: Node) {
     loop {
         tokio::time::sleep(EXPIRY_INTERVAL).await;
@@ -24,7 +24,7 @@ pub(crate) async fn remove_expired(node: Node) {
     }
 }
 
-/// Removes a few expired records; whether there may be more.
+/// Removes one batch of expired records. Returns true if there may be more.
 async fn remove_some(node: &Node) -> bool {
     let store = node.store();
     let keys = store.view().expired(store.now(), EXPIRED_AT_ONCE);
@@ -39,17 +39,17 @@ async fn remove_some(node: &Node) -> bool {
             full && removed > 0
         }
         Ok(Err(refusal)) => {
-            tracing::warn!(error = %refusal, "expired records were not removed");
+            tracing::warn!(error = %refusal, "failed to remove expired records");
             false
         }
         Err(error) => {
-            tracing::debug!(error = %error, "expired records were not removed");
+            tracing::debug!(error = %error, "failed to remove expired records");
             false
         }
     }
 }
 
-/// The leader raises the format level as soon as every member supports more.
+/// On the leader, raises the format level as soon as all members support a higher one.
 pub(crate) async fn raise_level(node: Node) {
     loop {
         tokio::time::sleep(LEVEL_INTERVAL).await;
@@ -59,15 +59,14 @@ pub(crate) async fn raise_level(node: Node) {
         let Some(level) = node.store().raisable_level().await else { continue };
         let caller = Caller { action: "format-level".to_owned(), ..Caller::default() };
         match node.run(RaiseFormatLevel { level }, caller).await {
-            Ok(Ok(())) => tracing::info!(level, "the format level was raised: all members support it"),
-            Ok(Err(refusal)) => tracing::debug!(error = %refusal, "the format level was not raised"),
-            Err(error) => tracing::debug!(error = %error, "the format level was not raised"),
+            Ok(Ok(())) => tracing::info!(level, "raised the format level, which all members now support"),
+            Ok(Err(refusal)) => tracing::debug!(error = %refusal, "failed to raise the format level"),
+            Err(error) => tracing::debug!(error = %error, "failed to raise the format level"),
         }
     }
 }
 
-/// Publishes the state of the node's disk and clock, logs problems with them, and gives the node up when its
-/// replication has stopped for good.
+/// Publishes disk and clock metrics, logs warnings about them, and stops the node if replication has stopped for good.
 pub(crate) async fn watch_store(node: Node) {
     let mut known = (false, false);
     loop {

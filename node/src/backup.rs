@@ -1,10 +1,11 @@
-//! Backups: sending the state, the encrypted file, its inspection, and a new cluster from it.
+//! Creates, encrypts, inspects and restores backups.
 //!
-//! The node sends a pinned state as an archive (`tessera-raft`), in which secrets stay sealed under the cluster key.
-//! The client encrypts it into a file ([`container`]), so that the passphrase or backup key reaches no node; only for
-//! browsers, which cannot do that, the node does it ([`seal`]). The cluster key is not part of the state. The file may
-//! include a copy of the key file, but only if it is encrypted with a random key: a guessed passphrase must not give away
-//! every seed.
+//! The node streams a pinned state as an archive (`tessera-raft`), in which secrets stay encrypted with the cluster
+//! key. The client encrypts the archive into a file ([`container`]), so the passphrase or backup key never reaches a
+//! node. Browsers cannot do that, so for them the node does it ([`seal`]). The cluster key is not part of the state.
+//! The file may include a copy of the key file, but only if it is encrypted with a random key, because a guessed
+//! passphrase must not reveal every seed.
+//!
 //! Once decrypted, a file is `length u32 LE | cluster key file, if included | archive`.
 
 pub mod container;
@@ -36,51 +37,40 @@ use container::{Opener, Sealer};
 /// Larger cluster key files are rejected.
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
 
-/// Why a backup cannot be made, read or restored.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    /// A file.
     #[error("cannot {action} {}", path.display())]
     Io {
-        /// What was attempted.
         action: &'static str,
-        /// The file.
         path: PathBuf,
-        /// The reason.
         #[source]
         source: io::Error,
     },
-    /// The encryption of a file.
+    /// The encrypted container is invalid, or the secret is wrong.
     #[error("{}: {problem}", path.display())]
     Container {
-        /// The file.
         path: PathBuf,
-        /// What is wrong.
         problem: ContainerError,
     },
-    /// The content of a file.
+    /// The archive inside the container is invalid.
     #[error("{}", path.display())]
     Archive {
-        /// The file.
         path: PathBuf,
-        /// What is wrong.
         #[source]
         source: ArchiveError,
     },
     /// Only a passphrase would protect the cluster key.
     #[error(
-        "the cluster key is included only in a backup that is encrypted with a backup key file, not with a passphrase"
+        "the cluster key can be included only in a backup that is encrypted with a backup key file, not with a passphrase"
     )]
     KeyUnderPassphrase,
     /// The included key file cannot be read.
-    #[error("the cluster key file in the backup is damaged in line {line}: {problem}")]
+    #[error("the cluster key file in the backup is corrupt at line {line}: {problem}")]
     IncludedKeys {
-        /// Line number from 1.
+        /// 1-based line number.
         line: usize,
-        /// What is wrong.
         problem: KeyLineProblem,
     },
-    /// A cluster key file on disk.
     #[error(transparent)]
     Keys(#[from] KeyFileError),
     /// A key the content needs is missing or wrong.
@@ -89,7 +79,6 @@ pub enum BackupError {
     /// The state cannot be turned into a new cluster.
     #[error(transparent)]
     Restore(#[from] tessera_raft::restore::RestoreError),
-    /// No random bytes.
     #[error(transparent)]
     NoEntropy(#[from] crate::entropy::NoEntropy),
 }
@@ -104,7 +93,7 @@ fn container_error(path: &Path) -> impl Fn(ContainerError) -> BackupError {
     move |problem| BackupError::Container { path: path.clone(), problem }
 }
 
-/// Problems with the encryption arrive wrapped in a read error; this unwraps them.
+/// Converts an archive error, unwrapping container errors that arrive as read errors.
 fn archive_error(path: &Path) -> impl Fn(ArchiveError) -> BackupError {
     let path = path.to_owned();
     move |error| {
@@ -119,7 +108,7 @@ fn archive_error(path: &Path) -> impl Fn(ArchiveError) -> BackupError {
     }
 }
 
-/// A backup file being written. It gets its name once it is complete and durable.
+/// Writes a backup to a temporary file, and renames it once it is complete and durable.
 #[derive(Debug)]
 pub struct BackupWriter {
     path: PathBuf,
@@ -131,7 +120,7 @@ impl BackupWriter {
     /// Starts a file with mode 0600, which must not exist yet. `include` is a cluster key file to copy into it.
     ///
     /// # Errors
-    /// When the file exists or cannot be written, or the secret is too weak for what it has to protect.
+    /// Also fails if `include` is given and the secret is only a passphrase.
     pub fn create(path: &Path, secret: &BackupSecret, include: Option<&Path>) -> Result<Self, BackupError> {
         if include.is_some() && !secret.is_random() {
             return Err(BackupError::KeyUnderPassphrase);
@@ -151,7 +140,7 @@ impl BackupWriter {
         let sealer = match begun {
             Ok(sealer) => sealer,
             Err(error) => {
-                // The error returned is the one that matters.
+                // Best effort: the original error matters more.
                 let _ = std::fs::remove_file(&draft);
                 return Err(error);
             }
@@ -163,18 +152,12 @@ impl BackupWriter {
         Ok(writer)
     }
 
-    /// Appends a piece of the archive.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
+    /// Appends a chunk of the archive.
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
         self.sealer.write_all(bytes).map_err(io_error("write", &self.draft))
     }
 
-    /// Completes the file, reads all of it back from disk, and gives it its name.
-    ///
-    /// # Errors
-    /// When it cannot be written, or the archive is not complete and correct.
+    /// Finishes the file, verifies it by reading it back from disk, and moves it to its final path.
     pub fn finish(self, secret: &BackupSecret) -> Result<Content, BackupError> {
         let Self { path, draft, sealer } = self;
         let finished = || {
@@ -189,7 +172,7 @@ impl BackupWriter {
             Ok(content)
         };
         let result = finished();
-        // A leftover draft would only confuse; if this fails too, there is a better error to report.
+        // Best effort: always remove the temporary file.
         let _ = std::fs::remove_file(&draft);
         if result.is_ok()
             && let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty())
@@ -202,12 +185,12 @@ impl BackupWriter {
 
     /// Abandons the file.
     pub fn discard(self) {
-        // If it cannot be removed, its name shows that it is incomplete.
+        // If removal fails, the `.part` suffix still marks the file as incomplete.
         let _ = std::fs::remove_file(&self.draft);
     }
 }
 
-/// Gives a file its name, unless another file has taken it.
+/// Gives the temporary file its final name, without overwriting an existing file.
 fn name(draft: &Path, path: &Path) -> io::Result<()> {
     match std::fs::hard_link(draft, path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists && !path.exists() => {

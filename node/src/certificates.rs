@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use tessera_core::decide::system::doctor::CertificateExpiry;
 use tessera_core::time::UnixMillis;
 
-/// When the certificates that this node uses expire.
+/// Expiry times of this node's certificates.
 #[derive(Debug)]
 pub struct Certificates(Mutex<CertificateExpiry>);
 
@@ -14,12 +14,12 @@ impl Certificates {
         Self(Mutex::new(expiry))
     }
 
-    /// Records that the listener serves another HTTPS certificate from now on.
+    /// Updates the expiry time after the HTTPS certificate has been replaced.
     pub fn set_https(&self, expires_at: Option<UnixMillis>) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).https = expires_at;
     }
 
-    /// The announcement to other nodes: `certificates=<CA>/<node>/<HTTPS>`, in seconds since 1970 or empty.
+    /// Returns the announcement to other nodes: `certificates=<CA>/<node>/<HTTPS>`, in seconds since 1970 or empty.
     pub(crate) fn announcement(&self) -> String {
         let CertificateExpiry { ca, node, https } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let seconds = |end: Option<UnixMillis>| end.map(|end| end.seconds().to_string()).unwrap_or_default();

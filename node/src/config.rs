@@ -1,6 +1,6 @@
 //! The node's own configuration: a TOML file with environment overrides, read once.
 //!
-//! What all nodes share (realms, resolvers, LinOTP's system keys) is in the replicated state, not here.
+//! Shared configuration (realms, resolvers, LinOTP's system settings) is in the replicated state instead.
 //! `deploy/node.example.toml` describes every key.
 
 mod check;
@@ -29,7 +29,7 @@ use crate::tls::TlsFiles;
 /// Larger files are rejected.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// Every key, and how its value is written in the environment.
+/// All keys, with the type used to parse their environment variables.
 const KEYS: &[(&str, Kind)] = &[
     ("node.id", Kind::Number),
     ("node.id_file", Kind::Text),
@@ -103,44 +103,34 @@ const CONTROLLERS: [&str; 15] = [
     "validate",
 ];
 
-/// Requests must not wait for ever for the cluster, nor give up before an election is over.
+/// Requests must not wait forever for the cluster, nor time out before an election has finished.
 const COMMIT_TIMEOUT_MS: std::ops::RangeInclusive<u64> = 500..=60_000;
 
-/// The configuration of one node.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
-    /// Who this node is.
     pub node: NodeSection,
-    /// How it talks to the other nodes.
     pub cluster: ClusterSection,
-    /// How clients reach it.
     pub http: HttpSection,
-    /// How gateways reach it.
     pub radius: RadiusSection,
-    /// Administrators' sessions.
     pub session: SessionSection,
-    /// How often clients and users may be refused.
+    /// Rate limits for failed logins.
     pub limits: LimitsSection,
-    /// The administrator created at the first start of the cluster.
+    /// The administrator that is created when the cluster is bootstrapped.
     pub admin: AdminSection,
-    /// Logging.
     pub log: LogSection,
-    /// The members at the first start of the cluster, this node among them. Later changes are replicated.
+    /// The initial members, including this node. Later membership changes are replicated.
     pub members: Vec<MemberConfig>,
 }
 
-/// Why a configuration cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// The file cannot be read.
     #[error(transparent)]
     File(#[from] file::FileError),
     /// The configuration is invalid; lists all problems.
-    #[error("{path} is not usable:{}", list(.problems))]
+    #[error("{path} is invalid:{}", list(.problems))]
     Problems {
-        /// The file.
         path: PathBuf,
-        /// What is wrong, in the order of the file.
+        /// In file order.
         problems: Vec<Problem>,
     },
 }
@@ -153,7 +143,7 @@ impl NodeConfig {
     /// Reads a configuration file, overridden by the environment (`std::env::vars()`).
     ///
     /// # Errors
-    /// [`ConfigError`] with everything that is wrong. It never contains a value.
+    /// The error lists all problems and never contains a configured value.
     pub fn load(
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -172,10 +162,7 @@ impl NodeConfig {
             .map_err(|problems| ConfigError::Problems { path: path.to_owned(), problems })
     }
 
-    /// Reads a configuration text; relative paths in it are relative to `folder`.
-    ///
-    /// # Errors
-    /// Everything that is wrong.
+    /// Parses a configuration. Relative paths are resolved against `dir`.
     pub fn parse(
         text: &str,
         folder: &Path,
@@ -205,14 +192,11 @@ impl NodeConfig {
         if problems.is_empty() { Ok(config) } else { Err(problems) }
     }
 
-    /// The addresses in `cluster.join` of a configuration file; none if there is no file. Everything else is ignored:
-    /// the files it names exist only on nodes.
-    ///
-    /// # Errors
-    /// When the file cannot be read, or that key makes no sense.
+    /// Reads only `cluster.join` from a configuration file, because the files that other keys refer to exist only on
+    /// nodes. Returns an empty list if the file does not exist.
     pub fn addresses(path: &Path) -> Result<Vec<String>, ConfigError> {
         let content = match file::read(path, FILE_BYTES_MAX) {
-            // A mistyped folder does not prove that there are no nodes.
+            // A mistyped directory does not prove that there are no nodes.
             Err(error)
                 if error.kind() == std::io::ErrorKind::NotFound
                     && path.parent().is_some_and(Path::is_dir) =>
@@ -229,7 +213,7 @@ impl NodeConfig {
         Err(ConfigError::Problems { path: path.to_owned(), problems: reader.problems })
     }
 
-    /// Without a list of members the node is alone; with one, its own entry must match its configuration.
+    /// Defaults the member list to this node alone, or checks that the list is consistent with this node's settings.
     fn complete_members(&mut self, reader: &mut Reader<'_>) {
         if self.members.is_empty() {
             self.members.push(MemberConfig {
@@ -270,7 +254,7 @@ fn read_node(reader: &mut Reader<'_>) -> NodeSection {
     }
 }
 
-/// The id itself, or the one in the file that `tessera cluster provision` wrote.
+/// Reads the ID from `node.id`, or from the file written by `tessera cluster provision`.
 fn read_node_id(reader: &mut Reader<'_>, id_file: Option<&Path>) -> u64 {
     let Some(path) = id_file.filter(|_| !reader.is_given("node.id")) else {
         return reader.require("node.id").unwrap_or(1);
@@ -290,7 +274,7 @@ fn host_name() -> String {
 fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
     let id: String = reader.require("cluster.id").unwrap_or_default();
     if !id.is_empty() && !is_uuid(&id) {
-        reader.reject("cluster.id", "expected a UUID, such as `uuidgen` prints");
+        reader.reject("cluster.id", "expected a UUID, e.g. from `uuidgen`");
     }
     let advertise = reader.require::<HostPort>("cluster.advertise").map(|address| address.0);
     let mut cluster = ClusterSection {
@@ -345,7 +329,7 @@ fn read_join_token(reader: &mut Reader<'_>) -> Option<JoinToken> {
     let text: Option<SecretText> = reader.take("cluster.join_token");
     let file = reader.take_path("cluster.join_token_file");
     if text.is_some() && file.is_some() {
-        reader.reject("cluster.join_token_file", "cluster.join_token is given as well");
+        reader.reject("cluster.join_token_file", "conflicts with cluster.join_token");
     }
     text.map(JoinToken::Text).or(file.map(JoinToken::File))
 }
@@ -358,8 +342,7 @@ fn is_uuid(text: &str) -> bool {
         && groups.iter().all(|group| group.chars().all(|c| c.is_ascii_hexdigit()))
 }
 
-/// All addresses of this machine, IPv6 and IPv4: `[::]`. Only IPv4 where one socket cannot serve both, because the
-/// kernel has no IPv6 or a setting separates the two.
+/// Returns the dual-stack wildcard address `[::]`, or `0.0.0.0` if IPv6 is unavailable or `bindv6only` is set.
 fn everywhere(port: u16) -> SocketAddr {
     let has_ipv6 = TcpListener::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok();
     let apart = std::fs::read_to_string("/proc/sys/net/ipv6/bindv6only").is_ok_and(|text| text.trim() == "1");
@@ -387,7 +370,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         (None, None) if plain => None,
         (None, None) => {
             let choice =
-                "is missing: give it with http.private_key_file, or set http.plain = true behind a proxy";
+                "is missing: set it and http.private_key_file, or set http.plain = true behind a proxy";
             reader.reject("http.certificate_file", choice);
             None
         }
@@ -403,7 +386,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     let mut proxy_protocol = false;
     reader.set("http.proxy_protocol", &mut proxy_protocol);
     if proxy_protocol && trusted_proxies.is_empty() {
-        reader.reject("http.proxy_protocol", "http.trusted_proxies has to name the proxies that send it");
+        reader.reject("http.proxy_protocol", "requires http.trusted_proxies to list the proxies that use it");
     }
     let mut threads = 0;
     reader.set_within("http.threads", &mut threads, 0..=1024);
@@ -414,7 +397,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
     let mut disabled_controllers = vec!["gettoken".to_owned()];
     reader.set("http.disabled_controllers", &mut disabled_controllers);
     if !disabled_controllers.iter().all(|name| CONTROLLERS.contains(&name.as_str())) {
-        let known = format!("expected a list of some of {}", CONTROLLERS.join(", "));
+        let known = format!("expected a list with any of {}", CONTROLLERS.join(", "));
         reader.reject("http.disabled_controllers", &known);
     }
     HttpSection {
@@ -435,7 +418,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
 fn read_compatibility(reader: &mut Reader<'_>) -> Vec<String> {
     let wanted: Vec<String> = reader.take("http.compatibility").unwrap_or_default();
     if !wanted.iter().all(|name| matches!(name.as_str(), "getsession" | "privacyidea")) {
-        reader.reject("http.compatibility", "expected a list of some of getsession, privacyidea");
+        reader.reject("http.compatibility", "expected a list with any of getsession, privacyidea");
     }
     wanted
 }
@@ -496,7 +479,7 @@ fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
     let password: Option<SecretText> = reader.take("admin.password");
     let from_file = reader.take_path("admin.password_file");
     if password.is_some() && from_file.is_some() {
-        reader.reject("admin.password_file", "admin.password is given as well");
+        reader.reject("admin.password_file", "conflicts with admin.password");
     }
     let password = match (password, from_file) {
         (Some(password), _) => Some(password),

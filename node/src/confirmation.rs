@@ -1,4 +1,4 @@
-//! Waiting for a phone, which may answer at any node.
+//! Waits for a push confirmation, which the phone may send to any node.
 
 use std::time::Duration;
 
@@ -10,17 +10,13 @@ use tokio::time::{Instant, sleep};
 use crate::node::Node;
 use crate::run::RunError;
 
-/// How often a login that waits for a phone looks whether it was confirmed.
 const POLL: Duration = Duration::from_millis(50);
 
 impl Node {
-    /// Waits until a challenge is answered, and tells whether it was accepted on a phone.
-    ///
-    /// # Errors
-    /// When the cluster cannot say.
+    /// Waits until the challenge is answered or `limit` has elapsed. Returns true if it was confirmed.
     pub async fn is_confirmed(&self, id: &TransactionId, limit: Duration) -> Result<bool, RunError> {
         let (key, deadline) = (Key::Challenge(id.clone()), Instant::now() + limit);
-        // A follower hears that its transaction is committed before it has applied it: the challenge may not be here yet.
+        // A follower learns of the commit before it applies the transaction, so the challenge may not be here yet.
         let mut state = self.store().barrier().await?;
         let mut is_over = false;
         loop {
@@ -33,7 +29,7 @@ impl Node {
             drop(state);
             sleep(POLL).await;
             is_over = Instant::now() >= deadline;
-            // A node that is cut off must not take its own ignorance for a silent phone.
+            // Finish with a barrier, so that a partitioned node does not mistake its stale state for a missing answer.
             state = if is_over { self.store().barrier().await? } else { self.store().view() };
         }
     }

@@ -12,11 +12,8 @@ use crate::node::Node;
 use crate::run::RunError;
 
 impl Node {
-    /// The weaknesses of the configuration and the cluster, the serious ones first. Commits nothing, and is refused unless the
-    /// caller may read the configuration.
-    ///
-    /// # Errors
-    /// [`RunError`].
+    /// Returns findings about the configuration and the cluster, most severe first. Read-only; requires permission to
+    /// read the configuration.
     pub async fn doctor(&self, caller: &Caller) -> Result<Result<Vec<Finding>, Refusal>, RunError> {
         let state = self.store().view();
         let mut findings = match self.reply_locally(&CheckConfiguration, caller).await? {
@@ -32,7 +29,7 @@ impl Node {
     }
 
     async fn cluster_facts(&self) -> Result<ClusterFacts, RunError> {
-        // The row of a backup that has just been taken may not be written yet.
+        // The audit row of a very recent backup may not be written yet.
         self.store().settle_history().await.map_err(|_| RunError::Unavailable)?;
         let (members, last_backup) = tokio::join!(self.members(), self.last_backup());
         let nodes = members.nodes.into_iter().map(|(status, _)| NodeFacts {

@@ -1,35 +1,31 @@
-//! The random source of a node: the operating system, and nowhere else.
+//! Random bytes, which come only from the operating system.
 
 use std::cell::RefCell;
 
 use zeroize::Zeroize as _;
 
-/// Decisions that one system call provides for.
+/// Number of decisions supplied by one system call.
 const DECISIONS: usize = 16;
 
 thread_local! {
     static DRAWN: RefCell<Vec<[u8; 32]>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The operating system gave no random bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the operating system gave no random bytes")]
+#[error("failed to get random bytes from the operating system")]
 pub struct NoEntropy;
 
-/// Fresh random bytes, by a system call of their own: for the keys of the cluster and of backups.
-///
-/// # Errors
-/// [`NoEntropy`] when the operating system refuses.
+/// Returns random bytes from a dedicated system call. Used for cluster and backup keys.
 pub fn bytes<const N: usize>() -> Result<[u8; N], NoEntropy> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(|_| NoEntropy)?;
     Ok(bytes)
 }
 
-/// The random bytes of one decision. Every login needs some, so they are drawn for several at once; what is handed out is wiped here.
+/// Returns the random bytes for one decision. Every login needs some, so they are fetched in batches and wiped on use.
 ///
-/// Seeds of new tokens come from these too. So a dump of a node's memory tells those of its next few decisions, as well as the
-/// cluster key, which opens all seeds.
+/// New token seeds also come from this pool, so a memory dump reveals the seeds of the next few decisions. Such a dump
+/// also contains the cluster key, which decrypts all seeds anyway.
 pub(crate) fn of_decision() -> Result<[u8; 32], NoEntropy> {
     DRAWN.with_borrow_mut(|drawn| {
         if drawn.is_empty() {

@@ -13,28 +13,25 @@ const SECRET_MODE: u32 = 0o600;
 const FOREIGN_ACCESS: u32 = 0o077;
 /// The access bits of others alone.
 const OTHERS_ACCESS: u32 = 0o007;
-/// Forbidden access bits of a file that root provides for a server of another user. Kubernetes gives secrets to a
-/// container only through its group.
+/// Forbidden permission bits for a root-owned file that a non-root server reads. Kubernetes exposes secrets to a
+/// container only through group permissions.
 const FOREIGN_ACCESS_OF_ROOTS: u32 = 0o037;
 
-/// Creates a folder that only its owner may enter: the audit trail in it is in plain text. Keeps an existing one.
-///
-/// # Errors
-/// When it cannot be created.
+/// Creates an owner-only directory unless it exists. It must be private because the audit log is stored in plaintext.
 pub fn create_private_dir(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
-/// Removes others' access to a folder of this process, which an older one may have left open; returns the former mode
-/// if it had to change.
+/// Removes group and other permissions, which an older version may have left on the directory. Returns the previous
+/// mode if it was changed.
 ///
 /// # Errors
-/// When others may enter it and it belongs to somebody else.
+/// Fails if the directory is accessible to others and owned by another user.
 pub fn close_dir(path: &Path) -> io::Result<Option<u32>> {
     let metadata = std::fs::metadata(path)?;
     let mode = metadata.mode() & 0o7777;
     let is_own = metadata.uid() == rustix::process::geteuid().as_raw();
-    // The volume of a container belongs to root and is shared with the server by its group.
+    // A container volume is owned by root and shared with the server through its group.
     if mode & if is_own { FOREIGN_ACCESS } else { OTHERS_ACCESS } == 0 {
         return Ok(None);
     }
@@ -42,32 +39,25 @@ pub fn close_dir(path: &Path) -> io::Result<Option<u32>> {
     Ok(Some(mode))
 }
 
-/// Why a file cannot be used. Contains its name, never its content.
+/// A file cannot be used. Includes the path, but never the content.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
-    /// The operating system refuses.
     #[error("cannot {action} {path}")]
     Io {
         /// `read` or `write`.
         action: &'static str,
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: io::Error,
     },
     /// Group or others may access the file.
     #[error("{path} has mode {mode:o}, but only its owner may access it: chmod 600 {path}")]
     Exposed {
-        /// The file.
         path: PathBuf,
-        /// Its permission bits.
         mode: u32,
     },
-    /// The file is longer than any valid one.
     #[error("{path} is longer than {limit} bytes")]
     TooLong {
-        /// The file.
         path: PathBuf,
         /// The limit in bytes.
         limit: u64,
@@ -75,7 +65,6 @@ pub enum FileError {
 }
 
 impl FileError {
-    /// The kind of the cause, as the operating system names it.
     #[must_use]
     pub fn kind(&self) -> io::ErrorKind {
         match self {
@@ -91,19 +80,13 @@ fn failed<'a>(action: &'static str, path: &'a Path) -> impl Fn(io::Error) -> Fil
 }
 
 /// Reads a file of at most `limit` bytes.
-///
-/// # Errors
-/// When it cannot be read or is longer.
 pub fn read(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let file = File::open(path).map_err(failed("read", path))?;
     read_open(file, path, limit)
 }
 
-/// Reads a file that only its owner may access. If it belongs to root and this process runs as somebody else, the group
-/// may read it as well.
-///
-/// # Errors
-/// Like [`read`], and when group or others may access it.
+/// Reads a file, and fails unless only its owner can access it. If root owns the file and this process is not root,
+/// group read access is also allowed.
 pub fn read_secret(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let file = File::open(path).map_err(failed("read", path))?;
     let metadata = file.metadata().map_err(failed("read", path))?;
@@ -114,7 +97,7 @@ pub fn read_secret(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileEr
     read_open(file, path, limit)
 }
 
-/// The access bits that a secret file must not have.
+/// Returns the access bits that a secret file must not have.
 const fn forbidden(owner: u32, reader: u32) -> u32 {
     if owner == 0 && reader != 0 { FOREIGN_ACCESS_OF_ROOTS } else { FOREIGN_ACCESS }
 }
@@ -130,9 +113,6 @@ fn read_open(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, 
 }
 
 /// Creates a file with mode 0600 for writing, replacing any existing one.
-///
-/// # Errors
-/// When it cannot be created.
 pub fn create_private(path: &Path) -> io::Result<File> {
     match std::fs::remove_file(path) {
         Ok(()) => {}
@@ -143,9 +123,6 @@ pub fn create_private(path: &Path) -> io::Result<File> {
 }
 
 /// Creates a file with mode 0600 and makes it durable. An existing file is never overwritten.
-///
-/// # Errors
-/// When it exists or cannot be written.
 pub fn create_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     let attempt = || {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(SECRET_MODE).open(path)?;
@@ -155,10 +132,7 @@ pub fn create_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     attempt().map_err(failed("write", path))
 }
 
-/// Replaces a file by one with mode 0600, so that readers see the old or the new content and nothing in between.
-///
-/// # Errors
-/// When it cannot be written.
+/// Atomically replaces a file. The new file has mode 0600.
 pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     let mut name = path.as_os_str().to_owned();
     name.push(".new");

@@ -1,7 +1,7 @@
-//! Imports a token file: reads it without holding up requests, and enrols its tokens batch by batch.
+//! Imports a token file: parses it without blocking requests, and enrolls its tokens in batches.
 //!
-//! The job needs no record of its own. Every batch is a transaction that can be repeated, so a batch whose fate is
-//! unknown is proposed again, and if the node itself dies, the client sends the whole file to another one.
+//! The job keeps no state of its own. Every batch is an idempotent transaction, so a batch with an unknown outcome is
+//! proposed again. If the node dies, the client sends the whole file to another node.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,54 +20,49 @@ use tokio::time::Instant;
 use crate::node::{Node, NotReady};
 use crate::run::RunError;
 
-/// Tokens in one transaction: few enough that logins between two batches do not wait noticeably.
+/// Tokens per transaction. Small enough not to delay logins noticeably.
 const BATCH: usize = 200;
-/// The same for files that name users, which the user stores must find within the time of a request.
+/// Batch size for files with token owners, all of whom must be resolved within one request timeout.
 const BATCH_WITH_OWNERS: usize = 50;
-/// How long a batch is retried; a change of leader takes about a second.
+/// How long a batch is retried. A leader change takes about a second.
 const PATIENCE: Duration = Duration::from_secs(45);
-/// Between two attempts.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// A token file as it was sent.
+/// An uploaded token file.
 #[derive(Debug)]
 pub struct TokenFile {
-    /// Its format.
     pub format: Format,
-    /// Its content, which is mostly seeds.
+    /// Secret because it contains the seeds.
     pub text: SecretText,
-    /// What the format needs besides the file.
+    /// Format-specific options.
     pub options: Options,
 }
 
-/// The tokens of a file on their way into the cluster.
+/// Parsed tokens that are waiting to be imported.
 #[derive(Debug)]
 pub struct ImportJob {
-    /// The tokens.
     pub rows: Vec<Row>,
-    /// The realm they come into.
+    /// The realm to put the tokens in.
     pub realm: Option<RealmName>,
-    /// Whether they are enabled.
     pub enable: bool,
 }
 
 impl ImportJob {
-    /// How many tokens go into one transaction.
     fn batch(&self) -> usize {
         let has_owner = |row: &Row| row.token.holder.as_ref().is_some_and(|holder| holder.user.is_some());
         if self.rows.iter().any(has_owner) { BATCH_WITH_OWNERS } else { BATCH }
     }
 
-    /// A transaction without its tokens.
+    /// Returns a batch request with no rows yet.
     fn request(&self, dry_run: bool) -> ImportBatch {
         let realm = self.realm.clone();
         ImportBatch { realm, enable: self.enable, dry_run, ..ImportBatch::default() }
     }
 }
 
-/// Tokens handed out batch by batch, freeing their memory: the stored ones take its place.
+/// Yields tokens in batches and frees their memory as it goes, to make room for the stored tokens.
 struct Leaving {
-    /// The last one first.
+    /// In reverse order.
     rows: Vec<Row>,
     batch: usize,
 }
@@ -92,13 +87,13 @@ impl Iterator for Leaving {
     }
 }
 
-/// Why an import ended early. Batches already reported are in the cluster.
+/// An import ended early. Batches that were already reported are committed.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportStopped {
     /// The import as a whole is refused.
     #[error("{0}")]
     Refused(Refusal),
-    /// The cluster could not carry a batch out in time.
+    /// The cluster failed to commit a batch in time.
     #[error(transparent)]
     Run(#[from] RunError),
 }
@@ -107,13 +102,10 @@ pub enum ImportStopped {
 pub type Report<'a> = &'a mut (dyn FnMut(Vec<RowReport>) + Send);
 
 impl Node {
-    /// Reads a token file, on a thread for slow work: passwords of PSKC files are stretched, and files are long.
-    ///
-    /// # Errors
-    /// [`ImportError`] when the file as a whole cannot be read.
+    /// Parses a token file on a blocking thread, because files are large and PSKC key derivation is slow.
     pub async fn read_tokens(&self, file: TokenFile) -> Result<Parsed, ImportError> {
         let failed = |problem: &str| ImportError { place: 1, problem: problem.to_owned() };
-        // Serials that are not in the file are then the same when it is imported again.
+        // Seed from the file's content, so that generated serials are the same if the file is imported again.
         let entropy = apart(|| self.keyring().fingerprint(file.text.expose().as_bytes()));
         let entropy = entropy.map_err(|_| failed("this node has no active cluster key"))?;
         let reading = tokio::task::spawn_blocking(move || {
@@ -123,10 +115,7 @@ impl Node {
         reading.await.unwrap_or_else(|_| Err(failed("the file could not be read")))
     }
 
-    /// Finds out what an import would do, without changing anything.
-    ///
-    /// # Errors
-    /// [`ImportStopped`].
+    /// Reports what an import would do, without changing anything.
     pub async fn try_import(
         &self,
         job: &ImportJob,
@@ -137,10 +126,10 @@ impl Node {
         self.import_batches(job.request(true), batches, caller, report).await
     }
 
-    /// Enrols the tokens of a file. Tokens that already exist with the same seed stay as they are.
+    /// Enrolls the tokens of a file. Tokens that already exist with the same seed stay as they are.
     ///
     /// # Errors
-    /// [`ImportStopped`]; the import can be repeated then.
+    /// After an error, the import can safely be repeated.
     pub async fn import(
         &self,
         job: ImportJob,
@@ -151,10 +140,7 @@ impl Node {
         self.import_batches(request, Leaving::new(job.rows, size), caller, report).await
     }
 
-    /// The first token of a file that cannot be enrolled, if there is one.
-    ///
-    /// # Errors
-    /// [`ImportStopped`].
+    /// Returns the error for the first token that cannot be enrolled, if any.
     pub async fn first_failure(
         &self,
         job: &ImportJob,
@@ -190,13 +176,13 @@ impl Node {
                 Arc::make_mut(&mut before).extend(done.coming);
             }
             report(done.rows);
-            // A batch that commits nothing may not have waited, and a node may have a single thread for requests.
+            // A batch that commits nothing may never yield, and the node may have only one request thread.
             yield_now().await;
         }
         Ok(())
     }
 
-    /// Runs a batch until the cluster has carried it out.
+    /// Runs a batch, retrying until the cluster has committed it.
     async fn persist(&self, request: ImportBatch, caller: &Caller) -> Result<BatchReport, ImportStopped> {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -208,7 +194,7 @@ impl Node {
             if Instant::now() + PAUSE >= deadline || self.readiness() == Err(NotReady::Stopping) {
                 return Err(problem.into());
             }
-            tracing::debug!(error = %problem, "a batch of an import is repeated");
+            tracing::debug!(error = %problem, "retrying import batch");
             tokio::time::sleep(PAUSE).await;
         }
     }

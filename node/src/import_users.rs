@@ -10,52 +10,46 @@ use tessera_core::user::ResolverName;
 use crate::entropy;
 use crate::node::Node;
 
-/// Characters of a salt, as many as sha512-crypt takes.
+/// The longest salt that sha512-crypt accepts.
 const SALT_LENGTH: u32 = 16;
 
-/// Why passwords were not hashed.
 #[derive(Debug, thiserror::Error)]
 pub enum HashError {
-    /// No random salts.
     #[error(transparent)]
     Entropy(#[from] entropy::NoEntropy),
     /// A password is longer than any login can send.
     #[error("the password of {0} cannot be used: it has more than 512 bytes")]
     Password(String),
-    /// The node is stopping.
-    #[error("the work was cut off because the node is stopping")]
+    #[error("task cancelled because the node is shutting down")]
     Interrupted(#[from] tokio::task::JoinError),
 }
 
-/// Stands for the hash of a new password in a dry run; no user is stored with it.
+/// Placeholder for a new password's hash in a dry run. Never stored.
 const ANOTHER: &str = "another";
-/// Bytes of a hash: sha512-crypt with a salt of [`SALT_LENGTH`].
+/// Length of a sha512-crypt hash with a salt of [`SALT_LENGTH`].
 const HASH_BYTES: usize = 106;
 
-/// Why the passwords of a file cannot be taken as they are.
+/// The passwords in a user file cannot be imported.
 #[derive(Debug, thiserror::Error)]
 pub enum PasswordForm {
-    /// Nobody could log in, and the password would be stored as it is.
+    /// The password would be stored in plaintext, and the user could not log in.
     #[error(
-        "the password of {0} is no hash that can be checked; if the passwords of the file are in plain text, say so (passwords_in_plaintext, \
-         --plaintext-passwords)"
+        "the password of {0} is not a supported hash; if the file has plaintext passwords, set \
+         passwords_in_plaintext or pass --plaintext-passwords"
     )]
     Plain(String),
-    /// The hash would be the password.
-    #[error("the password of {0} is a hash already, but was said to be in plain text")]
+    /// The hash itself would become the password.
+    #[error("the password of {0} is already a hash, but was declared as plaintext")]
     Hashed(String),
-    /// Checked before hashing, which takes minutes for so many.
+    /// Checked before hashing, which would take minutes for this many users.
     #[error(transparent)]
     TooMany(#[from] TooMany),
 }
 
-/// Checks that either all passwords of a file are hashes or none is, and that there is room for them.
-///
-/// # Errors
-/// [`PasswordForm`] with the first user whose password is not.
+/// Checks that the passwords are all hashes or all plaintext, and that the hashed user list fits the size limit.
 pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), PasswordForm> {
     for ManagedUser { username, password, .. } in users.iter().filter(|user| !is_none(&user.password)) {
-        // The mark of a locked account stands in front of its hash.
+        // A leading `!` marks a locked account.
         let text = password.trim_start_matches('!');
         if is_plain && has_scheme(text) {
             return Err(PasswordForm::Hashed(username.clone()));
@@ -71,13 +65,12 @@ pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), Pass
     if without + more > STORED_BYTES_MAX { Err(TooMany(without + more).into()) } else { Ok(()) }
 }
 
-/// Whether a user has a password at all.
 #[must_use]
 pub fn has_password(user: &ManagedUser) -> bool {
     !is_none(&user.password)
 }
 
-/// What account tables contain for users without a password, or with one stored elsewhere.
+/// Returns true for the placeholders that mean "no password" or "stored elsewhere".
 fn is_none(password: &str) -> bool {
     matches!(password.trim_start_matches('!'), "" | "x" | "*" | "*LK*" | "*NP*" | "NP" | "LK")
 }
@@ -85,9 +78,6 @@ fn is_none(password: &str) -> bool {
 impl Node {
     /// Replaces plain-text passwords by their hashes, or in a dry run by a placeholder where they are new. A user whose
     /// password is unchanged keeps its hash, so the import sees no change.
-    ///
-    /// # Errors
-    /// [`HashError`]; nothing is stored in any case.
     pub async fn hash_passwords(
         &self,
         resolver: &ResolverName,
@@ -96,7 +86,7 @@ impl Node {
     ) -> Result<Vec<ManagedUser>, HashError> {
         let configuration = self.configuration();
         let definition = configuration.resolvers.get(resolver);
-        // Without the keys the import itself will say so.
+        // If decryption fails, the import itself reports the error.
         let stored = definition.and_then(|known| stored_users(known, resolver, &self.keyring()).ok());
         let stored = stored.unwrap_or_default();
         let mut random = Random::new(&entropy::bytes()?);
@@ -114,7 +104,7 @@ fn hashed(
     dry_run: bool,
 ) -> Result<ManagedUser, HashError> {
     if is_none(&user.password) {
-        // Otherwise everybody could log in with this text.
+        // Otherwise anyone could log in with the placeholder.
         user.password.clear();
         return Ok(user);
     }

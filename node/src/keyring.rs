@@ -1,9 +1,8 @@
-//! The keys of a running node, as each state needs them.
+//! Builds the keyring for a given state from this node's keys.
 //!
-//! The key file says which keys the node holds. The replicated state says which of them is current and which former PIN
-//! keys are kept. The two are combined once for each change of either. The file is read again now and then, so that a
-//! new key reaches a running node; a key that disappeared from the file stays in memory for as long as anything needs
-//! it.
+//! The key file lists the keys that the node has. The replicated state says which one is current and which former PIN
+//! keys are kept. The keyring is rebuilt when either changes. The file is reloaded periodically, so a running node
+//! picks up new keys. A key that is removed from the file stays in memory for as long as it is needed.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -19,32 +18,30 @@ use tessera_core::txn::Revision;
 use crate::backup::hex;
 use crate::keys::{ClusterKeys, KeyFileError};
 
-/// The keys of a node.
 #[derive(Debug)]
 pub(crate) struct NodeKeys {
     held: Mutex<ClusterKeys>,
-    /// Counts the changes of `held`.
+    /// Incremented whenever `held` changes.
     generation: AtomicU64,
-    /// The newest keyring built.
+    /// The most recently built keyring.
     ready: ArcSwap<Ready>,
 }
 
 #[derive(Debug)]
 struct Ready {
     generation: u64,
-    /// Of the key check; 0 before the first start is complete.
+    /// Revision of the key check record; 0 until the cluster is bootstrapped.
     revision: Revision,
     ring: Arc<Keyring>,
 }
 
-/// The result of reading the key file again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Reloaded {
     /// Keys that are new in the file.
     pub(crate) added: Vec<KeyId>,
     /// Keys no longer in the file but still held.
     pub(crate) gone: Vec<KeyId>,
-    /// A key has a different value in the file than before, which is ignored.
+    /// Whether a key's value in the file has changed. Such changes are ignored.
     pub(crate) differs: bool,
 }
 
@@ -59,8 +56,8 @@ impl NodeKeys {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The keys for decisions on a state. If they do not fit it, which [`crate::keys::check`] finds out, whatever needs the
-    /// missing key fails and everything else goes on.
+    /// Returns the keyring for a state. If a key is missing, which [`crate::keys::check`] detects, only operations
+    /// that need that key fail.
     pub(crate) fn of(&self, state: &dyn StateRead) -> Arc<Keyring> {
         let revision = rotation::key_revision(state);
         let ready = self.ready.load();
@@ -68,23 +65,20 @@ impl NodeKeys {
         if ready.revision == revision && ready.generation == generation {
             return ready.ring.clone();
         }
-        // If the keys change in between, the ring has more than its generation says and is built once more.
+        // If the keys change concurrently, the ring is newer than its generation and is simply rebuilt.
         let mut ring = self.held().keyring();
         if let Err(error) = rotation::prepare(state, &mut ring) {
-            tracing::error!(error = %error, "the keys of this node do not fit the cluster");
+            tracing::error!(error = %error, "this node's keys do not match the cluster");
         }
         let ring = Arc::new(ring);
-        // A request on an older state must not evict what others are about to use.
+        // A request on an older state must not evict the newer keyring.
         if revision >= ready.revision {
             self.ready.store(Arc::new(Ready { generation, revision, ring: ring.clone() }));
         }
         ring
     }
 
-    /// Reads the key file again.
-    ///
-    /// # Errors
-    /// When it cannot be used; the keys stay as they are.
+    /// Reloads the key file. On error, the keys are unchanged.
     pub(crate) fn reload(&self, path: &Path) -> Result<Reloaded, KeyFileError> {
         let file = ClusterKeys::load(path)?;
         let mut held = self.held();
@@ -100,13 +94,13 @@ impl NodeKeys {
     pub(crate) fn forget(&self, ids: &[KeyId]) {
         let mut held = self.held();
         for id in ids {
-            // The last one stays.
+            // The last key cannot be removed.
             let _ = held.remove(*id);
         }
         self.generation.fetch_add(1, Ordering::Release);
     }
 
-    /// The announcement to other nodes: `keys=1:<check value>,2:<check value>`.
+    /// Returns the announcement to other nodes: `keys=1:<check value>,2:<check value>`.
     pub(crate) fn announcement(&self) -> String {
         let ring = self.held().keyring();
         let keys: Vec<String> =
@@ -115,8 +109,7 @@ impl NodeKeys {
     }
 }
 
-/// Reads an announcement: ids and check values in hexadecimal digits. Nothing if it was made by a program that announces
-/// nothing.
+/// Parses key IDs and hex check values from an announcement. Empty for versions that do not announce keys.
 pub(crate) fn announced(text: &str) -> Vec<(KeyId, String)> {
     let keys = text.split_whitespace().find_map(|word| word.strip_prefix("keys="));
     let key = |text: &str| {

@@ -1,6 +1,6 @@
 //! The cluster key file: the one secret that never enters the log.
 //!
-//! A text file of a version line, the id of the active key, and one line per key:
+//! A text file with a version line, the ID of the active key, and one line per key:
 //!
 //! ```text
 //! tessera-cluster-key 1
@@ -11,7 +11,7 @@
 //!
 //! Empty lines and lines starting with `#` are ignored. The `active` line names the key a new cluster begins with;
 //! afterwards the current key is replicated (`tessera key rotate`). Older keys stay in the file until nothing is sealed
-//! under them any more. All nodes of a cluster have the same file. No error of this module contains any part of it.
+//! under them any more. All nodes of a cluster have the same file. Errors never include any of its content.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -30,10 +30,10 @@ const FIRST_LINE: &str = "tessera-cluster-key 1";
 const KEY_BYTES: usize = 32;
 /// Larger files are rejected.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
-/// The replicated secret that tells whether a node holds the cluster's key.
+/// The replicated secret used to check that a node has the cluster's key.
 const KEY_CHECK: &str = "key-check";
 
-/// The keys of a cluster, as a key file holds them.
+/// The keys in a cluster key file.
 pub struct ClusterKeys {
     keys: BTreeMap<KeyId, Zeroizing<[u8; KEY_BYTES]>>,
     active: KeyId,
@@ -45,72 +45,57 @@ impl std::fmt::Debug for ClusterKeys {
     }
 }
 
-/// What is wrong with a line of a key file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyLineProblem {
-    /// The first line is not the version line of a version this program knows.
     #[error("the first line must be 'tessera-cluster-key 1'")]
     Version,
-    /// Neither `active` nor `key`.
-    #[error("a line starts with 'active' or 'key'")]
+    #[error("expected a line starting with 'active' or 'key'")]
     Word,
-    /// A key id that is not a number from 1.
-    #[error("a key id is a number from 1")]
+    #[error("the key id must be a positive number")]
     Id,
-    /// A key that is not 64 hexadecimal digits.
-    #[error("a key is 64 hexadecimal digits")]
+    #[error("the key must be 64 hexadecimal digits")]
     Key,
     /// A second key with the same id, or a second `active` line.
-    #[error("occurs twice")]
+    #[error("duplicate entry")]
     Twice,
     /// There is no `active` line, or no key with its id.
     #[error("there is no usable 'active' line")]
     NoActive,
 }
 
-/// Why a key file cannot be used or written.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyFileError {
-    /// The file cannot be read or written, or is accessible to others than its owner.
+    /// The file cannot be read or written, or other users can access it.
     #[error(transparent)]
     File(#[from] file::FileError),
-    /// A line is wrong.
     #[error("key file {path}, line {line}: {problem}")]
     Line {
-        /// The file.
         path: PathBuf,
-        /// Line number from 1.
+        /// 1-based line number.
         line: usize,
-        /// What is wrong.
         problem: KeyLineProblem,
     },
     /// There is no `active` line, or the file does not hold the key it names.
     #[error("key file {path}: no usable 'active' line")]
     NoActiveKey {
-        /// The file.
         path: PathBuf,
     },
-    /// No random bytes for a new key.
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
 }
 
-/// Whether the keys of a node are those its cluster uses.
+/// Whether a node's keys match the cluster's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyCheck {
-    /// They are.
     Match,
-    /// They are not; the node must not serve.
+    /// The node must not serve requests.
     Mismatch,
-    /// The cluster has no key check yet: its first start is not finished, or this node has not caught up.
+    /// There is no key check record yet: the cluster is not bootstrapped, or this node has not caught up.
     Unknown,
 }
 
 impl ClusterKeys {
-    /// One new random key with id 1.
-    ///
-    /// # Errors
-    /// [`NoEntropy`].
+    /// Generates a single random key with ID 1.
     pub fn generate() -> Result<Self, NoEntropy> {
         let mut keys = Self { keys: BTreeMap::new(), active: KeyId(0) };
         keys.active = keys.add()?;
@@ -118,9 +103,6 @@ impl ClusterKeys {
     }
 
     /// Adds a new random key; the active one stays active.
-    ///
-    /// # Errors
-    /// [`NoEntropy`].
     pub fn add(&mut self) -> Result<KeyId, NoEntropy> {
         let newest = self.keys.last_key_value().map_or(0, |(id, _)| id.0);
         let id = KeyId(newest.saturating_add(1));
@@ -131,7 +113,7 @@ impl ClusterKeys {
     /// Removes a key. If it was active, the newest of the others becomes active.
     ///
     /// # Errors
-    /// When there is no such key, or it is the only one.
+    /// Fails if there is no such key or it is the only one.
     pub fn remove(&mut self, id: KeyId) -> Result<(), &'static str> {
         if !self.keys.contains_key(&id) {
             return Err("is not in it");
@@ -146,12 +128,11 @@ impl ClusterKeys {
         Ok(())
     }
 
-    /// The ids of all keys.
     pub fn ids(&self) -> impl Iterator<Item = KeyId> {
         self.keys.keys().copied()
     }
 
-    /// Takes over the keys of another file. Keys already held stay as they are; `false` if one differs there.
+    /// Adds the keys from `other`, keeping existing ones. Returns false if a key with the same ID differs.
     pub(crate) fn merge(&mut self, other: &Self) -> bool {
         let mut same = true;
         for (id, key) in &other.keys {
@@ -161,7 +142,7 @@ impl ClusterKeys {
         same
     }
 
-    /// The key new secrets are sealed under.
+    /// Returns the key that encrypts new secrets.
     #[must_use]
     pub const fn active(&self) -> KeyId {
         self.active
@@ -170,7 +151,7 @@ impl ClusterKeys {
     /// Reads a key file, which must be accessible only to its owner.
     ///
     /// # Errors
-    /// [`KeyFileError`]; nothing of the file's content is in it.
+    /// The error never includes the file's content.
     pub fn load(path: &Path) -> Result<Self, KeyFileError> {
         let text = file::read_secret(path, FILE_BYTES_MAX)?;
         let text = std::str::from_utf8(&text).map_err(|_| KeyFileError::Line {
@@ -187,7 +168,7 @@ impl ClusterKeys {
         })
     }
 
-    /// Reads the text of a key file. The error names the line.
+    /// Parses a key file. The error includes the line number.
     pub(crate) fn parse(text: &str) -> Result<Self, (usize, KeyLineProblem)> {
         let mut lines = text
             .lines()
@@ -232,28 +213,22 @@ impl ClusterKeys {
     }
 
     /// Writes a new key file with mode 0600; an existing file is never overwritten.
-    ///
-    /// # Errors
-    /// When the file exists or cannot be written.
     pub fn create(&self, path: &Path) -> Result<(), KeyFileError> {
         Ok(file::create_secret(path, self.text().as_bytes())?)
     }
 
     /// Replaces an existing key file atomically, so that readers see either the old one or the new one.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
     pub fn replace(&self, path: &Path) -> Result<(), KeyFileError> {
         Ok(file::replace_secret(path, self.text().as_bytes())?)
     }
 
-    /// The text of a key file with these keys.
+    /// Serializes the keys in key file format.
     pub(crate) fn text(&self) -> Zeroizing<String> {
         let mut text = Zeroizing::new(String::with_capacity(4096));
         text.push_str(
-            "# Tessera cluster key file: the same on every node. Whoever has it and a data directory\n",
+            "# Tessera cluster key file: the same on every node. Anyone with this file and a data directory\n",
         );
-        text.push_str("# can read every seed; without it nobody can. Keep a copy in a safe place.\n");
+        text.push_str("# can read every seed; without it, the seeds are lost. Keep a copy in a safe place.\n");
         text.push_str(FIRST_LINE);
         // Writing to a string does not fail.
         let _ = writeln!(text, "\nactive {}", self.active.0);
@@ -267,7 +242,7 @@ impl ClusterKeys {
         text
     }
 
-    /// The keys ready for use.
+    /// Builds a keyring from these keys.
     #[must_use]
     pub fn keyring(&self) -> Keyring {
         let mut ring = Keyring::empty(self.active);
@@ -278,12 +253,12 @@ impl ClusterKeys {
     }
 }
 
-/// Whether the cluster's secrets are sealed under this keyring, according to the replicated key check.
+/// Checks the keyring against the replicated key check record.
 #[must_use]
 pub fn check(state: &dyn StateRead, keyring: &Keyring) -> KeyCheck {
     let Some(slot) = state.record(&Key::ClusterSecret(KEY_CHECK.into())) else { return KeyCheck::Unknown };
     let Record::ClusterSecret(secret) = slot.record else { return KeyCheck::Mismatch };
-    // The seal is authenticated: it opens only under the key it was made with.
+    // The encryption is authenticated, so only the right key can decrypt the record.
     match keyring.open(Purpose::Cluster, KEY_CHECK, &secret.secret) {
         Ok(_) => KeyCheck::Match,
         Err(_) => KeyCheck::Mismatch,
@@ -305,7 +280,7 @@ pub(crate) fn from_hex(text: &str) -> Option<Zeroizing<[u8; KEY_BYTES]>> {
     Some(key)
 }
 
-/// The error of a missing file, for callers that create one then.
+/// Returns true if the key file does not exist.
 #[must_use]
 pub fn is_missing(error: &KeyFileError) -> bool {
     matches!(error, KeyFileError::File(file) if file.kind() == io::ErrorKind::NotFound)
@@ -337,7 +312,7 @@ mod tests {
         keys.create(&path).unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         let loaded = ClusterKeys::load(&path).unwrap();
-        assert_eq!(loaded.active(), KeyId(1), "a new key is not used before the cluster is told to");
+        assert_eq!(loaded.active(), KeyId(1), "a new key must not be active before rotation");
         for id in [KeyId(1), KeyId(2)] {
             assert_eq!(loaded.keyring().check_value(id), keys.keyring().check_value(id));
         }
@@ -348,7 +323,7 @@ mod tests {
     #[test]
     fn a_key_is_removed_unless_it_is_the_last_one() {
         let mut keys = ClusterKeys::generate().unwrap();
-        assert!(keys.remove(KeyId(1)).is_err(), "the only one");
+        assert!(keys.remove(KeyId(1)).is_err(), "the only key must not be removable");
         keys.add().unwrap();
         keys.add().unwrap();
         assert!(keys.remove(KeyId(9)).is_err());
@@ -367,7 +342,7 @@ mod tests {
         assert_eq!(keys.ids().count(), 2);
         let mut other = ClusterKeys::generate().unwrap();
         other.add().unwrap();
-        assert!(!keys.merge(&other), "key 1 is another one there");
+        assert!(!keys.merge(&other), "key 1 differs between the files");
         assert_eq!(keys.keyring().check_value(KeyId(1)), before);
     }
 

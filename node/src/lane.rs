@@ -1,8 +1,8 @@
-//! Lanes: a node decides conflicting requests one after the other.
+//! Per-user queues, which serialize conflicting requests on this node.
 //!
-//! Two logins of one owner read and write the same records. If both are decided at once, one of them conflicts at its
-//! commit and is decided again. Queueing avoids that work. Correctness never depends on it: requests on other nodes do
-//! not queue here, and the commit notices every conflict.
+//! Two logins by one user read and write the same records. If they run concurrently, one conflicts at commit and has to
+//! be decided again. Queueing avoids that work. Correctness never depends on it: requests on other nodes are not queued
+//! here, and the commit detects every conflict.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
@@ -10,13 +10,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::OwnedMutexGuard;
 
-/// Number of independently locked parts, so that lanes do not compete for one lock.
+/// Number of independently locked shards, to reduce contention.
 const SHARDS: usize = 64;
 
 type Lane = Arc<tokio::sync::Mutex<()>>;
 type Shard = Mutex<BTreeMap<u64, Lane>>;
 
-/// All lanes in use. A lane exists as long as somebody is in it or waits for it.
+/// All active queues. A queue exists only while a request holds it or waits for it.
 #[derive(Debug)]
 pub(crate) struct Lanes {
     shards: Vec<Shard>,
@@ -30,10 +30,9 @@ impl Default for Lanes {
 }
 
 impl Lanes {
-    /// Waits until it is the caller's turn. Callers of one lane get their turns in the order they came. Dropping the
-    /// future gives up the place.
+    /// Waits in the named queue, in FIFO order. Dropping the future leaves the queue.
     pub(crate) async fn enter(&self, name: &str) -> Turn<'_> {
-        // Two names with the same hash would only wait for each other.
+        // A hash collision only makes two users share a queue.
         let name = self.hasher.hash_one(name);
         let shard = self.shard(name);
         let lane = shard.map(|shard| locked(shard).entry(name).or_default().clone());
@@ -60,7 +59,7 @@ fn locked(shard: &Shard) -> std::sync::MutexGuard<'_, BTreeMap<u64, Lane>> {
     shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A turn in a lane; the next one waiting gets its turn when this is dropped.
+/// Exclusive access to a queue. Dropping the guard lets the next request proceed.
 #[derive(Debug)]
 pub(crate) struct Turn<'a> {
     shard: Option<&'a Shard>,
@@ -73,7 +72,7 @@ impl Drop for Turn<'_> {
         self.guard = None;
         let Some(shard) = self.shard else { return };
         let mut lanes = locked(shard);
-        // Everybody in the lane or waiting for it holds a reference; new ones are only handed out under this lock.
+        // The holder and all waiters have a reference, and new references are created only under this lock.
         if lanes.get(&self.name).is_some_and(|lane| Arc::strong_count(lane) == 1) {
             lanes.remove(&self.name);
         }
@@ -129,7 +128,7 @@ mod tests {
         assert_eq!(lanes.in_use(), 1);
         drop(first);
         assert_eq!(lanes.in_use(), 0);
-        // The first may also leave before the second gives up.
+        // The holder may also leave before the waiter is cancelled.
         let first = lanes.enter("alice").await;
         let mut second = Box::pin(lanes.enter("alice"));
         assert!(tokio::time::timeout(Duration::from_millis(20), &mut second).await.is_err());

@@ -1,8 +1,8 @@
 //! One running Tessera node.
 //!
-//! It puts the parts together: `tessera-core` decides requests on a pinned state of `tessera-raft`,
-//! `tessera-connectors` answers its questions, and the decision is committed. The crate also owns what belongs to a
-//! single machine: configuration file, cluster keys, certificates, log.
+//! This crate wires the parts together: `tessera-core` decides a request on a pinned `tessera-raft` state,
+//! `tessera-connectors` answers its questions, and the decision is committed. The crate also owns everything that is
+//! local to one machine: the configuration file, cluster keys, certificates and logging.
 //!
 //! Nothing here knows a URL, a cookie or a token type. Start reading at `run.rs`, the path of every request, then
 //! [`Node::start`].
@@ -31,7 +31,7 @@ mod rotation;
 mod run;
 mod scout;
 pub mod start_request;
-/// Types of the store that the front ends need.
+/// Store types that the front ends need.
 pub mod store {
     pub use tessera_raft::cluster::{Distribution, HistoryHead, LocalStatus, NodeStatus, Role, StoreMetrics};
 }

@@ -1,4 +1,4 @@
-//! What a node counts about the requests it decides. The store counts for itself; the front end exposes both.
+//! Request metrics of a node. The store keeps its own metrics, and the front end exposes both.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use tessera_core::audit::Login;
 use tessera_core::facts::{Answer, Question};
 use tessera_raft::cluster::DiskSpace;
 
-/// Upper bounds of the buckets for the time of a request, in seconds.
+/// Latency histogram buckets, in seconds.
 const SECONDS: [f64; 12] = [0.000_5, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.25, 1.0, 2.5, 5.0];
 
-/// The counters of one node. The names are those of the exposition.
+/// The Prometheus metrics of one node.
 #[derive(Clone, Debug)]
 pub struct NodeMetrics {
     registry: Registry,
@@ -21,7 +21,7 @@ pub struct NodeMetrics {
     otp_results: IntCounterVec,
     questions: IntCounterVec,
     question_seconds: HistogramVec,
-    /// What every login adds to, so that it need not look for it.
+    /// Pre-resolved series that every login updates, to avoid label lookups.
     usual: Usual,
     pub(crate) seconds: Histogram,
     pub(crate) expired: IntCounter,
@@ -40,24 +40,24 @@ struct Usual {
 }
 
 impl NodeMetrics {
-    /// New counters in a registry of their own.
+    /// Creates the metrics in a new registry.
     ///
     /// # Errors
-    /// When two of them have the same name, which is a mistake in this file.
+    /// Fails if two metrics have the same name, which is a bug.
     pub fn new() -> Result<Self, prometheus::Error> {
         let registry = Registry::new();
         let counter = |name: &str, help: &str| IntCounter::new(name, help);
         let counters =
             |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
         let decided =
-            counters("tessera_node_requests_total", "Requests run, by how they ended.", &["result"])?;
+            counters("tessera_node_requests_total", "Requests handled, by result.", &["result"])?;
         let questions = counters(
             "tessera_connector_questions_total",
-            "Questions asked outside, user stores and password hashes, by kind and result.",
+            "Calls to resolvers, external servers and password hashing, by type and result.",
             &["question", "result"],
         )?;
         let question_seconds = HistogramVec::new(
-            HistogramOpts::new("tessera_connector_question_seconds", "Time to answer such a question.")
+            HistogramOpts::new("tessera_connector_question_seconds", "Duration of connector calls.")
                 .buckets(SECONDS.to_vec()),
             &["question"],
         )?;
@@ -70,11 +70,11 @@ impl NodeMetrics {
             decided,
             conflicts: counter(
                 "tessera_node_conflicts_total",
-                "Decisions that were overtaken by another transaction and made again.",
+                "Decisions that conflicted with another transaction and were retried.",
             )?,
             otp_results: counters(
                 "tessera_otp_results_total",
-                "Answers of /validate that were committed, by the type of the token and the result.",
+                "Committed /validate results, by token type and result.",
                 &["type", "result"],
             )?,
             questions,
@@ -86,20 +86,20 @@ impl NodeMetrics {
             expired: counter("tessera_node_expired_records_total", "Expired records removed by this node.")?,
             clock_offset: Gauge::new(
                 "tessera_node_clock_offset_seconds",
-                "The cluster's time minus this node's clock; more than a second either way is an alarm.",
+                "Cluster time minus this node's clock; more than a second either way raises a warning.",
             )?,
             time_ahead: Gauge::new(
                 "tessera_cluster_time_ahead_seconds",
-                "How far the stored time is ahead of the cluster's; so long time-based tokens fail.",
+                "How far the stored time is ahead of cluster time; time-based tokens fail for this long.",
             )?,
             disk_free: IntGauge::new(
                 "tessera_node_disk_free_bytes",
-                "What this node can still write to the disk of its data.",
+                "Free space on this node's data disk.",
             )?,
-            disk_size: IntGauge::new("tessera_node_disk_bytes", "Size of the disk of this node's data.")?,
+            disk_size: IntGauge::new("tessera_node_disk_bytes", "Size of this node's data disk.")?,
             certificate_days: IntGauge::new(
                 "tessera_node_certificate_days",
-                "Days until a certificate of this node ends.",
+                "Days until the first of this node's certificates expires.",
             )?,
             registry,
         };
@@ -123,7 +123,7 @@ impl NodeMetrics {
         self.registry.register(Box::new(self.certificate_days.clone()))
     }
 
-    /// Makes the combinations that are always shown begin with 0, so that a rate over them is right from the start.
+    /// Initializes common label combinations to 0, so that rates are correct from the start.
     fn prepare(&self) {
         for login in Login::frequent() {
             let _ = self.otp_results.with_label_values(&[login.token_type, login.result]);
@@ -133,7 +133,7 @@ impl NodeMetrics {
         let _ = self.question_seconds.with_label_values(&["verify_password_hash"]);
     }
 
-    /// Counts a request as committed, or by the label of what else became of it.
+    /// Counts a request as committed, or under the given result label.
     pub(crate) fn count_request(&self, result: Result<(), &str>) {
         match result {
             Ok(()) => self.usual.committed.inc(),
@@ -148,7 +148,7 @@ impl NodeMetrics {
         }
     }
 
-    /// Counts a question that was asked outside, and its answer if there was one in time.
+    /// Counts a connector call. `answer` is `None` if the request ran out of time.
     pub(crate) fn count_question(&self, question: &Question, answer: Option<&Answer>, took: Duration) {
         if let (Question::UserByLogin { .. }, Some(Answer::User(_))) = (question, answer) {
             self.usual.users_answered.inc();
@@ -175,24 +175,21 @@ impl NodeMetrics {
         self.question_seconds.with_label_values(&[kind]).observe(took.as_secs_f64());
     }
 
-    /// Shows how far the stored time is ahead.
     pub(crate) fn show_time_ahead(&self, ahead_ms: u64) {
         self.time_ahead.set(Duration::from_millis(ahead_ms).as_secs_f64());
     }
 
-    /// Shows the disk of this node's data.
     pub(crate) fn show_disk(&self, space: DiskSpace) {
         self.disk_free.set(i64::try_from(space.free).unwrap_or(i64::MAX));
         self.disk_size.set(i64::try_from(space.total).unwrap_or(i64::MAX));
     }
 
-    /// Shows how far this node's clock is from the cluster's time.
     pub(crate) fn show_clock_offset(&self, offset_ms: i64) {
         let offset = Duration::from_millis(offset_ms.unsigned_abs()).as_secs_f64();
         self.clock_offset.set(offset.copysign(if offset_ms < 0 { -1.0 } else { 1.0 }));
     }
 
-    /// The registry, to be exposed and to register further metrics with.
+    /// Returns the registry, for exposition and for registering further metrics.
     #[must_use]
     pub const fn registry(&self) -> &Registry {
         &self.registry

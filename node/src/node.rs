@@ -44,7 +44,7 @@ use crate::turns::{LongLists, Pinned, Turns};
 use crate::vitals::Vitals;
 use crate::{admission, audit, autopilot, background, file, outbox, retention, rotation, telemetry, upgrade};
 
-/// Searches of the audit trail that run at the same time; they share the processors with logins.
+/// Limit on concurrent audit log searches, which compete with logins for CPU.
 const SEARCHES_MAX: usize = 2;
 
 /// A running node. Cheap to clone; all clones are the same node.
@@ -63,7 +63,7 @@ struct Inner {
     tasks: Mutex<JoinSet<()>>,
     /// One backup at a time.
     backup_turns: Arc<Semaphore>,
-    /// Searches of the audit trail at the same time.
+    /// Limits concurrent audit log searches.
     search_turns: Arc<Semaphore>,
 }
 
@@ -74,11 +74,8 @@ impl fmt::Debug for Node {
 }
 
 impl Node {
-    /// Starts a node: checks keys and certificates, and opens the store. With an empty data folder it then looks for
-    /// its cluster, or creates it. [`Node::readiness`] says when it can serve.
-    ///
-    /// # Errors
-    /// [`StartError`].
+    /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
+    /// joins or creates its cluster. [`Node::readiness`] reports when it can serve requests.
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Result<Self, StartError>> {
         // Boxed, so that the node's tasks are compiled in this crate and not in each caller's.
         Box::pin(Self::open(config))
@@ -89,7 +86,7 @@ impl Node {
         let tls = tls::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
         let metrics = NodeMetrics::new()?;
         note_expiry(&tls, &metrics);
-        // If it cannot be created, opening the store says why.
+        // If this fails, opening the store reports the error.
         let _ = file::create_private_dir(&config.node.data_dir);
         close_data_dir(&config.node.data_dir);
         let store = Store::open(store_config(&config, &tls)).await.map_err(StartError::Open)?;
@@ -98,20 +95,20 @@ impl Node {
             return Err(StartError::WrongKeys(Fatal::WrongKeys));
         }
         let node = Self::assemble(store, config, node_keys, metrics, &tls);
-        // This only hands each request to a task of its own, and could not get its queue a second time.
+        // Not restartable, because the queue can be taken only once. It merely spawns a task per request.
         node.spawn(admission::answer_joins(node.clone()));
         node.start_job("admission", admission::enter);
-        node.start_job("place in the cluster", admission::watch_place);
+        node.start_job("membership check", admission::watch_place);
         node.start_job("members", autopilot::run);
         node.start_job("key check", rotation::watch_keys);
         node.start_job("key file", rotation::watch_key_file);
         node.start_job("key rotation", rotation::reseal);
         node.start_job("outbox", outbox::deliver);
-        node.start_job("expiry of records", background::remove_expired);
+        node.start_job("record expiry", background::remove_expired);
         node.start_job("disk and clock", background::watch_store);
         node.start_job("format level", background::raise_level);
-        node.start_job("limits of the audit trail", retention::keep_to_limits);
-        node.start_job("signing of the audit trail", audit::seal::keep_sealed);
+        node.start_job("audit log retention", retention::keep_to_limits);
+        node.start_job("audit log signing", audit::seal::keep_sealed);
         node.start_job("upgrade", upgrade::upgrade);
         node.start_job("log levels", telemetry::follow);
         Ok(node)
@@ -172,7 +169,7 @@ impl Node {
     /// reply, the inner one whether the request was refused.
     ///
     /// # Errors
-    /// [`RunError`]. After [`RunError::OutcomeUnknown`] the request may have been carried out.
+    /// After [`RunError::OutcomeUnknown`], the request may or may not have been applied.
     pub async fn run<R: Request>(
         &self,
         request: R,
@@ -181,10 +178,7 @@ impl Node {
         self.usable()?.run(&request, caller).await
     }
 
-    /// As [`Self::run`], for requests that may be logins: also says who or what was logged in with.
-    ///
-    /// # Errors
-    /// As [`Self::run`].
+    /// Like [`Self::run`], but also returns the users and tokens that a login was attempted for.
     pub async fn run_login<R: Request>(
         &self,
         request: &R,
@@ -193,10 +187,10 @@ impl Node {
         self.usable()?.run_whole(request, caller).await.map(|answered| (answered.reply, answered.about))
     }
 
-    /// As [`Self::run`], for lists whose remaining items are produced later.
+    /// Like [`Self::run`], for lists whose remaining items are produced later.
     ///
     /// # Errors
-    /// As [`Self::run`]; [`RunError::Busy`] if the list is long and its turn has not come for some seconds.
+    /// Also fails with [`RunError::Busy`] if a long list gets no permit within a few seconds.
     pub async fn run_list<R: Request>(
         &self,
         request: R,
@@ -206,7 +200,7 @@ impl Node {
         Ok((reply, Pinned::new(self.clone(), caller, state, turns)))
     }
 
-    /// Waits until a long list may be made.
+    /// Waits for a permit to build a long list.
     pub(crate) async fn turn(&self, list: LongList) -> Result<Turns, RunError> {
         let mut turns = Turns::default();
         self.inner.runner.long_lists.take(list, &mut turns).await?;
@@ -226,11 +220,7 @@ impl Node {
         if self.fatal().is_some() { Err(RunError::Unavailable) } else { Ok(&self.inner.runner) }
     }
 
-    /// Whether a caller has an unrestricted right, as far as this node knows; works even when the cluster cannot decide
-    /// anything.
-    ///
-    /// # Errors
-    /// [`RunError`].
+    /// Checks whether the caller has an unrestricted permission. Uses local state, so it works without a quorum.
     pub async fn permits(
         &self,
         permission: Permission,
@@ -239,15 +229,12 @@ impl Node {
         self.reply_locally(&permission, caller).await
     }
 
-    /// What an administrator may do, as far as this node knows; works as [`Self::permits`] does.
-    ///
-    /// # Errors
-    /// [`RunError`].
+    /// Returns an administrator's permissions. Uses local state, so it works without a quorum.
     pub async fn rights_of(&self, caller: &Caller) -> Result<Result<AdminView, Refusal>, RunError> {
         self.reply_locally(&OwnRights, caller).await
     }
 
-    /// The reply to a request that changes nothing; works as [`Self::permits`] does.
+    /// Answers a read-only request from local state.
     pub(crate) async fn reply_locally<R: Request>(
         &self,
         request: &R,
@@ -256,27 +243,22 @@ impl Node {
         self.inner.runner.reply(request, caller).await
     }
 
-    /// Delivers a message and forgets it; returns whether anybody took it.
+    /// Delivers a message and removes it from the outbox. Returns true if a provider accepted it.
     pub(crate) async fn deliver(&self, message: &Outgoing) -> bool {
         self.inner.runner.deliver(message).await
     }
 
-    /// If this node leads and it is time, removes what exceeds the limits of the audit trail on all nodes. Returns the
-    /// number of rows removed.
-    ///
-    /// # Errors
-    /// [`RetentionError`].
+    /// On the leader, prunes the audit log on all nodes if pruning is due. Returns the number of rows removed.
     pub async fn trim_audit(&self) -> Result<u64, RetentionError> {
         retention::trim(self, None).await
     }
 
-    /// The replicated store.
     #[must_use]
     pub fn store(&self) -> &Store {
         &self.inner.runner.store
     }
 
-    /// The cluster keys for the newest state of this node.
+    /// Returns the keyring for this node's latest state.
     #[must_use]
     pub fn keyring(&self) -> Arc<Keyring> {
         self.inner.runner.keys.of(&*self.store().view())
@@ -286,7 +268,6 @@ impl Node {
         &self.inner.runner.keys
     }
 
-    /// The certificates in use.
     #[must_use]
     pub fn certificates(&self) -> &Certificates {
         &self.inner.certificates
@@ -300,40 +281,35 @@ impl Node {
         self.inner.search_turns.clone()
     }
 
-    /// The node's own configuration.
     #[must_use]
     pub fn config(&self) -> &NodeConfig {
         &self.inner.config
     }
 
-    /// The cluster's configuration as this node has applied it: settings, realms, resolvers.
+    /// Returns the replicated configuration as applied on this node: settings, realms and resolvers.
     #[must_use]
     pub fn configuration(&self) -> Arc<Configuration> {
         self.inner.runner.configuration_of(&*self.store().view())
     }
 
-    /// The name of this node in the audit trail.
+    /// Returns this node's name in the audit log.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.inner.runner.name
     }
 
-    /// What this node knows of the servers and files outside, without asking them.
+    /// Returns the last known status of external servers and files, without contacting them.
     #[must_use]
     pub fn outlook(&self) -> Outlook {
         self.inner.runner.outside.outlook()
     }
 
-    /// What the node counts.
     #[must_use]
     pub fn metrics(&self) -> &NodeMetrics {
         &self.inner.runner.metrics
     }
 
-    /// Whether the node can serve requests now. Looks at this node only; costs nothing.
-    ///
-    /// # Errors
-    /// What is missing.
+    /// Checks whether the node can serve requests now. The check is local and cheap.
     pub fn readiness(&self) -> Result<(), NotReady> {
         if *self.inner.stopping.borrow() {
             return Err(NotReady::Stopping);
@@ -354,7 +330,7 @@ impl Node {
         if status.stalled {
             return Err(NotReady::DiskStalled);
         }
-        // An election reaches all nodes at once, so a load balancer would have none left. Requests wait for its end.
+        // Stay ready during an election, or a load balancer would drop all nodes at once. Requests wait for the result.
         if (status.leader.is_none() || !status.quorum) && !status.electing {
             return Err(NotReady::NoLeader);
         }
@@ -374,13 +350,13 @@ impl Node {
         }
     }
 
-    /// Problems of a node that is ready all the same, one sentence each: its disk and its clock.
+    /// Returns disk and clock warnings, which do not affect readiness.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         Vitals::of(self.store()).warnings()
     }
 
-    /// Waits until the node must stop for a reason of its own, and says why.
+    /// Waits for a fatal error that requires the node to stop.
     pub async fn failure(&self) -> Fatal {
         let mut fatal = self.inner.fatal.subscribe();
         loop {
@@ -388,7 +364,7 @@ impl Node {
                 return fatal;
             }
             if fatal.changed().await.is_err() {
-                // The node is gone, and with it whatever could have failed.
+                // The node has been dropped, so it can no longer fail.
                 std::future::pending::<()>().await;
             }
         }
@@ -402,17 +378,16 @@ impl Node {
         self.inner.fatal.send_replace(Some(fatal));
     }
 
-    /// Makes [`Node::readiness`] report from now on that the node is stopping, so that load balancers leave; it still
-    /// serves.
+    /// Makes [`Node::readiness`] fail so that load balancers drain the node. Requests are still served.
     pub fn announce_shutdown(&self) {
         self.inner.stopping.send_replace(true);
     }
 
-    /// Takes this node out of the cluster for good.
+    /// Starts removing this node from the cluster permanently, and returns immediately.
     ///
-    /// The node stops being ready at once, so that load balancers leave. It goes on serving for `http.drain_seconds`,
-    /// then it is removed and stops ([`Fatal::Removed`]). Returns at once. The caller has made sure that a majority
-    /// remains.
+    /// The node reports itself as not ready so that load balancers drain it. It keeps serving for
+    /// `http.drain_seconds`, and is then removed and stops ([`Fatal::Removed`]). The caller must have checked that a
+    /// quorum remains.
     pub fn leave(&self, caller: Caller) {
         if self.inner.leaving.send_replace(true) {
             return;
@@ -421,7 +396,7 @@ impl Node {
         self.spawn(async move {
             sleep(node.config().http.drain).await;
             let own = node.config().node.id;
-            // Time has passed, and another node may have left or died meanwhile.
+            // Check again, because another node may have left or failed while draining.
             let refused = match node.may_remove(own).await {
                 Ok(()) => match node.run(Retire { node: own }, caller).await {
                     Ok(Ok(_)) => return,
@@ -430,7 +405,7 @@ impl Node {
                 },
                 Err(refused) => refused.to_string(),
             };
-            tracing::error!(reason = refused, "the node stays in the cluster");
+            tracing::error!(reason = refused, "failed to leave the cluster");
             node.inner.leaving.send_replace(false);
         });
     }
@@ -441,15 +416,15 @@ impl Node {
         let _ = self.inner.leaving.subscribe().wait_for(|leaving| *leaving).await;
     }
 
-    /// Hands leadership to another node if this one leads. A failure is logged; [`Node::shutdown`] tries again.
+    /// Transfers leadership if this node is the leader. A failure is logged, and [`Node::shutdown`] tries again.
     pub async fn hand_over(&self) {
         self.store().hand_over().await;
     }
 
-    /// Stops the node: hands over leadership, flushes, closes. The front ends must have been stopped before.
+    /// Stops the node: transfers leadership, then flushes and closes the store. Stop the front ends first.
     pub async fn shutdown(&self) {
         self.announce_shutdown();
-        // Whoever removes a node may end it before it has noticed.
+        // An operator may stop a removed node before it has noticed the removal.
         note_removal(self);
         let mut tasks = std::mem::take(&mut *self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         tasks.shutdown().await;
@@ -457,16 +432,16 @@ impl Node {
     }
 }
 
-/// The audit trail in the data folder is in the clear.
+/// Makes the data directory private, because it holds the audit log in plaintext.
 fn close_data_dir(folder: &Path) {
     let folder_name = folder.display();
     match file::close_dir(folder) {
         Ok(None) => {}
         Ok(Some(mode)) => {
-            tracing::warn!(folder = %folder_name, mode = format!("{mode:o}"), "the data folder was open to others and is closed now");
+            tracing::warn!(folder = %folder_name, mode = format!("{mode:o}"), "the data directory was accessible to other users; restricted its permissions");
         }
         Err(error) => {
-            tracing::warn!(folder = %folder_name, %error, "others may read the data folder, and it cannot be closed: chmod 700");
+            tracing::warn!(folder = %folder_name, %error, "the data directory is accessible to other users and could not be restricted: run chmod 700 on it");
         }
     }
 }
@@ -476,7 +451,7 @@ fn note_expiry(tls: &NodeTls, metrics: &NodeMetrics) {
     if tls.ends_soon() {
         tracing::warn!(
             certificate.days = tls.days_left,
-            "the node's certificate ends soon: make a new one with `tessera cert node`"
+            "the node's certificate expires soon: create a new one with `tessera cert node`"
         );
     }
 }
@@ -509,7 +484,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
     }
 }
 
-/// The format level this node claims to support. In debug builds, tests of rolling upgrades can change it.
+/// Returns the format level this node claims to support. In debug builds, tests of rolling upgrades can change it.
 fn format_level() -> u32 {
     #[cfg(debug_assertions)]
     if let Some(level) = std::env::var("TESSERA_TEST_FORMAT_LEVEL").ok().and_then(|text| text.parse().ok()) {

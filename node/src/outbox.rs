@@ -1,5 +1,4 @@
-//! The leader delivers messages that nobody else takes care of: those a node left behind when it died, and those no
-//! client waits for.
+//! On the leader, delivers unclaimed messages: those left by a dead node, and those that no client is waiting for.
 
 use std::time::Duration;
 
@@ -11,9 +10,8 @@ use tokio::task::JoinSet;
 
 use crate::node::Node;
 
-/// Between two looks at the outbox.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// Messages delivered at the same time: one provider that does not answer must not hold up the others.
+/// Deliveries run concurrently, so that one unresponsive provider does not block the others.
 const AT_ONCE: usize = 32;
 
 /// Works through the outbox for as long as the node runs.
@@ -39,7 +37,7 @@ async fn take_over(node: Node, id: TransactionId) {
             node.deliver(&message).await;
         }
         Ok(Ok(None)) => {}
-        Ok(Err(refusal)) => tracing::warn!(error = %refusal, "a waiting message was not delivered"),
-        Err(error) => tracing::debug!(%error, "a waiting message was not delivered yet"),
+        Ok(Err(refusal)) => tracing::warn!(error = %refusal, "failed to claim a queued message"),
+        Err(error) => tracing::debug!(%error, "failed to claim a queued message, will retry"),
     }
 }

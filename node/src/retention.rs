@@ -1,7 +1,7 @@
-//! How much of the audit trail is kept.
+//! Audit log retention.
 //!
 //! The limits are `audit.retention_days` and `audit.retention_rows` in the system configuration, and the disk space: a
-//! full disk would end the node, and all nodes fill up together.
+//! full disk would stop the node, and all nodes fill up together.
 //!
 //! All nodes must remove the same rows, so removal is replicated: the leader finds the last row beyond the limits,
 //! recomputes the chain up to there, and commits that row's number and hash like any other change. A node removes only
@@ -23,39 +23,33 @@ use tessera_raft::history::HistoryReader;
 use crate::node::Node;
 use crate::run::RunError;
 
-/// How often the limits are looked at.
 const INTERVAL: Duration = Duration::from_secs(60);
-/// Pause between two removals because of age: each adds a row to the audit trail itself.
+/// Minimum time between age-based removals, since each removal adds an audit row itself.
 const PAUSE_MS: u64 = 3_600_000;
 /// Rows removed by one transaction.
 const ROWS_AT_ONCE: u64 = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
-/// Rows kept however full the disk is, about 300 MB. If it is still full then, the trail is not the cause.
+/// Rows kept however full the disk is, about 300 MB. At this size, the audit log is not what fills the disk.
 const ROOM_MIN: u64 = 1_000_000;
 /// Rows read at once.
 const READ_AT_ONCE: usize = 1000;
 
-/// Why the audit trail was not trimmed.
 #[derive(Debug, thiserror::Error)]
 pub enum RetentionError {
-    /// The rows cannot be read.
-    #[error("the audit trail cannot be read")]
+    #[error("failed to read the audit log")]
     History(#[from] HistoryError),
-    /// The rows to be removed fail the check; they are now evidence.
-    #[error("the audit trail is not trimmed, because it is not in order: {0}")]
+    /// The rows to be removed failed verification, so they are kept as evidence.
+    #[error("not trimming the audit log because it is corrupt: {0}")]
     Fault(HistoryFault),
-    /// The cluster could not commit it.
     #[error(transparent)]
     Run(#[from] RunError),
-    /// The request was refused.
     #[error("the request was refused: {0}")]
     Refused(Refusal),
-    /// The node is stopping.
     #[error("the node is stopping")]
     Stopping,
 }
 
-/// Keeps the audit trail within its limits, as long as this node leads.
+/// Keeps the audit log within its limits while this node is the leader.
 pub(crate) async fn keep_to_limits(node: Node) {
     let mut room = None;
     loop {
@@ -64,15 +58,15 @@ pub(crate) async fn keep_to_limits(node: Node) {
         room = if leads { room_for_rows(&node, room) } else { None };
         match trim(&node, room).await {
             Ok(_) => {}
-            Err(error @ RetentionError::Fault(_)) => tracing::error!(error = %error, "the audit trail grows"),
-            Err(error) => tracing::warn!(error = %error, "the audit trail was not trimmed"),
+            Err(error @ RetentionError::Fault(_)) => tracing::error!(error = %error, "the audit log cannot be trimmed and will keep growing"),
+            Err(error) => tracing::warn!(error = %error, "failed to trim the audit log"),
         }
     }
 }
 
-/// The row limit while the disk is almost full.
+/// Returns the row limit that applies while the disk is almost full.
 ///
-/// The trail then stops growing: it keeps as many rows as there were when the disk became almost full, and at least a
+/// The log then stops growing: it keeps as many rows as there were when the disk became almost full, and at least a
 /// million. sled reuses the space of removed rows for new ones.
 fn room_for_rows(node: &Node, before: Option<u64>) -> Option<u64> {
     let space = node.store().disk_space().filter(DiskSpace::is_low)?;
@@ -83,7 +77,7 @@ fn room_for_rows(node: &Node, before: Option<u64>) -> Option<u64> {
         tracing::warn!(
             free_bytes = space.free,
             rows = room,
-            "the disk is almost full: the audit trail no longer grows, new rows replace the oldest"
+            "the disk is almost full: new audit rows now replace the oldest ones"
         );
     }
     Some(room)
@@ -95,7 +89,7 @@ fn room(space: DiskSpace, rows: u64) -> u64 {
     rows.max(ROOM_MIN)
 }
 
-/// Removes the rows beyond the limits, and beyond `room`. Returns how many.
+/// Removes the rows that exceed the configured limits or `max_rows`. Returns the number removed.
 pub(crate) async fn trim(node: &Node, room: Option<u64>) -> Result<u64, RetentionError> {
     let AuditRetention { days, rows } = node.configuration().settings.audit_retention();
     let retention = AuditRetention { days, rows: rows.into_iter().chain(room).min() };
@@ -121,7 +115,7 @@ pub(crate) async fn trim(node: &Node, room: Option<u64>) -> Result<u64, Retentio
             tracing::info!(
                 rows = count,
                 last = last.number,
-                "rows of the audit trail beyond its limits are removed"
+                "trimmed the audit log to its retention limits"
             );
             Ok(count)
         }
@@ -129,7 +123,7 @@ pub(crate) async fn trim(node: &Node, room: Option<u64>) -> Result<u64, Retentio
     }
 }
 
-/// What decides up to which row is removed.
+/// The inputs that determine which rows are removed.
 #[derive(Clone, Copy, Debug)]
 struct Limits {
     retention: AuditRetention,
@@ -145,14 +139,15 @@ impl Limits {
         self.removed.map_or(0, |(number, _)| number)
     }
 
-    /// The last row beyond the row limit. A tenth more may accumulate, so that not every new row removes an old one.
+    /// Returns the last row beyond the row limit. A tenth more may accumulate, so that not every new row removes an old
+    /// one.
     fn by_count(&self) -> Option<u64> {
         let kept = self.retention.rows?;
         let last = self.head.saturating_sub(kept);
         (last.saturating_sub(self.anchor()) >= (kept / 10).max(2)).then_some(last)
     }
 
-    /// Rows from before this time are too old, if it is time to remove them.
+    /// Returns the age cutoff, or `None` if no age-based removal is due.
     fn oldest(&self) -> Option<UnixMillis> {
         let age = self.retention.days?.saturating_mul(DAY_MS);
         let rested = self.removed.is_none_or(|(_, at)| self.now.0.abs_diff(at.0) >= PAUSE_MS);
@@ -160,7 +155,7 @@ impl Limits {
     }
 }
 
-/// The last row to be removed, with its hash as the recomputed chain gives it.
+/// Returns the last row to remove, with its hash from the recomputed chain.
 fn last_to_remove(history: &HistoryReader, limits: Limits) -> Result<Option<HistoryHead>, RetentionError> {
     let by_age = match limits.oldest() {
         Some(oldest) => last_before(history, limits.anchor(), limits.head, oldest, limits.now)?,
@@ -177,8 +172,7 @@ fn last_to_remove(history: &HistoryReader, limits: Limits) -> Result<Option<Hist
     }
 }
 
-/// The last row from before a time. Rows are checked one by one, because after a clock correction they may be out of
-/// order.
+/// Returns the last row older than `oldest`. Scans linearly, because a clock correction can leave rows out of order.
 fn last_before(
     history: &HistoryReader,
     anchor: u64,
@@ -203,7 +197,7 @@ fn last_before(
                 return Ok((old > anchor).then_some(old));
             }
             last = row.number;
-            // A row with a wrong, later time is removed with the old ones after it.
+            // A row with a timestamp in the future is removed together with the old rows that follow it.
             if at < oldest {
                 old = last;
             }
@@ -240,7 +234,7 @@ mod tests {
     fn the_trail_stops_growing_while_there_is_room_for_a_tenth_more() {
         assert_eq!(room(DiskSpace { free: 9, total: 100 }, 5_000_000), 5_000_000);
         assert_eq!(room(DiskSpace { free: 4, total: 100 }, 5_000_000), 4_500_000);
-        assert_eq!(room(DiskSpace { free: 4, total: 100 }, 15), 1_000_000, "it is not what fills the disk");
+        assert_eq!(room(DiskSpace { free: 4, total: 100 }, 15), 1_000_000, "a small audit log should not be trimmed");
     }
 
     #[test]
@@ -253,7 +247,7 @@ mod tests {
         assert_eq!(
             limits(Some(99), None, None).oldest(),
             Some(UnixMillis(0)),
-            "older than the epoch is nothing"
+            "the cutoff should saturate at the epoch"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! The cluster keys: which nodes hold which, making another one current, and sealing everything again under it.
+//! Cluster key rotation: tracks which nodes have which keys, and re-encrypts secrets with the current key.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,32 +20,32 @@ use crate::vitals::Vitals;
 
 /// How often the key file is read again.
 const KEY_FILE_INTERVAL: Duration = Duration::from_secs(2);
-/// After so many readings it is counted again whether keys that are gone from the file are still needed.
+/// Number of reloads between checks of whether keys removed from the file are still needed.
 const COUNT_ROUNDS: u32 = 15;
 /// How often the replicated key check is compared with the keys.
 const KEY_CHECK_INTERVAL: Duration = Duration::from_millis(200);
-/// How often a node looks whether there is something to seal again.
+/// How often the leader checks for secrets to re-encrypt.
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
-/// After a pass that left something behind.
+/// Retry delay after a pass that could not re-encrypt every secret.
 const RESEAL_RETRY: Duration = Duration::from_secs(30);
 /// Records in one transaction, some tens of kilobytes.
 const BATCH: usize = 64;
-/// Records found in one look at the state.
+/// Limit on records collected per scan of the state.
 const LOOK: usize = 4096;
 
 /// The keys of a cluster, as one node sees them.
 #[derive(Clone, Debug)]
 pub struct KeyStatus {
-    /// The key secrets are sealed under; `None` before the first start is complete.
+    /// The key that encrypts new secrets; `None` until the cluster is bootstrapped.
     pub current: Option<KeyId>,
-    /// What is sealed and hashed under which key.
+    /// Number of secrets and PIN hashes per key.
     pub found: KeyUse,
-    /// The members and the keys they say they hold, with their check values; `None` for one that did not answer.
+    /// The keys and check values that each member announces; `None` for unreachable members.
     pub nodes: BTreeMap<u64, Option<Vec<(KeyId, String)>>>,
 }
 
 impl KeyStatus {
-    /// Number of secrets that are not sealed under the current key.
+    /// Returns the number of secrets that are not encrypted with the current key.
     #[must_use]
     pub fn stale(&self) -> u64 {
         self.found.sealed.iter().filter(|(id, _)| Some(**id) != self.current).map(|(_, count)| count).sum()
@@ -53,7 +53,7 @@ impl KeyStatus {
 }
 
 impl Node {
-    /// The keys of the cluster: what they are needed for, and who holds them. Looks at all records.
+    /// Reports how each key is used and which nodes have it. Scans all records.
     pub async fn key_status(&self) -> KeyStatus {
         let state = self.store().view();
         let counted = spawn_blocking(move || (current_key(&*state).map(|(id, _)| id), KeyUse::of(&*state)));
@@ -65,17 +65,14 @@ impl Node {
         KeyStatus { current, found, nodes: nodes.into_iter().map(held).collect() }
     }
 
-    /// The greatest id among this node's keys.
+    /// Returns this node's highest key ID.
     #[must_use]
     pub fn newest_key(&self) -> KeyId {
         let ring = self.keyring();
         ring.check_values().map(|(id, _)| id).max().unwrap_or(KeyId(0))
     }
 
-    /// Whether every member of the cluster holds a key, the same as this node's. The text names those that do not.
-    ///
-    /// # Errors
-    /// What is missing.
+    /// Checks that every member has the same key for `id` as this node. The error lists those that do not.
     pub async fn everyone_holds(&self, id: KeyId) -> Result<(), String> {
         let Some(own) = self.keyring().check_value(id).map(|check| hex(&check)) else {
             return Err(format!(
@@ -96,8 +93,8 @@ impl Node {
         let mut problems = Vec::new();
         for (nodes, problem) in [
             (without, "it is missing on"),
-            (other, "there is another key with this number on"),
-            (silent, "there is no answer from"),
+            (other, "a different key has this id on"),
+            (silent, "there is no response from"),
         ] {
             if !nodes.is_empty() {
                 problems.push(format!("{problem} {}", list(&nodes)));
@@ -107,7 +104,7 @@ impl Node {
             return Ok(());
         }
         Err(format!(
-            "key {} cannot be made current: {}; every node needs the same key file, and reads it again by itself",
+            "key {} cannot be made current: {}; every node needs the same key file, and reloads it automatically",
             id.0,
             problems.join(", ")
         ))
@@ -119,8 +116,8 @@ fn list(nodes: &[u64]) -> String {
     format!("{} {}", if nodes.len() == 1 { "node" } else { "nodes" }, numbers.join(", "))
 }
 
-/// A node that holds other keys than its cluster must not serve. It learns of that when it has caught up, or when another
-/// key becomes current.
+/// Stops the node if its keys do not match the cluster's. This is detected once the node has caught up, or when
+/// another key becomes current.
 pub(crate) async fn watch_keys(node: Node) {
     let (mut checked, mut complete) = (None, false);
     loop {
@@ -136,7 +133,7 @@ pub(crate) async fn watch_keys(node: Node) {
             }
         }
         if !complete && checked.is_some() {
-            // Fails while there is no leader; then it is tried again.
+            // Fails while there is no leader, and is retried in the next round.
             if let Some(missing) = missing_keys(&node).await {
                 if !missing.is_empty() {
                     tracing::error!(keys = ?missing, "{}", Fatal::MissingKeys);
@@ -149,7 +146,7 @@ pub(crate) async fn watch_keys(node: Node) {
     }
 }
 
-/// The keys that something in the cluster needs and this node does not hold; `None` if that cannot be found out now.
+/// Returns the keys that the cluster needs but this node lacks, or `None` if the cluster is unavailable.
 async fn missing_keys(node: &Node) -> Option<Vec<KeyId>> {
     let state = node.store().barrier().await.ok()?;
     let ring = node.keyring();
@@ -157,7 +154,7 @@ async fn missing_keys(node: &Node) -> Option<Vec<KeyId>> {
     Some(needed.into_iter().filter(|id| ring.check_value(*id).is_none()).collect())
 }
 
-/// Reads the key file again now and then, and tells the other nodes which keys are held.
+/// Periodically reloads the key file and announces this node's keys to the other nodes.
 pub(crate) async fn watch_key_file(node: Node) {
     let path = node.config().cluster.key_file.clone();
     let mut last_problem = String::new();
@@ -180,22 +177,22 @@ pub(crate) async fn watch_key_file(node: Node) {
                     missed = drop_unneeded(&node, read.gone).await;
                 }
                 let text =
-                    "a key in the key file differs from the one with this number that is in use: ignored";
+                    "ignoring a key in the key file that differs from the loaded key with the same id";
                 if read.differs { text.to_owned() } else { String::new() }
             }
             Ok(Err(error)) => error.to_string(),
             Err(error) => error.to_string(),
         };
         if !problem.is_empty() && problem != last_problem {
-            tracing::error!(error = %problem, "the cluster key file cannot be used; the keys in memory stay");
+            tracing::error!(error = %problem, "failed to reload the cluster key file, keeping the keys in memory");
         }
         last_problem = problem;
     }
 }
 
-/// Forgets those of the keys that nothing needs; returns the others, which stay in memory.
+/// Drops removed keys that are no longer needed. Returns the others, which stay in memory.
 async fn drop_unneeded(node: &Node, gone: Vec<KeyId>) -> Vec<KeyId> {
-    // Without everything that is committed, something that still needs the key might not be seen.
+    // Without a barrier, a committed record that still needs the key could be missed.
     let Ok(state) = node.store().barrier().await else { return Vec::new() };
     let needed = spawn_blocking(move || {
         let mut needed: Vec<KeyId> = KeyUse::of(&*state).needed().collect();
@@ -205,20 +202,20 @@ async fn drop_unneeded(node: &Node, gone: Vec<KeyId>) -> Vec<KeyId> {
     let Ok(needed) = needed.await else { return Vec::new() };
     let (needed, unneeded): (Vec<_>, Vec<_>) = gone.into_iter().partition(|id| needed.contains(id));
     if !unneeded.is_empty() {
-        tracing::info!(keys = ?unneeded, "keys that nothing needs any more were removed from the key file");
+        tracing::info!(keys = ?unneeded, "unused keys were removed from the key file");
         node.keys().forget(&unneeded);
     }
     if !needed.is_empty() {
         tracing::error!(
             keys = ?needed,
-            "keys that are still needed are missing in the key file: put them back, the node cannot start without them"
+            "keys that are still needed are missing from the key file: restore them, or the node cannot restart"
         );
     }
     needed
 }
 
-/// The leader seals again what is not sealed under the current key. Nothing is remembered but what can be seen in the
-/// state, so a new leader goes on where the last one was.
+/// On the leader, re-encrypts secrets that use an old key. Progress is derived from the state alone, so a new leader
+/// resumes where the previous one stopped.
 pub(crate) async fn reseal(node: Node) {
     let mut clean: Option<Revision> = None;
     loop {
@@ -233,16 +230,16 @@ pub(crate) async fn reseal(node: Node) {
         match pass(&node, current).await {
             Some(0) => clean = Some(revision),
             Some(left) => {
-                tracing::warn!(secrets = left, "secrets of a former cluster key could not be sealed again");
+                tracing::warn!(secrets = left, "failed to re-encrypt some secrets that use an old cluster key");
                 tokio::time::sleep(RESEAL_RETRY).await;
             }
-            // Another node leads, or the cluster is not available: look again.
+            // Leadership was lost or the cluster is unavailable. Retry in the next round.
             None => {}
         }
     }
 }
 
-/// Goes once through all records; the number of secrets left behind, or `None` if it was interrupted.
+/// Makes one pass over all records. Returns the number of unreadable secrets, or `None` if interrupted.
 async fn pass(node: &Node, current: KeyId) -> Option<u64> {
     let (mut after, mut done, mut unreadable): (Option<Key>, u64, u64) = (None, 0, 0);
     loop {
@@ -261,21 +258,21 @@ async fn pass(node: &Node, current: KeyId) -> Option<u64> {
                     unreadable += batch.unreadable;
                 }
                 Ok(Err(error)) => {
-                    tracing::warn!(error = %error, "secrets were not sealed again");
+                    tracing::warn!(error = %error, "failed to re-encrypt secrets");
                     return None;
                 }
                 Err(error) => {
-                    tracing::debug!(error = %error, "secrets were not sealed again");
+                    tracing::debug!(error = %error, "failed to re-encrypt secrets");
                     return None;
                 }
             }
-            // Logins have at least half of the time.
+            // Throttle to leave at least half of the time for logins.
             tokio::time::sleep(began.elapsed()).await;
         }
         after = Some(last);
     }
     if done > 0 {
-        tracing::info!(secrets = done, key = current.0, "everything is sealed under the current cluster key");
+        tracing::info!(secrets = done, key = current.0, "finished re-encrypting secrets with the current cluster key");
     }
     Some(unreadable)
 }

@@ -1,8 +1,7 @@
-//! The path of a request: decide on a pinned view, answer the questions of the decision, commit, and decide again if
-//! the state has changed meanwhile.
+//! The request loop: decide on a pinned view, answer the decision's questions, commit, and retry on conflict.
 //!
-//! The loop is generic over the store and the outside world, so it can be tested without either. It never answers
-//! before the commit: a verdict that is not committed does not exist.
+//! The loop is generic over the store and the connectors, so it can be tested without either. It never replies before
+//! the decision is committed.
 
 mod job;
 
@@ -43,23 +42,23 @@ use crate::metrics::NodeMetrics;
 use crate::telemetry::request_span;
 use crate::turns::{LongLists, Turns};
 
-/// How often a decision is repeated because the state had changed meanwhile.
+/// Limit on attempts when commits keep conflicting.
 const ATTEMPTS_MAX: usize = 10;
-/// How long one question may take; a slower user store counts as unavailable.
+/// Timeout for one question. A slower resolver counts as unavailable.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
-/// Time that questions must leave for the commit, or a tenth of the request's time if that is less. Later answers do
-/// not count, and the verdict without them is committed like any other.
+/// Time reserved for the commit, capped at a tenth of the request timeout. Answers that arrive later are ignored, and
+/// the decision is made and committed without them.
 const COMMIT_TIME: Duration = Duration::from_millis(500);
-/// With at most this many questions open, a decision is tried again with what is known.
+/// With fewer pending questions than this, the decision is retried as soon as a decisive answer arrives.
 const FEW: usize = 32;
-/// Time limit of a request that asks user stores for long lists, and of each of its questions.
+/// Timeout for a request that fetches long lists from resolvers, and for each of its questions.
 const SLOW_PATIENCE: Duration = Duration::from_secs(60);
-/// A commit may take this much longer than its request, so that one that begins at the last moment has a chance.
+/// A commit may exceed the request's deadline by this much, so that a late commit can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
-/// How often a request checks whether the message it waits for is dealt with.
+/// Polling interval while a request waits for a message to leave the outbox.
 const OUTBOX_POLL: Duration = Duration::from_millis(25);
 
-/// Why a request has no reply.
+/// A request failed without a reply.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// There is no leader, or the cluster was too slow. Nothing was changed.
@@ -68,24 +67,23 @@ pub enum RunError {
     /// The transaction may or may not have been applied.
     #[error("the outcome of the request is not known")]
     OutcomeUnknown,
-    /// Too many requests are waiting, or the state changed too often under this one. Nothing was changed.
+    /// Too many requests are waiting, or this one conflicted too often. Nothing was changed.
     #[error("the node is busy")]
     Busy,
     /// An invariant is broken, or the request never stops asking questions. Nothing was changed.
-    #[error("the request could not be decided")]
+    #[error("internal error while processing the request")]
     Defect(#[source] RunDefect),
 }
 
-/// What is wrong with a request that could not be decided.
+/// An internal error that prevented a decision.
 #[derive(Debug, thiserror::Error)]
 pub enum RunDefect {
-    /// An invariant of the replicated data.
+    /// An invariant of the replicated data is violated.
     #[error(transparent)]
     Decision(#[from] Defect),
     /// More questions than any request needs.
     #[error("too many questions in one request")]
     Questions,
-    /// No random bytes.
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
     /// The store does not know this node's session and did not open a new one.
@@ -103,7 +101,7 @@ impl From<Defect> for RunError {
 }
 
 impl RunError {
-    /// The label of this error in the metrics.
+    /// Returns the label of this error in the metrics.
     const fn label(&self) -> &'static str {
         match self {
             Self::Unavailable => "unavailable",
@@ -114,21 +112,21 @@ impl RunError {
     }
 }
 
-/// The replicated store as the loop needs it.
+/// The request loop's interface to the replicated store.
 pub(crate) trait Replica: Sync {
     /// A pinned state.
     type State: StateRead + Send + Sync;
-    /// The newest state this node has applied.
+    /// Returns the newest state this node has applied.
     fn view(&self) -> Arc<Self::State>;
-    /// A state that contains everything committed before the call.
+    /// Returns a state that contains everything committed before the call.
     fn barrier(&self) -> impl Future<Output = Result<Arc<Self::State>, RunError>> + Send;
-    /// The state once this node has applied a revision.
+    /// Waits until this node has applied `revision`, and returns the state.
     fn wait_applied(
         &self,
         revision: Revision,
         deadline: Instant,
     ) -> impl Future<Output = Result<Arc<Self::State>, RunError>> + Send;
-    /// Commits a transaction, or says by the deadline what is known about it.
+    /// Commits a transaction. Returns by the deadline, even if the outcome is unknown.
     fn commit(&self, txn: Txn, deadline: Instant) -> impl Future<Output = Result<Outcome, RunError>> + Send;
     /// Waits until the cluster's time is known.
     fn knows_time(&self) -> impl Future<Output = ()> + Send;
@@ -136,18 +134,17 @@ pub(crate) trait Replica: Sync {
     fn now(&self) -> UnixMillis;
 }
 
-/// The outside world as the loop needs it.
+/// The request loop's interface to the connectors.
 pub(crate) trait Outside: Sync {
-    /// Answers a question.
     fn answer(&self, question: &Question, keyring: &Keyring) -> impl Future<Output = Answer> + Send;
 
-    /// Delivers a message; returns whether anybody took it.
+    /// Delivers a message. Returns true if a provider accepted it.
     fn deliver(&self, message: &Outgoing, keyring: &Keyring) -> impl Future<Output = bool> + Send;
 }
 
 impl Outside for tessera_connectors::Connectors {
     async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        // These are asked by tasks of their own.
+        // These questions run in their own tasks, which need the request's span.
         let is_apart = matches!(question, Question::AskServer { .. } | Question::ValidateYubico { .. });
         let span = is_apart.then(request_span);
         let mut answer = pin!(Self::answer(self, question, keyring));
@@ -163,14 +160,14 @@ impl Outside for tessera_connectors::Connectors {
             Ok(()) => true,
             Err(error) => {
                 let serial = &message.content.serial;
-                tracing::warn!(%error, channel = message.channel.name(), serial, "a message was not delivered");
+                tracing::warn!(%error, channel = message.channel.name(), serial, "failed to deliver a message");
                 false
             }
         }
     }
 }
 
-/// A decision that is committed; its effects are still to be carried out.
+/// A committed decision whose effects have not run yet.
 struct Committed<S> {
     reply: Result<(), Refusal>,
     effects: Vec<Effect>,
@@ -182,16 +179,15 @@ struct Committed<S> {
 /// The reply to a request, and the state it is based on.
 pub(crate) struct Answered<R, S> {
     pub(crate) reply: Result<R, Refusal>,
-    /// Who or what was logged in with.
+    /// The users and tokens that a login was attempted for.
     pub(crate) about: BTreeSet<LoginSubject>,
     pub(crate) state: Arc<S>,
     pub(crate) turns: Turns,
 }
 
-/// How far a request has come.
+/// The state of a request that is kept across attempts.
 struct Progress {
     deadline: Instant,
-    /// What the questions leave to the commit.
     commit_time: Duration,
     answers: Vec<(Question, Answer)>,
     turns: Turns,
@@ -218,11 +214,10 @@ pub(crate) struct Runner<S, O> {
     pub(crate) outside: O,
     pub(crate) keys: NodeKeys,
     pub(crate) metrics: NodeMetrics,
-    /// Name of this node in the audit trail.
+    /// Name of this node in the audit log.
     pub(crate) name: String,
-    /// Time limit of a request.
     pub(crate) patience: Duration,
-    /// Time limit of a question, [`ANSWER_TIMEOUT`] outside of tests.
+    /// Always [`ANSWER_TIMEOUT`], except in tests.
     pub(crate) answer_patience: Duration,
     pub(crate) lanes: Lanes,
     pub(crate) long_lists: LongLists,
@@ -230,7 +225,7 @@ pub(crate) struct Runner<S, O> {
 }
 
 impl<S: Replica, O: Outside> Runner<S, O> {
-    /// Runs a request to its commit.
+    /// Decides and commits a request.
     pub(crate) async fn run<R: Request>(
         &self,
         request: &R,
@@ -239,7 +234,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         self.run_whole(request, &caller).await.map(|answered| answered.reply)
     }
 
-    /// As [`Self::run`], but also returns what the reply is based on.
+    /// Like [`Self::run`], but also returns what the reply is based on.
     pub(crate) async fn run_whole<R: Request>(
         &self,
         request: &R,
@@ -294,8 +289,8 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         Ok(Answered { reply, about, state, turns })
     }
 
-    /// Waits until a message in the outbox is dealt with; returns whether its challenge stands. A message that takes
-    /// longer than a request may is still on its way: its node or the leader finishes it.
+    /// Waits until a message has left the outbox, and returns whether its challenge still exists. Returns true on
+    /// timeout, because the sending node or the leader will finish the delivery.
     async fn was_delivered(&self, id: &TransactionId) -> bool {
         let deadline = Instant::now() + self.patience;
         loop {
@@ -310,8 +305,8 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         }
     }
 
-    /// Delivers a message and forgets it; returns whether anybody took it. If this node dies on the way, the message
-    /// stays in the outbox and the leader delivers it.
+    /// Delivers a message and removes it from the outbox. Returns true if a provider accepted it. If this node dies
+    /// first, the message stays in the outbox and the leader delivers it.
     pub(crate) async fn deliver(&self, message: &Outgoing) -> bool {
         let keyring = self.keys.of(&*self.store.view());
         let sent = self.outside.deliver(message, &keyring).await;
@@ -320,12 +315,12 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         if let Err(error) =
             self.committed(&mut Job::of(&request, &mut rules_of(&request, &mut kept)), &caller).await
         {
-            tracing::warn!(%error, "a message that is dealt with stays in the outbox for now");
+            tracing::warn!(%error, "failed to remove a processed message from the outbox");
         }
         sent
     }
 
-    /// Commits a request; only its effects remain to be carried out.
+    /// Decides and commits a request, without running its effects.
     async fn committed(&self, job: &mut Job<'_>, caller: &Caller) -> Result<Committed<S::State>, RunError> {
         let patience = if job.slow { self.patience.max(SLOW_PATIENCE) } else { self.patience };
         let mut progress = Progress::new(patience);
@@ -372,8 +367,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         Err(RunError::Busy)
     }
 
-    /// The reply to a request that changes nothing, from what this node knows; works without the cluster. Commits
-    /// nothing.
+    /// Answers a read-only request from local state. Works without a quorum and commits nothing.
     pub(crate) async fn reply<R: Request>(
         &self,
         request: &R,
@@ -382,7 +376,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         self.reply_on(&*self.store.view(), request, caller).await
     }
 
-    /// The same on a given state.
+    /// Like [`Self::reply`], on the given state.
     pub(crate) async fn reply_on<R: Request>(
         &self,
         state: &S::State,
@@ -406,8 +400,8 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         })
     }
 
-    /// Decides on a state, asking questions until the decision has all it needs. What is unanswered at the last moment
-    /// counts as unavailable.
+    /// Runs the decision, answering its questions until it completes. A question that is still pending at the
+    /// deadline counts as unavailable.
     async fn decide(
         &self,
         job: &mut Job<'_>,
@@ -427,7 +421,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
             let mut decide = || decide_by(state, configuration.clone(), facts, job.terms, job.rules);
             let began = job.lists.then(Instant::now);
             let step = if progress.turns.is_long() { apart(decide) } else { decide() };
-            // The limit is for waiting. A list that took longer to find would be thrown away when it is ready, every time.
+            // The timeout covers only waiting. Otherwise a list that is slow to compute would always be discarded.
             progress.deadline += began.map_or(Duration::ZERO, |began| began.elapsed());
             let questions = match step {
                 Step::Done(decision) => return Ok(decision),
@@ -437,13 +431,13 @@ impl<S: Replica, O: Outside> Runner<S, O> {
             if let [Question::Turn { list, .. }] = questions.as_slice() {
                 let asked = Instant::now();
                 self.long_lists.take(*list, &mut progress.turns).await?;
-                // Time spent waiting does not count as deciding.
+                // Waiting for a permit does not count towards the deadline.
                 progress.deadline += asked.elapsed();
                 progress.answers.extend(questions.into_iter().map(|turn| (turn, Answer::Loaded)));
                 continue;
             }
             let until = progress.last_answer();
-            // The usual login has one question, which needs no company.
+            // Fast path: a typical login has a single question.
             if let [question] = questions.as_slice()
                 && open.is_empty()
                 && progress.answers.len() < job.questions_max
@@ -471,7 +465,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
                 open.retain(|other| *other != question);
                 let may_decide = may_decide(&question);
                 progress.answers.push((question, answer));
-                // An import asks about many users, and would otherwise be decided anew for each answer.
+                // An import looks up many users, and would otherwise be decided again after every answer.
                 if may_decide && open.len() < FEW {
                     break;
                 }
@@ -498,7 +492,7 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         answer.unwrap_or_else(none)
     }
 
-    /// The compiled configuration of a state; recompiled only when it has changed.
+    /// Returns the compiled configuration for a state, recompiling it only if it has changed.
     pub(crate) fn configuration_of(&self, state: &S::State) -> Arc<Configuration> {
         let known = self.configuration.load();
         if known.revision == state.index_revision(&IndexKey::Configuration) {
@@ -516,8 +510,8 @@ impl<S: Replica, O: Outside> Runner<S, O> {
         timeout_at(deadline, self.store.barrier()).await.map_err(|_| RunError::Unavailable)?
     }
 
-    /// A state that contains the change a decision conflicted with. Something that was removed has revision 0, which
-    /// does not say when, so then the state is brought up to date instead.
+    /// Returns a state that includes the conflicting change. A deleted record has revision 0, which gives nothing to
+    /// wait for, so a barrier is used instead.
     async fn state_after(&self, revision: Revision, deadline: Instant) -> Result<Arc<S::State>, RunError> {
         if revision == Revision(0) {
             return self.newest(deadline).await;
@@ -528,8 +522,8 @@ impl<S: Replica, O: Outside> Runner<S, O> {
     }
 }
 
-/// Whether the answer may decide a login whatever others say: one server with a yes is enough, as is the first user store that
-/// knows an administrator, and the next one may be down.
+/// Returns true if this answer alone may decide a login. One accepting server is enough, as is the first resolver that
+/// knows an administrator, and the others may be down.
 const fn may_decide(question: &Question) -> bool {
     matches!(
         question,
@@ -541,7 +535,7 @@ const fn may_decide(question: &Question) -> bool {
     )
 }
 
-/// As [`timeout_at`], for what is nearly always ready at once and then needs no timer.
+/// Like [`timeout_at`], but avoids creating a timer if the future is ready immediately.
 async fn within<F: Future>(deadline: Instant, mut work: Pin<&mut F>) -> Result<F::Output, Elapsed> {
     match futures::poll!(work.as_mut()) {
         Poll::Ready(done) => Ok(done),

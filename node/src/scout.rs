@@ -1,8 +1,8 @@
-//! Finds out whether there is a cluster at all, before a machine has an identity in it.
+//! Discovers whether a cluster exists, before this machine has a node ID.
 //!
-//! A machine set up without an operator (`tessera cluster provision`) has no node id yet, and may be the first one. It
-//! must not create a second cluster because the others are away for a moment. So each machine without data tells
-//! whoever asks, in the way every waiting node does: through an empty store that belongs to no cluster.
+//! A machine that is provisioned unattended (`tessera cluster provision`) may be the first node, but must not create a
+//! second cluster just because the others are briefly unreachable. So every machine without data runs an empty store,
+//! which tells its peers that it belongs to no cluster, as any waiting node does.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ use crate::file;
 use crate::node::{StartError, store_config};
 use crate::tls;
 
-/// A store that holds nothing, answers other machines that it belongs to no cluster, and can ask them the same.
+/// An empty store that reports "no cluster" to its peers and can query them in turn.
 #[derive(Debug)]
 pub struct Scout {
     store: Store,
@@ -22,15 +22,12 @@ pub struct Scout {
 }
 
 impl Scout {
-    /// Begins to listen at `cluster.listen`. `folder` is emptied and removed at the end.
-    ///
-    /// # Errors
-    /// When the certificate cannot be used, or nothing can be listened to or written.
+    /// Starts listening on `cluster.listen`. The directory is emptied first, and removed on close.
     pub async fn open(config: &NodeConfig, folder: &Path) -> Result<Self, StartError> {
         let tls = tls::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
-        // Left by an attempt that was cut off.
+        // Remove leftovers from an interrupted attempt.
         let _ = std::fs::remove_dir_all(folder);
-        // If it cannot be created, opening the store says why.
+        // If this fails, opening the store reports the error.
         let _ = file::create_private_dir(folder);
         let mut settings = store_config(config, &tls);
         folder.clone_into(&mut settings.data_dir);
@@ -43,13 +40,13 @@ impl Scout {
     /// Asks every node in `cluster.join`. `Ok` when all have answered and none belongs to a cluster.
     ///
     /// # Errors
-    /// Why there may be a cluster.
+    /// The message explains why a cluster may exist.
     pub async fn nobody_has_a_cluster(&self) -> Result<(), String> {
         for peer in &self.peers {
             match self.store.ask_to_join(peer, None).await {
                 JoinAnswer::NoCluster => {}
                 JoinAnswer::Unreachable(_) => {
-                    return Err(format!("{peer} has not said yet whether it belongs to a cluster"));
+                    return Err(format!("{peer} has not yet reported whether it belongs to a cluster"));
                 }
                 JoinAnswer::Admitted(_) | JoinAnswer::Refused(_) | JoinAnswer::TryAgain => {
                     return Err(format!("{peer} belongs to a cluster"));
@@ -57,7 +54,7 @@ impl Scout {
             }
         }
         if self.store.is_claimed_by_others() {
-            return Err("members of a cluster call this machine".to_owned());
+            return Err("members of an existing cluster are contacting this machine".to_owned());
         }
         Ok(())
     }
@@ -66,7 +63,7 @@ impl Scout {
     pub async fn close(self) {
         self.store.shutdown().await;
         if let Err(error) = std::fs::remove_dir_all(&self.folder) {
-            tracing::debug!(%error, "the folder of the empty store could not be removed");
+            tracing::debug!(%error, "failed to remove the temporary store directory");
         }
     }
 }

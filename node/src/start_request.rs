@@ -1,8 +1,8 @@
-//! What an operator wants a node with an empty data folder to become: a new cluster, or a member of one.
+//! An operator's instruction to a node with an empty data directory: create a cluster or join one.
 //!
-//! `tessera cluster init` and `tessera cluster join` leave a small file in the node's data folder, where the waiting
-//! node finds it. Whoever can write to that folder owns the node, so no further proof is needed. And a node that
-//! belongs to no cluster, and so knows no administrator, need not listen to anybody.
+//! `tessera cluster init` and `tessera cluster join` write a small file to the data directory, where the waiting node
+//! finds it. Write access to that directory implies control of the node, so no further authentication is needed. It
+//! also means that a node without a cluster, and thus without administrators, need not accept network commands.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,17 +12,16 @@ use tessera_core::secret::SecretText;
 use crate::file::{self, FileError};
 
 const FIRST_LINE: &str = "tessera-start 1";
-/// A longer file is not a request.
+/// Larger files are rejected.
 const BYTES_MAX: u64 = 16 * 1024;
 
-/// What the node shall become.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartRequest {
-    /// The first node of a new cluster.
+    /// Create a new cluster.
     Init,
-    /// A member of the cluster that one of these addresses belongs to.
+    /// Join an existing cluster.
     Join {
-        /// `host:port` of nodes of the cluster.
+        /// `host:port` addresses of cluster members.
         peers: Vec<String>,
         /// The token for this node's id.
         token: SecretText,
@@ -34,10 +33,7 @@ fn path(data_dir: &Path) -> PathBuf {
 }
 
 impl StartRequest {
-    /// Leaves the request in a data folder; an earlier one, and a refusal of it, are replaced.
-    ///
-    /// # Errors
-    /// When the folder cannot be made or written to.
+    /// Writes the request to a data directory, replacing any earlier request and clearing its refusal.
     pub fn write(&self, data_dir: &Path) -> Result<(), FileError> {
         let failed = |source| FileError::Io { action: "write", path: data_dir.to_owned(), source };
         file::create_private_dir(data_dir).map_err(failed)?;
@@ -53,10 +49,7 @@ impl StartRequest {
         file::replace_secret(&path(data_dir), text.as_bytes())
     }
 
-    /// The request in a data folder, if there is one.
-    ///
-    /// # Errors
-    /// When the file is there and cannot be used.
+    /// Reads the request from a data directory, if there is one.
     pub fn read(data_dir: &Path) -> Result<Option<Self>, FileError> {
         let path = path(data_dir);
         let content = match file::read_secret(&path, BYTES_MAX) {
@@ -86,10 +79,7 @@ impl StartRequest {
         Some(Self::Join { peers: peers.collect::<Option<_>>()?, token })
     }
 
-    /// Removes the request; it has done its work.
-    ///
-    /// # Errors
-    /// When the file is there and cannot be removed.
+    /// Removes a completed request.
     pub fn remove(data_dir: &Path) -> Result<(), FileError> {
         let path = path(data_dir);
         match std::fs::remove_file(&path) {
@@ -101,24 +91,21 @@ impl StartRequest {
     }
 }
 
-/// Whether a data folder belongs to a cluster already, so that its node is not to become anything else.
+/// Returns true if the data directory already belongs to a cluster.
 #[must_use]
 pub fn is_admitted(data_dir: &Path) -> bool {
     let identity = std::fs::read_to_string(data_dir.join("identity")).unwrap_or_default();
     identity.lines().any(|line| line.starts_with("genesis "))
 }
 
-/// Why the cluster refused the node, if it did; noted for whoever waits for it on the same machine.
+/// Returns the reason the cluster refused this node, if it did. Read by the CLI on the same machine.
 #[must_use]
 pub fn refusal(data_dir: &Path) -> Option<String> {
     let content = file::read_secret(&refusal_path(data_dir), BYTES_MAX).ok()?;
     String::from_utf8(content.to_vec()).ok()
 }
 
-/// Notes that the node was refused, or clears that note.
-///
-/// # Errors
-/// When the file cannot be written or removed.
+/// Saves the reason for a refusal, or clears it.
 pub(crate) fn note_refusal(data_dir: &Path, reason: Option<&str>) -> Result<(), FileError> {
     let path = refusal_path(data_dir);
     let Some(reason) = reason else {
@@ -132,17 +119,14 @@ pub(crate) fn note_refusal(data_dir: &Path, reason: Option<&str>) -> Result<(), 
     file::replace_secret(&path, reason.as_bytes())
 }
 
-/// Whether the node of this data folder knows that it was removed from its cluster, which makes the folder useless. A
-/// node that was not running when it was removed does not know.
+/// Returns true if the directory is marked as removed from its cluster, and is therefore unusable. A node that was
+/// down during its removal has no such mark.
 #[must_use]
 pub fn was_removed(data_dir: &Path) -> bool {
     removal_path(data_dir).exists()
 }
 
-/// Notes that the node was removed, so that its place can be given to a new one when no other node can be asked.
-///
-/// # Errors
-/// When the file cannot be written.
+/// Marks the node as removed, so that it can be replaced even when no other node is reachable.
 pub(crate) fn note_removal(data_dir: &Path) -> Result<(), FileError> {
     file::replace_secret(&removal_path(data_dir), b"removed from the cluster, for ever\n")
 }

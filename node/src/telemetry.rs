@@ -1,4 +1,4 @@
-//! The log of a node: to standard error, as text or JSON.
+//! Logging to standard error, as text or JSON.
 
 mod request;
 
@@ -16,26 +16,23 @@ pub use self::request::{Served, request_span};
 use crate::config::{LogFormat, LogSection};
 use crate::node::Node;
 
-/// How often the replicated log levels are looked at.
+/// How often the replicated log levels are checked.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Replaces the filter of the running log.
+/// Replaces the active log filter.
 static RELOAD: OnceLock<Box<dyn Fn(EnvFilter) + Send + Sync>> = OnceLock::new();
 
-/// The log could not be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
-    /// The level is not one.
-    #[error("the log level is not usable")]
+    #[error("invalid log level")]
     Level(#[from] tracing_subscriber::filter::ParseError),
-    /// The process has a log already.
-    #[error("the process has a log already")]
+    #[error("logging is already initialized")]
     Twice(#[from] TryInitError),
 }
 
-/// Whether a text is a level, or a list of levels and `target=level`.
+/// Returns true if `text` is a level, or a list of levels and `target=level` directives.
 pub(crate) fn is_level(text: &str) -> bool {
-    // The library takes an empty text for "error".
+    // The library parses an empty string as "error".
     let level = |text: &str| !text.is_empty() && text.parse::<LevelFilter>().is_ok();
     text.split(',').map(str::trim).all(|part| match part.split_once('=') {
         Some((target, name)) => !target.is_empty() && level(name),
@@ -44,9 +41,6 @@ pub(crate) fn is_level(text: &str) -> bool {
 }
 
 /// Starts logging for the whole process.
-///
-/// # Errors
-/// [`TelemetryError`].
 pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     use tracing_subscriber::util::SubscriberInitExt as _;
 
@@ -71,15 +65,15 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
 }
 
 fn keep(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
-    // A process starts its log once.
+    // Logging is initialized only once per process.
     let _ = RELOAD.set(Box::new(move |filter| {
         if !reload(filter) {
-            tracing::warn!("the log level could not be changed");
+            tracing::warn!("failed to change the log level");
         }
     }));
 }
 
-/// Follows the replicated log levels (`/maintenance/setLogLevel`), which come on top of the node's own.
+/// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's own.
 pub(crate) async fn follow(node: Node) {
     let Some(reload) = RELOAD.get() else { return };
     let mut active = node.config().log.level.clone();
@@ -89,14 +83,14 @@ pub(crate) async fn follow(node: Node) {
         if wanted != active {
             match EnvFilter::try_new(&wanted) {
                 Ok(filter) => reload(filter),
-                Err(error) => tracing::warn!(error = %error, "the replicated log levels are not usable"),
+                Err(error) => tracing::warn!(error = %error, "the replicated log levels are invalid"),
             }
             active = wanted;
         }
     }
 }
 
-/// The node's own levels, then the replicated ones: of two for the same part of the program the later one counts.
+/// Appends the replicated levels to the node's own. For the same target, the later directive wins.
 fn levels(own: &str, settings: &Settings) -> String {
     let mut levels = own.to_owned();
     for (key, _) in settings.iter() {

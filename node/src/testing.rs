@@ -1,4 +1,4 @@
-//! Nodes for the tests of other crates, with everything they need in a folder.
+//! Self-contained test nodes for other crates.
 
 use std::error::Error;
 use std::path::Path;
@@ -14,11 +14,8 @@ pub const ADMIN: &str = "admin";
 /// The first administrator's password.
 pub const PASSWORD: &str = "geheim";
 
-/// The configuration of a node that is a cluster of its own, with its keys and certificates written into `folder`. It
-/// listens on free ports and starts the cluster itself.
-///
-/// # Errors
-/// When the folder cannot be written to, or holds the files already.
+/// Writes keys and certificates to a fresh directory, and returns the configuration of a single-node cluster that
+/// listens on free ports and bootstraps itself.
 pub fn single(folder: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     let path = |name: &str| folder.join(name);
     ClusterKeys::generate()?.create(&path("cluster.key"))?;
@@ -29,10 +26,7 @@ pub fn single(folder: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     configuration(folder)
 }
 
-/// As [`single`], for a folder that it has filled before: a restart.
-///
-/// # Errors
-/// When the configuration is not usable.
+/// Returns the configuration for restarting a node that was set up by [`single`].
 pub fn configuration(folder: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     let text = format!(
         "[node]\nid = 1\nname = \"node-1\"\ndata_dir = \"data\"\n[cluster]\nid = \"{CLUSTER_ID}\"\n\

@@ -1,9 +1,8 @@
-//! The cluster's own certification authority and the certificates of its nodes, for mutual TLS between them.
+//! The cluster's CA and node certificates, for mutual TLS between nodes.
 //!
-//! Besides the host names it is reached under, a node's certificate carries the DNS name
-//! `node-<node id>.<cluster id>.tessera`. A node that calls another one insists on exactly this name, so it accepts
-//! neither an address that now belongs to another node nor a certificate of another cluster. Only a node looking for
-//! the cluster at its first start asks for `member.<cluster id>.tessera`, which all nodes carry.
+//! Besides its host names, a node's certificate has the DNS name `node-<node id>.<cluster id>.tessera`. A connecting
+//! node requires exactly this name, so it rejects both an address that now belongs to another node and a certificate
+//! from another cluster. Only a node that is joining asks for `member.<cluster id>.tessera`, which all nodes have.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -27,115 +26,93 @@ use zeroize::Zeroizing;
 
 use crate::file;
 
-/// Clocks of freshly installed machines differ; certificates are valid from a day ago.
+/// Certificates are backdated to allow for clock skew on freshly installed machines.
 const BACKDATED: Duration = Duration::DAY;
-/// Validity of the certification authority.
 const CA_VALIDITY: Duration = Duration::days(3650);
-/// Validity of a node's certificate.
 const NODE_VALIDITY: Duration = Duration::days(825);
-/// From this many days before the end of a certificate on, starting a node warns.
+/// A node warns at startup if its certificate expires within this many days.
 pub const EXPIRY_WARNING_DAYS: i64 = doctor::EXPIRY_WARNING_DAYS;
-/// A longer file is not a PEM file.
+/// Larger files are rejected.
 const PEM_BYTES_MAX: u64 = 256 * 1024;
 
-/// The DNS name that identifies a node of a cluster.
+/// Returns the DNS name that identifies a node of a cluster.
 #[must_use]
 pub fn node_name(cluster_id: &str, node_id: u64) -> String {
     format!("node-{node_id}.{cluster_id}.tessera")
 }
 
-/// A DNS name that every node of a cluster also carries: a node looking for the cluster does not know the ids behind
-/// the addresses it was given.
+/// Returns the DNS name shared by all nodes of a cluster. A joining node uses it, since it does not know its peers'
+/// IDs.
 #[must_use]
 pub fn member_name(cluster_id: &str) -> String {
     format!("member.{cluster_id}.tessera")
 }
 
-/// Why a certificate could not be made.
 #[derive(Debug, thiserror::Error)]
 pub enum IssueError {
-    /// A host is neither an IP address nor a DNS name.
     #[error("'{0}' is neither an IP address nor a DNS name")]
     Host(String),
-    /// The CA certificate and key are not usable.
-    #[error("the CA certificate and key are not usable")]
+    #[error("the CA certificate or key is invalid")]
     Ca(#[source] rcgen::Error),
-    /// The library refused.
-    #[error("cannot make the certificate")]
+    #[error("failed to create the certificate")]
     Issue(#[from] rcgen::Error),
 }
 
-/// Why the TLS files of a node cannot be used. Names files, never their content.
+/// A node's TLS files are unusable. Includes paths, but never file content.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// A file cannot be read, or a private key is accessible to others.
     #[error(transparent)]
     File(#[from] file::FileError),
     /// A file holds no PEM block of the expected kind.
-    #[error("{path} holds no {what} in PEM form")]
+    #[error("{path} contains no {what} in PEM format")]
     NotPem {
-        /// The file.
         path: PathBuf,
-        /// What was expected in it.
+        /// The expected PEM block type.
         what: &'static str,
     },
     /// The private key does not belong to the certificate, or is of an unsupported kind.
-    #[error("the private key {key} does not fit the certificate {certificate}")]
+    #[error("the private key {key} does not match the certificate {certificate}")]
     KeyMismatch {
-        /// The key file.
         key: PathBuf,
-        /// The certificate file.
         certificate: PathBuf,
-        /// The cause.
         #[source]
         source: rustls::Error,
     },
     /// The certificate was not issued by the cluster's CA, or is not valid now.
     #[error("the certificate {certificate} is not accepted by the CA {ca}")]
     Untrusted {
-        /// The certificate file.
         certificate: PathBuf,
-        /// The CA file.
         ca: PathBuf,
-        /// The cause.
         #[source]
         source: rustls::Error,
     },
-    /// The CA file cannot be used as such.
-    #[error("{path} holds no usable CA certificate")]
+    #[error("{path} contains no usable CA certificate")]
     BadCa {
-        /// The CA file.
         path: PathBuf,
     },
-    /// The certificate is that of another node or cluster.
-    #[error("the certificate {certificate} is not for {expected}: make one with `tessera cert node`")]
+    /// The certificate belongs to another node or cluster.
+    #[error("the certificate {certificate} is not for {expected}: create one with `tessera cert node`")]
     OtherNode {
-        /// The certificate file.
         certificate: PathBuf,
-        /// The name looked for.
         expected: String,
     },
 }
 
 /// A certificate and its private key, both PEM text.
 pub struct Issued {
-    /// The certificate.
     pub certificate_pem: String,
-    /// The private key.
     pub private_key_pem: Zeroizing<String>,
 }
 
 impl std::fmt::Debug for Issued {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Issued")
+        f.write_str("IssuedCertificate")
     }
 }
 
 impl Issued {
     /// Writes both files with mode 0600; existing files are never overwritten.
-    ///
-    /// # Errors
-    /// When a file exists or cannot be written.
     pub fn create(&self, certificate: &Path, private_key: &Path) -> Result<(), file::FileError> {
         file::create_secret(private_key, self.private_key_pem.as_bytes())?;
         file::create_secret(certificate, self.certificate_pem.as_bytes())
@@ -152,10 +129,7 @@ fn params(validity: Duration, common_name: String) -> CertificateParams {
     params
 }
 
-/// Makes the certification authority of a new cluster (ECDSA P-256).
-///
-/// # Errors
-/// [`IssueError::Issue`].
+/// Creates the CA for a new cluster (ECDSA P-256).
 pub fn new_ca(cluster_id: &str) -> Result<Issued, IssueError> {
     let key = KeyPair::generate()?;
     let mut params = params(CA_VALIDITY, format!("Tessera cluster {cluster_id}"));
@@ -165,11 +139,8 @@ pub fn new_ca(cluster_id: &str) -> Result<Issued, IssueError> {
     Ok(Issued { certificate_pem: certificate.pem(), private_key_pem: Zeroizing::new(key.serialize_pem()) })
 }
 
-/// Makes a node's certificate (ECDSA P-256), valid as server and as client, for the given host names and addresses and
+/// Issues a node's certificate (ECDSA P-256), valid as server and as client, for the given host names and addresses and
 /// the node's own name ([`node_name`]).
-///
-/// # Errors
-/// When the CA is not usable or a host is no host.
 pub fn new_node(ca: &Issued, cluster_id: &str, node_id: u64, hosts: &[String]) -> Result<Issued, IssueError> {
     let ca_key = ca_key(&ca.private_key_pem).map_err(IssueError::Ca)?;
     let issuer = Issuer::from_ca_cert_pem(&ca.certificate_pem, ca_key).map_err(IssueError::Ca)?;
@@ -191,7 +162,7 @@ pub fn new_node(ca: &Issued, cluster_id: &str, node_id: u64, hosts: &[String]) -
     Ok(Issued { certificate_pem: certificate.pem(), private_key_pem: Zeroizing::new(key.serialize_pem()) })
 }
 
-/// The CA's private key, PKCS#8 as `tessera cert ca` writes it, or SEC 1 as `openssl ecparam` and Helm do.
+/// Parses the CA's private key: PKCS#8 (from `tessera cert ca`) or SEC 1 (from `openssl ecparam` and Helm).
 fn ca_key(pem: &str) -> Result<KeyPair, rcgen::Error> {
     match PrivateKeyDer::from_pem_slice(pem.as_bytes()) {
         Ok(PrivateKeyDer::Sec1(key)) => {
@@ -202,7 +173,7 @@ fn ca_key(pem: &str) -> Result<KeyPair, rcgen::Error> {
     }
 }
 
-/// A P-256 key in the form of RFC 5915 as a `PrivateKeyInfo` of RFC 5208 section 5.
+/// Wraps an RFC 5915 P-256 key in a `PrivateKeyInfo` (RFC 5208, section 5).
 fn pkcs8_of_p256(key: &[u8]) -> Vec<u8> {
     /// Version 0; id-ecPublicKey with the curve prime256v1 (RFC 5480 section 2.1.1).
     const VERSION_AND_ALGORITHM: [u8; 24] = [
@@ -210,7 +181,7 @@ fn pkcs8_of_p256(key: &[u8]) -> Vec<u8> {
         0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07,
     ];
     let element = |tag: u8, content: &[u8]| {
-        // Two bytes of length are enough, and allowed by the parsers only where one is not.
+        // Two length bytes are always enough. DER requires the shortest encoding.
         let length = content.len().to_be_bytes();
         let mut bytes = vec![tag];
         match length {
@@ -233,12 +204,11 @@ fn dns(name: &str) -> Result<SanType, IssueError> {
     name.try_into().map(SanType::DnsName).map_err(|_| IssueError::Host(name.to_owned()))
 }
 
-/// The TLS files of a node as its configuration names them.
+/// Paths of a node's TLS files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsFiles {
     /// Certificate of the cluster's CA.
     pub ca: PathBuf,
-    /// The node's certificate.
     pub certificate: PathBuf,
     /// The node's private key, accessible to its owner only.
     pub private_key: PathBuf,
@@ -248,11 +218,9 @@ pub struct TlsFiles {
 pub struct NodeTls {
     /// Certificate of the cluster's CA.
     pub ca_pem: Vec<u8>,
-    /// The node's certificate.
     pub certificate_pem: Vec<u8>,
-    /// The node's private key.
     pub private_key_pem: Zeroizing<Vec<u8>>,
-    /// Days until the node's certificate or the CA's ends, whichever comes first.
+    /// Days until the node's certificate or the CA's expires, whichever comes first.
     pub days_left: i64,
     /// When the two certificates expire.
     pub expiry: CertificateExpiry,
@@ -265,18 +233,14 @@ impl std::fmt::Debug for NodeTls {
 }
 
 impl NodeTls {
-    /// Whether the certificate ends soon.
     #[must_use]
     pub const fn ends_soon(&self) -> bool {
         self.days_left < EXPIRY_WARNING_DAYS
     }
 }
 
-/// Reads and checks the TLS files of a node: the key fits, the CA issued the certificate, it is valid now, and it is
-/// that of this node of this cluster.
-///
-/// # Errors
-/// [`TlsError`], which names the file.
+/// Loads a node's TLS files. Checks that the key matches, and that the certificate was issued by the CA, is currently
+/// valid, and names this node and cluster.
 pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls, TlsError> {
     let ca_pem = file::read(&files.ca, PEM_BYTES_MAX)?.to_vec();
     let certificate_pem = file::read(&files.certificate, PEM_BYTES_MAX)?.to_vec();
@@ -297,10 +261,7 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
     Ok(NodeTls { ca_pem, certificate_pem, private_key_pem, days_left, expiry })
 }
 
-/// The certificates of a PEM file, at least one.
-///
-/// # Errors
-/// [`TlsError::NotPem`].
+/// Parses the certificates in a PEM file, and fails if there are none.
 pub fn certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let not_pem = || TlsError::NotPem { path: path.to_owned(), what: "certificate" };
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
@@ -311,18 +272,17 @@ pub fn certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'stati
 pub struct ServerTls {
     /// The certificate chain.
     pub certificate_pem: Vec<u8>,
-    /// The private key.
     pub private_key_pem: Zeroizing<Vec<u8>>,
-    /// Days until the certificate ends.
+    /// Days until the certificate expires.
     pub days_left: i64,
     /// When the certificate expires; `None` if it cannot be parsed.
     pub expires_at: Option<UnixMillis>,
-    /// The host names it is for; `*` may stand for the first label.
+    /// The certificate's host names. The first label may be a wildcard.
     pub hosts: Vec<String>,
 }
 
 impl ServerTls {
-    /// Whether the certificate is for a host (RFC 6125 section 6.4).
+    /// Returns true if the certificate is valid for `host` (RFC 6125, section 6.4).
     #[must_use]
     pub fn covers(&self, host: &str) -> bool {
         let parent = host.split_once('.').map(|(_, parent)| parent);
@@ -340,10 +300,7 @@ impl std::fmt::Debug for ServerTls {
     }
 }
 
-/// Reads and checks the certificate and private key for HTTPS: both are there and belong together.
-///
-/// # Errors
-/// [`TlsError`], which names the file.
+/// Loads the HTTPS certificate and private key, and checks that they match.
 pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, TlsError> {
     let certificate_pem = file::read(certificate, PEM_BYTES_MAX)?.to_vec();
     let private_key_pem = file::read_secret(private_key, PEM_BYTES_MAX)?;
@@ -355,10 +312,7 @@ pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, 
     Ok(ServerTls { certificate_pem, private_key_pem, days_left, expires_at, hosts })
 }
 
-/// Reads the authorities that clients' certificates have to come from.
-///
-/// # Errors
-/// [`TlsError`].
+/// Loads the CAs that are trusted to issue client certificates.
 pub fn load_authorities(path: &Path) -> Result<RootCertStore, TlsError> {
     roots(path, &file::read(path, PEM_BYTES_MAX)?)
 }
@@ -402,7 +356,7 @@ fn check_chain(
     })
 }
 
-/// The DNS names of a certificate; none if it cannot be parsed.
+/// Returns the DNS names of a certificate; none if it cannot be parsed.
 fn names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else { return Vec::new() };
     let Ok(Some(names)) = parsed.subject_alternative_name() else { return Vec::new() };
@@ -511,7 +465,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
             .unwrap()
     }
 
-    /// Runs the handshake in memory; `Err` has what the side that refused said.
+    /// Runs the handshake in memory. The error names the side that rejected it.
     fn handshake(client_tls: &NodeTls, server_tls: &NodeTls, name: &str) -> Result<(), String> {
         let name = ServerName::try_from(name.to_owned()).unwrap();
         let mut client = ClientConnection::new(Arc::new(client(client_tls)), name).unwrap();

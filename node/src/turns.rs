@@ -1,4 +1,4 @@
-//! Long lists take turns: each fills much of the memory, and logins must still be answered.
+//! Limits the number of concurrent long lists. Each uses a lot of memory, and logins must still be served.
 
 use std::fmt;
 use std::io;
@@ -15,20 +15,18 @@ use tokio::time::timeout;
 use crate::node::Node;
 use crate::run::RunError;
 
-/// Long lists of tokens at the same time.
+/// Limit on concurrent long token lists.
 const TOKENS_MAX: usize = 1;
-/// How many searches that may return a whole user store run at the same time. Two, so that whoever looks for a user
-/// need not wait for a client that reads a list slowly.
+/// Limit on concurrent searches that may return all users of a resolver. Two, so that a user search is not blocked by
+/// one slow client.
 const USERS_MAX: usize = 2;
-/// Long lists of rows of the audit trail or of reports at the same time.
+/// Limit on concurrent long lists of audit or report rows.
 const HISTORY_MAX: usize = 1;
-/// How long a list of users may take while others wait to search. Lists of tokens and of the trail may take longer:
-/// nobody needs them to help a user.
+/// How long a user list may hold its permit while no other is free. Token and audit lists have no such limit, because
+/// the help desk does not depend on them.
 const USERS_TIME_MAX: Duration = Duration::from_secs(300);
-/// How long a list waits for its turn.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// The turns of a node.
 #[derive(Debug)]
 pub(crate) struct LongLists {
     tokens: Arc<Semaphore>,
@@ -49,25 +47,24 @@ impl Default for LongLists {
     }
 }
 
-/// The turns that a request has; they end when this is dropped.
+/// The permits held by a request. They are released on drop.
 #[derive(Debug, Default)]
 pub struct Turns {
     tokens: Option<OwnedSemaphorePermit>,
     users: Option<OwnedSemaphorePermit>,
     history: Option<OwnedSemaphorePermit>,
-    /// When the turn for users is over.
+    /// When the `users` permit expires.
     users_until: Option<Instant>,
 }
 
 impl Turns {
-    /// Whether others have to wait, and have waited long enough.
+    /// Returns true if the `users` permit has expired and no other one is free.
     fn are_over(&self) -> bool {
         let is_last = |permit: &OwnedSemaphorePermit| permit.semaphore().available_permits() == 0;
         self.users.as_ref().is_some_and(is_last) && self.users_until.is_some_and(|end| Instant::now() > end)
     }
 
-    /// The items of a list that holds these turns, which end with it. Yields an error, and ends, when the list has
-    /// taken too long.
+    /// Holds the permits for the lifetime of the iterator. Yields an error once the list has taken too long.
     pub fn hold<T>(self, items: impl Iterator<Item = T>) -> impl Iterator<Item = io::Result<T>> {
         items.map(move |item| {
             let turns = &self;
@@ -75,14 +72,14 @@ impl Turns {
         })
     }
 
-    /// Whether there are any.
+    /// Returns true if any permit is held.
     pub(crate) const fn is_long(&self) -> bool {
         self.tokens.is_some() || self.users.is_some() || self.history.is_some()
     }
 }
 
 impl LongLists {
-    /// Waits for a turn.
+    /// Waits for a permit, unless the request already holds one for this kind of list.
     pub(crate) async fn take(&self, list: LongList, turns: &mut Turns) -> Result<(), RunError> {
         let (turn, all) = match list {
             LongList::Tokens => (&mut turns.tokens, &self.tokens),
@@ -91,7 +88,7 @@ impl LongLists {
         };
         if turn.is_none() {
             let Ok(Ok(permit)) = timeout(self.patience, Arc::clone(all).acquire_owned()).await else {
-                tracing::warn!(?list, "a long list was turned away: another one is still being sent");
+                tracing::warn!(?list, "rejected a long list because another one is still being sent");
                 return Err(RunError::Busy);
             };
             *turn = Some(permit);
@@ -103,7 +100,7 @@ impl LongLists {
     }
 }
 
-/// A list that was decided, and what is needed to make the rest of it: the state as it was then, and its turns.
+/// The pinned state and the permits needed to produce the rest of a list.
 pub struct Pinned {
     node: Node,
     caller: Caller,
@@ -113,7 +110,7 @@ pub struct Pinned {
 
 impl fmt::Debug for Pinned {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Pinned({:?})", self.turns)
+        write!(f, "PinnedList({:?})", self.turns)
     }
 }
 
@@ -122,23 +119,20 @@ impl Pinned {
         Self { node, caller, state, turns }
     }
 
-    /// For lists of tokens, which keep nothing of what the user stores have answered: others may ask them now.
+    /// Releases the `users` permit. Token lists do not keep resolver results, so they no longer need it.
     #[must_use]
     pub fn without_users(mut self) -> Self {
         self.turns.users = None;
         self
     }
 
-    /// For lists that need nothing more of the state, which would have to be kept as it is.
+    /// Releases the pinned state and keeps only the permits.
     #[must_use]
     pub fn into_turns(self) -> Turns {
         self.turns
     }
 
-    /// The reply to a request that changes nothing, on the state of the list.
-    ///
-    /// # Errors
-    /// [`RunError`].
+    /// Answers a read-only request on the pinned state.
     pub async fn reply<R: Request>(&self, request: &R) -> Result<Result<R::Reply, Refusal>, RunError> {
         self.node.reply_on(&self.state, request, &self.caller).await
     }
@@ -168,7 +162,7 @@ mod tests {
         lists.take(LongList::Users, &mut turns).await.unwrap();
         turns.users_until = turns.users_until.unwrap().checked_sub(USERS_TIME_MAX);
         let mut slow = turns.hold([1, 2].into_iter());
-        assert!(slow.next().unwrap().is_ok(), "there is room for others");
+        assert!(slow.next().unwrap().is_ok(), "another permit is still free");
         lists.take(LongList::Users, &mut second).await.unwrap();
         assert!(slow.next().unwrap().is_err());
         let mut others = Turns::default();

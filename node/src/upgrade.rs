@@ -1,7 +1,6 @@
-//! Updates what earlier versions have stored (`tessera_core::decide::cluster::upgrade`).
+//! Migrates data stored by earlier versions (`tessera_core::decide::cluster::upgrade`).
 //!
-//! The leader does this once, when the whole cluster runs this version. The audit trail has a row for what became of
-//! each token.
+//! The leader does this once, when all nodes run this version. The audit log records the result for each token.
 
 use std::time::Duration;
 
@@ -22,14 +21,13 @@ use crate::node::Node;
 use crate::run::RunError;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// After an attempt that failed.
 const RETRY: Duration = Duration::from_secs(30);
 /// Tokens in one transaction.
 const BATCH: usize = 64;
-/// Rows of the audit trail read at once.
+/// Audit rows read per batch.
 const ROWS: usize = 1024;
 
-/// Why a repair is to be tried again.
+/// A migration failed and will be retried.
 #[derive(Debug, thiserror::Error)]
 enum Interrupted {
     #[error(transparent)]
@@ -40,11 +38,11 @@ enum Interrupted {
     Refused(#[from] tessera_core::decision::Refusal),
     #[error("the search for tokens in several realms failed: {0}")]
     Scan(#[from] JoinError),
-    #[error("another node leads now")]
+    #[error("this node is no longer the leader")]
     Leader,
 }
 
-/// Makes the repairs that are due; ends when there are none.
+/// Runs pending migrations, and returns when none are left.
 pub(crate) async fn upgrade(node: Node) {
     let mut told = false;
     loop {
@@ -54,7 +52,7 @@ pub(crate) async fn upgrade(node: Node) {
         if upgrade::ALL.into_iter().all(done) {
             return;
         }
-        // This node asks for the rights already, whatever version the others have.
+        // This node already enforces the new permissions, regardless of the other nodes' versions.
         if !told && !done(RIGHTS) && node.readiness().is_ok() {
             for sentence in lost_by_upgrade(&Configuration::load(&*state).policies) {
                 tracing::warn!("{sentence}");
@@ -65,7 +63,7 @@ pub(crate) async fn upgrade(node: Node) {
             continue;
         }
         if let Err(error) = repair(&node).await {
-            tracing::warn!(%error, "stored data were not brought up to date, it will be tried again");
+            tracing::warn!(%error, "failed to migrate stored data, will retry");
             tokio::time::sleep(RETRY).await;
         }
     }
@@ -91,7 +89,7 @@ async fn seal_urls(node: &Node) -> Result<(), Interrupted> {
     }
     node.run(Complete { name: URL_PASSWORDS }, caller()).await??;
     if sealed > 0 {
-        tracing::info!(sealed, "passwords in the URLs of tokens and policies were sealed");
+        tracing::info!(sealed, "encrypted the passwords in token and policy URLs");
     }
     Ok(())
 }
@@ -116,7 +114,7 @@ async fn place_tokens(node: &Node) -> Result<(), Interrupted> {
         tracing::warn!(
             moved = placed.moved,
             doubtful = placed.doubtful,
-            "tokens were in realms they do not belong to; `tessera audit search --action upgrade` has each of them"
+            "tokens were in realms they do not belong to; `tessera audit search --action upgrade` lists them"
         );
     }
     Ok(())
@@ -126,7 +124,7 @@ fn caller() -> Caller {
     Caller { action: "upgrade".to_owned(), ..Caller::default() }
 }
 
-/// Reads the rows that say where tokens belong, from old to new.
+/// Reads the audit rows that show which realm each token belongs to, oldest first.
 async fn read_trail(node: &Node, mut evidence: Evidence) -> Result<Evidence, Interrupted> {
     let trail = node.trail().await?;
     let condition = |column, texts: &[&str]| Condition {

@@ -1,28 +1,28 @@
-//! Early warnings about a node that still works: its disk and its clock. Every node announces both to the others.
+//! Early warnings about a node's disk and clock. Every node announces both to its peers.
 
 use tessera_raft::cluster::{DiskSpace, NodeStatus, Store};
 
-/// More than this between a node's clock and the cluster's time is an alarm.
+/// A larger offset between a node's clock and cluster time raises a warning.
 const CLOCK_ALARM_MS: u64 = 1000;
 
-/// What is wrong with a member's disk and clock, a sentence each that names the node.
+/// Returns a member's disk and clock warnings, each prefixed with its node ID.
 #[must_use]
 pub fn warnings(member: &NodeStatus) -> Vec<String> {
     let mut warnings = Vitals::announced(&member.announcement).warnings();
-    warnings.extend(member.stalled.then(|| "a write to its disk does not finish".to_owned()));
+    warnings.extend(member.stalled.then(|| "a write to its disk has stalled".to_owned()));
     warnings.into_iter().map(|warning| format!("node {}: {warning}", member.id)).collect()
 }
 
-/// What is wrong with a node that still works.
+/// A problem on a node that is still working.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trouble {
-    /// Its disk is almost full: so many bytes are free.
+    /// The disk is almost full. Contains the free bytes.
     Disk(u64),
-    /// Its clock is so many milliseconds behind the cluster's time; ahead if negative.
+    /// Milliseconds that the clock is behind cluster time; negative if it is ahead.
     Clock(i64),
 }
 
-/// The same as [`warnings`], for those who have words of their own.
+/// Like [`warnings`], but structured, for callers that format their own messages.
 #[must_use]
 pub fn troubles(member: &NodeStatus) -> Vec<Trouble> {
     let vitals = Vitals::announced(&member.announcement);
@@ -31,10 +31,10 @@ pub fn troubles(member: &NodeStatus) -> Vec<Trouble> {
     disk.into_iter().chain(clock.then_some(Trouble::Clock(vitals.clock_offset_ms))).collect()
 }
 
-/// How a node's disk and clock are.
+/// The state of a node's disk and clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Vitals {
-    /// `None` when the operating system does not tell.
+    /// `None` if the operating system does not report it.
     pub(crate) disk: Option<DiskSpace>,
     /// The cluster's time minus the node's clock.
     pub(crate) clock_offset_ms: i64,
@@ -45,13 +45,13 @@ impl Vitals {
         Self { disk: store.disk_space(), clock_offset_ms: store.clock_offset_ms() }
     }
 
-    /// As a node tells the others.
+    /// Formats the announcement to other nodes.
     pub(crate) fn announcement(&self) -> String {
         let DiskSpace { free, total } = self.disk.unwrap_or_default();
         format!("disk={free}/{total} clock={}", self.clock_offset_ms)
     }
 
-    /// Reads an announcement. What an older version does not report counts as good.
+    /// Parses an announcement. Values that an older version does not report count as healthy.
     pub(crate) fn announced(text: &str) -> Self {
         let word = |name| text.split_whitespace().find_map(|word: &str| word.strip_prefix(name));
         let disk = word("disk=").and_then(|disk| {
@@ -62,12 +62,12 @@ impl Vitals {
         Self { disk, clock_offset_ms }
     }
 
-    /// Whether the disk and the clock are alarming.
+    /// Returns whether the disk and the clock, respectively, need a warning.
     pub(crate) fn alarms(&self) -> (bool, bool) {
         (self.disk.is_some_and(|disk| disk.is_low()), self.clock_offset_ms.unsigned_abs() > CLOCK_ALARM_MS)
     }
 
-    /// What is wrong, a sentence each.
+    /// Returns one message per problem.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let (disk, clock) = self.alarms();
         let mut warnings = Vec::new();

@@ -1,4 +1,4 @@
-//! SMS by a device attached to this node, or into a file.
+//! Sends SMS through a device attached to this node, or writes them to a file.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -24,7 +24,7 @@ pub(super) async fn run(settings: &Settings, to: &str, text: &SecretText) -> Res
         input.write_all(text.expose().as_bytes()).await.map_err(failed)?;
     }
     let status = child.wait().await.map_err(failed)?;
-    if status.success() { Ok(()) } else { Err(Problem::Refused(format!("gnokii ended with {status}"))) }
+    if status.success() { Ok(()) } else { Err(Problem::Refused(format!("gnokii failed with {status}"))) }
 }
 
 /// Writes `number:message` to a file, replacing the previous one. For tests.

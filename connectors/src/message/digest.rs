@@ -1,18 +1,17 @@
-//! Digest authentication at gateways that ask for it (RFC 7616), and its older form without `qop` (RFC 2069).
+//! HTTP digest authentication (RFC 7616), including the older form without `qop` (RFC 2069).
 
 use std::fmt::Write as _;
 
 use md5::Md5;
 use sha2::{Digest, Sha256};
 
-/// Who logs in.
 #[derive(Clone, Copy)]
 pub(super) struct Login<'a> {
     pub(super) user: &'a str,
     pub(super) password: &'a str,
 }
 
-/// The request that is authenticated, by its first line.
+/// The request line to authenticate.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Target<'a> {
     pub(super) method: &'a str,
@@ -20,7 +19,7 @@ pub(super) struct Target<'a> {
     pub(super) uri: &'a str,
 }
 
-/// The hashes that are known; a later one is better.
+/// Supported hash algorithms, weakest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Algorithm {
     Md5,
@@ -38,7 +37,7 @@ impl Algorithm {
     }
 }
 
-/// What a server asks for.
+/// A parsed `WWW-Authenticate` challenge.
 #[derive(Debug, Default)]
 struct Challenge {
     parameters: Vec<(String, String)>,
@@ -49,7 +48,7 @@ impl Challenge {
         self.parameters.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str())
     }
 
-    /// The hash, and whether its first one is bound to the session; `None` if it is not known.
+    /// Returns the algorithm and whether it is a `-sess` variant, or `None` if it is unsupported.
     fn algorithm(&self) -> Option<(Algorithm, bool)> {
         match self.get("algorithm").unwrap_or("MD5").to_ascii_uppercase().as_str() {
             "MD5" => Some((Algorithm::Md5, false)),
@@ -60,7 +59,7 @@ impl Challenge {
         }
     }
 
-    /// Whether the answer has a quality of protection, which has to be `auth`; `None` if only others are offered.
+    /// Returns whether the response must include `qop=auth`, or `None` if only other `qop` values are offered.
     fn has_quality(&self) -> Option<bool> {
         match self.get("qop") {
             None => Some(false),
@@ -68,7 +67,7 @@ impl Challenge {
         }
     }
 
-    /// The value of `Authorization`, for the first use of the server's nonce.
+    /// Builds the `Authorization` value for the first use of the server's nonce.
     fn answer(&self, login: Login<'_>, target: Target<'_>, client_nonce: &str) -> Option<String> {
         let (algorithm, of_session) = self.algorithm()?;
         let has_quality = self.has_quality()?;
@@ -92,7 +91,7 @@ impl Challenge {
             ("response", &response),
         ];
         for (name, value) in quoted.into_iter().chain(self.get("opaque").map(|opaque| ("opaque", opaque))) {
-            // Writing to a text cannot fail.
+            // Writing to a string cannot fail.
             let _ = write!(header, "{name}=\"{}\", ", value.replace('\\', "\\\\").replace('"', "\\\""));
         }
         if has_quality || of_session {
@@ -106,8 +105,7 @@ impl Challenge {
     }
 }
 
-/// The value of `Authorization` that answers the best of a server's challenges, given as the values of its
-/// `WWW-Authenticate` headers; `None` if none of them can be answered.
+/// Builds the `Authorization` value for the strongest supported challenge in the `WWW-Authenticate` headers, if any.
 pub(super) fn authorization(
     headers: &[&str],
     login: Login<'_>,
@@ -119,13 +117,13 @@ pub(super) fn authorization(
     all.iter().find_map(|challenge| challenge.answer(login, target, client_nonce))
 }
 
-/// The digest challenges in a header, which may have several with commas between them as well as inside.
+/// Parses the digest challenges in a header. Commas separate both challenges and their parameters.
 fn challenges(header: &str) -> Vec<Challenge> {
     let mut found = Vec::new();
     let mut current: Option<Challenge> = None;
     for part in parts(header) {
         let (name, value) = part.split_once('=').unwrap_or((part, ""));
-        // The scheme stands before the first parameter.
+        // The scheme precedes the first parameter.
         let name = match name.trim().split_once(char::is_whitespace) {
             Some((scheme, name)) => {
                 found.extend(current.take());
@@ -142,7 +140,7 @@ fn challenges(header: &str) -> Vec<Challenge> {
     found
 }
 
-/// The text between the commas that stand in no quoted text.
+/// Splits at commas outside quoted strings.
 fn parts(header: &str) -> impl Iterator<Item = &str> {
     let (mut is_quoted, mut is_escaped) = (false, false);
     header.split(move |letter| {
@@ -174,7 +172,7 @@ mod tests {
     const LOGIN: Login<'static> = Login { user: "Mufasa", password: "Circle of Life" };
     const TARGET: Target<'static> = Target { method: "GET", uri: "/dir/index.html" };
 
-    /// RFC 7616, section 3.9.1: two challenges, of which the better one is answered.
+    /// RFC 7616, section 3.9.1: the stronger of two challenges is used.
     #[test]
     fn the_examples_of_the_standard_are_answered() {
         let challenge = |algorithm: &str| {
@@ -198,7 +196,7 @@ mod tests {
         }
     }
 
-    /// RFC 2069, section 2.4. The response printed there is wrong; this one is by Python's `hashlib`.
+    /// RFC 2069, section 2.4. The response in the RFC is wrong; this one was computed with Python's `hashlib`.
     #[test]
     fn servers_of_the_first_standard_are_answered() {
         let header = "Digest realm=\"testrealm@host.com\", nonce=\"dcd98b7102dd2f0e8b11d0f600bfb0c093\", \

@@ -1,4 +1,4 @@
-//! Providers reached by a web request: SMS gateways with parameters or with a JSON body, and the voice service.
+//! HTTP providers: SMS gateways that take parameters or a JSON body, and the voice and push services.
 
 use data_encoding::HEXLOWER;
 use reqwest::header::{
@@ -15,23 +15,22 @@ use super::settings::{Settings, as_text};
 use super::{Problem, digest};
 use crate::tls::{client_config_as, problem_of};
 
-/// The largest reply that is read, in bytes.
+/// Maximum reply size in bytes.
 const REPLY_MAX: usize = 64 * 1024;
-/// How many redirects a request may follow.
 const REDIRECTS_MAX: usize = 5;
 
 fn refused(problem: impl std::fmt::Display) -> Problem {
     Problem::Refused(problem.to_string())
 }
 
-/// Whether the message is sent by GET, in the URL.
+/// Returns true if the message is sent in the URL of a GET request.
 fn is_get(settings: &Settings) -> bool {
     settings.text("HTTP_Method").is_some_and(|method| method.eq_ignore_ascii_case("GET"))
 }
 
-/// Follows a redirect only if the message stays whole: for a GET, or by the statuses that repeat the request.
+/// Follows only redirects that preserve the message: a GET with the same query, or status 307 or 308.
 ///
-/// See RFC 9110 section 15.4. 303 leads to what a gateway says about a message it has accepted.
+/// See RFC 9110, section 15.4. 303 is followed too: it points to the result for an accepted message.
 fn redirects(by_get: bool) -> Policy {
     Policy::custom(move |attempt| {
         let same_query = attempt.previous().last().is_some_and(|url| url.query() == attempt.url().query());
@@ -45,7 +44,7 @@ fn redirects(by_get: bool) -> Policy {
     })
 }
 
-/// A client with the certificates and the proxy from the settings.
+/// Builds a client with the configured certificates and proxy.
 async fn client(settings: &Settings) -> Result<Client, Problem> {
     let trusted = settings.trusted().await?;
     let identity = settings.identity().await?;
@@ -57,7 +56,7 @@ async fn client(settings: &Settings) -> Result<Client, Problem> {
         .redirect(redirects(is_get(settings)))
         .no_proxy()
         .user_agent(concat!("tessera/", env!("CARGO_PKG_VERSION")));
-    let unusable = |_: reqwest::Error| refused("its proxy is no URL");
+    let unusable = |_: reqwest::Error| refused("the proxy is not a valid URL");
     match settings.value("PROXY").or_else(|| settings.value("proxy")) {
         Some(Value::String(url)) if !url.trim().is_empty() => {
             builder = builder.proxy(Proxy::all(url.trim()).map_err(unusable)?);
@@ -77,30 +76,29 @@ async fn client(settings: &Settings) -> Result<Client, Problem> {
 fn headers(settings: &Settings) -> Result<HeaderMap, Problem> {
     let mut headers = HeaderMap::new();
     for (name, value) in settings.members("HEADERS") {
-        let name = HeaderName::try_from(name).map_err(|_| refused(format!("'{name}' is no HTTP header")))?;
+        let name = HeaderName::try_from(name).map_err(|_| refused(format!("'{name}' is not a valid HTTP header name")))?;
         let mut value =
-            HeaderValue::try_from(value).map_err(|_| refused(format!("header {name} cannot be sent")))?;
+            HeaderValue::try_from(value).map_err(|_| refused(format!("header {name} has an invalid value")))?;
         value.set_sensitive(true);
         headers.insert(name, value);
     }
     Ok(headers)
 }
 
-/// How this client logs in to a provider.
 enum Access {
     Open,
     Basic { user: String, password: String },
     Digest { user: String, password: String },
 }
 
-/// The URL without its login, and the login: from the settings, or else from the URL.
+/// Returns the URL without credentials, and the credentials from the settings or, failing that, from the URL.
 fn target(settings: &Settings, key: &str) -> Result<(Url, Access), Problem> {
     target_at(settings, key, settings.required(key)?)
 }
 
-/// The same for one of several URLs under a key.
+/// Like [`target`], for a setting that holds several URLs.
 fn target_at(settings: &Settings, key: &str, text: &str) -> Result<(Url, Access), Problem> {
-    let mut url = Url::parse(text).map_err(|_| refused(format!("its {key} is no URL")))?;
+    let mut url = Url::parse(text).map_err(|_| refused(format!("{key} is not a valid URL")))?;
     let of_url = url.password().map(|password| (url.username().to_owned(), password.to_owned()));
     // Neither can fail for a URL with a host.
     let _ = (url.set_username(""), url.set_password(None));
@@ -114,7 +112,7 @@ fn target_at(settings: &Settings, key: &str, text: &str) -> Result<(Url, Access)
         None => Access::Open,
         Some((user, password)) if kind.eq_ignore_ascii_case("basic") => Access::Basic { user, password },
         Some((user, password)) if kind.eq_ignore_ascii_case("digest") => Access::Digest { user, password },
-        Some(_) => return Err(refused(format!("the authentication '{kind}' is neither basic nor digest"))),
+        Some(_) => return Err(refused(format!("authentication type '{kind}' is neither basic nor digest"))),
     };
     Ok((url, access))
 }
@@ -123,8 +121,8 @@ async fn execute(client: &Client, request: Request) -> Result<Response, Problem>
     client.execute(request).await.map_err(|error| Problem::Unavailable(explain(error)))
 }
 
-/// Adds the header that logs in. A server that wants digest authentication is asked for its challenge first, by a request
-/// without any part of the message.
+/// Adds the `Authorization` header. For digest authentication, first fetches the challenge with a request that
+/// contains no part of the message.
 async fn logged_in(client: &Client, request: RequestBuilder, access: Access) -> Result<Request, Problem> {
     let built = |request: RequestBuilder| request.build().map_err(|error| refused(error.without_url()));
     let (user, password) = match access {
@@ -137,11 +135,11 @@ async fn logged_in(client: &Client, request: RequestBuilder, access: Access) -> 
     bare.url_mut().set_query(None);
     let asked = execute(client, bare).await?;
     if asked.status() != StatusCode::UNAUTHORIZED {
-        // As far as it says, it needs no login.
+        // The server does not require authentication.
         return Ok(request);
     }
     let mut random = [0; 16];
-    getrandom::fill(&mut random).map_err(|_| refused("there are no random numbers for the login"))?;
+    getrandom::fill(&mut random).map_err(|_| refused("failed to generate a client nonce"))?;
     let url = request.url();
     let uri = url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()));
     let target = digest::Target { method: request.method().as_str(), uri: &uri };
@@ -150,14 +148,13 @@ async fn logged_in(client: &Client, request: RequestBuilder, access: Access) -> 
     let headers: Vec<&str> = headers.filter_map(|value| value.to_str().ok()).collect();
     let answer = digest::authorization(&headers, login, target, &HEXLOWER.encode(&random));
     let answer =
-        answer.ok_or_else(|| refused("it asks for another login than a digest with MD5 or SHA-256"))?;
-    let mut answer = HeaderValue::try_from(answer).map_err(|_| refused("its user name cannot be sent"))?;
+        answer.ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
+    let mut answer = HeaderValue::try_from(answer).map_err(|_| refused("the user name is not valid in an HTTP header"))?;
     answer.set_sensitive(true);
     request.headers_mut().insert(AUTHORIZATION, answer);
     Ok(request)
 }
 
-/// What a server said.
 struct Reply {
     status: u16,
     body: String,
@@ -169,20 +166,19 @@ impl Reply {
     /// Fails on a redirect: the server has not accepted the message.
     fn taken(self) -> Result<Self, Problem> {
         match &self.moved {
-            Some(place) => Err(refused(format!("it has moved to {place}: change its URL"))),
+            Some(place) => Err(refused(format!("the server redirects to {place}; update the provider's URL"))),
             None => Ok(self),
         }
     }
 }
 
-/// Sends a request.
 async fn send(client: &Client, request: RequestBuilder, access: Access) -> Result<Reply, Problem> {
     let request = logged_in(client, request, access).await?;
     let mut response = execute(client, request).await?;
     let status = response.status();
     let moved = status.is_redirection().then(|| moved_to(&response));
     let mut body = Vec::new();
-    // If the reply breaks off, what arrived counts: the gateway has the message.
+    // Use a truncated reply as it is: the gateway has already received the message.
     while let Ok(Some(chunk)) = response.chunk().await {
         body.extend_from_slice(&chunk);
         if body.len() > REPLY_MAX {
@@ -202,7 +198,7 @@ fn moved_to(response: &Response) -> String {
     url.to_string()
 }
 
-/// An error with its causes, without the URL, which may contain an OTP.
+/// Formats an error with its causes, omitting the URL because it may contain an OTP.
 fn explain(error: reqwest::Error) -> String {
     let error = error.without_url();
     let mut text = error.to_string();
@@ -215,7 +211,7 @@ fn explain(error: reqwest::Error) -> String {
     text
 }
 
-/// Sends an SMS by a request with parameters. The status does not matter, only what the settings look for in the reply.
+/// Sends an SMS as request parameters. Success depends on the configured reply patterns, not on the status code.
 ///
 /// Returns the reply.
 pub(super) async fn request(settings: &Settings, to: &str, text: &SecretText) -> Result<String, Problem> {
@@ -232,21 +228,21 @@ pub(super) async fn request(settings: &Settings, to: &str, text: &SecretText) ->
     let request = match settings.text_or_default("HTTP_Method").to_ascii_uppercase().as_str() {
         "GET" => client.get(url).query(&parameters),
         "POST" => client.post(url).form(&parameters),
-        other => return Err(refused(format!("its HTTP_Method is '{other}', it can be GET or POST"))),
+        other => return Err(refused(format!("HTTP_Method must be GET or POST, not '{other}'"))),
     };
     let Reply { status, body, .. } =
         send(&client, request.headers(headers(settings)?), access).await?.taken()?;
     if status >= 300 {
-        tracing::warn!(status, "an SMS gateway answered with an error status");
+        tracing::warn!(status, "SMS gateway returned an error status");
     }
     if is_success(settings, &body)? {
         return Ok(body);
     }
-    let problem = format!("its reply with status {status} is not that of a success");
+    let problem = format!("the reply (status {status}) does not indicate success");
     Err(Problem::Answered { problem, reply: body })
 }
 
-/// The first rule in the settings decides; without rules every reply is a success.
+/// Applies the first configured rule. Without rules, every reply counts as a success.
 fn is_success(settings: &Settings, body: &str) -> Result<bool, Problem> {
     let search = |key: &str| match settings.text(key) {
         Some(expression) => {
@@ -267,28 +263,28 @@ fn is_success(settings: &Settings, body: &str) -> Result<bool, Problem> {
     Ok(settings.text("RETURN_FAIL").is_none_or(|start| !body.starts_with(start)))
 }
 
-/// A reply whose status tells whether the message was taken.
+/// Returns the body if the status code indicates success.
 fn by_status(reply: Reply) -> Result<String, Problem> {
     let Reply { status, body, .. } = reply.taken()?;
     if status < 400 {
         return Ok(body);
     }
-    Err(Problem::Answered { problem: format!("it answered with status {status}"), reply: body })
+    Err(Problem::Answered { problem: format!("the server returned status {status}"), reply: body })
 }
 
-/// Sends an SMS by a request with a JSON body. Returns the reply.
+/// Sends an SMS as a JSON request and returns the reply.
 pub(super) async fn rest(settings: &Settings, to: &str, text: &SecretText) -> Result<String, Problem> {
     let (url, access) = target(settings, "URL")?;
     let mut payload = settings.value("PAYLOAD").cloned().unwrap_or_else(|| json!({}));
     if !payload.is_object() {
-        return Err(refused("its PAYLOAD is no JSON object"));
+        return Err(refused("PAYLOAD is not a JSON object"));
     }
     for (key, placeholder, value) in
         [("SMS_TEXT_KEY", "<message>", text.expose()), ("SMS_PHONENUMBER_KEY", "<phone>", to)]
     {
         let path = settings.required(key)?;
         let place =
-            place_of(&mut payload, path).ok_or_else(|| refused(format!("its {key} leads nowhere")))?;
+            place_of(&mut payload, path).ok_or_else(|| refused(format!("{key} is not a valid path in PAYLOAD")))?;
         put(place, placeholder, value);
     }
     let client = client(settings).await?;
@@ -298,7 +294,7 @@ pub(super) async fn rest(settings: &Settings, to: &str, text: &SecretText) -> Re
     by_status(send(&client, request, access).await?)
 }
 
-/// The value at a path such as `messages[0].to`; missing steps are created.
+/// Returns the value at a path such as `messages[0].to`, creating missing elements.
 fn place_of<'p>(payload: &'p mut Value, path: &str) -> Option<&'p mut Value> {
     let mut place = payload;
     for part in path.split('.') {
@@ -326,7 +322,7 @@ fn place_of<'p>(payload: &'p mut Value, path: &str) -> Option<&'p mut Value> {
     Some(place)
 }
 
-/// Fills the template at a place, or replaces what is there.
+/// Substitutes the placeholder in `slot`, or overwrites `slot` if it has none.
 fn put(place: &mut Value, placeholder: &str, value: &str) {
     match place {
         Value::String(text) if text.contains(placeholder) => *text = text.replace(placeholder, value),
@@ -346,7 +342,7 @@ fn put(place: &mut Value, placeholder: &str, value: &str) {
 /// The required members of `twilioConfig`.
 const TWILIO: [&str; 3] = ["accountSid", "authToken", "callerNumber"];
 
-/// A call by the voice service. Returns the reply.
+/// Places a call through the voice service and returns the reply.
 pub(super) async fn call(
     settings: &Settings,
     to: &str,
@@ -355,10 +351,10 @@ pub(super) async fn call(
 ) -> Result<String, Problem> {
     let (url, access) = target(settings, "server_url")?;
     let Some(Value::Object(twilio)) = settings.value("twilioConfig") else {
-        return Err(refused("its twilioConfig is missing"));
+        return Err(refused("twilioConfig is missing"));
     };
     if let Some(missing) = TWILIO.iter().find(|name| !twilio.contains_key(**name)) {
-        return Err(refused(format!("its twilioConfig has no {missing}")));
+        return Err(refused(format!("twilioConfig has no {missing}")));
     }
     let mut twilio = twilio.clone();
     twilio.entry("voice").or_insert_with(|| json!("alice"));
@@ -374,16 +370,15 @@ pub(super) async fn call(
     by_status(send(&client, request, access).await?)
 }
 
-/// The URLs of a push service.
 fn push_urls(settings: &Settings) -> Result<Vec<&str>, Problem> {
     let urls: Vec<&str> = match settings.value("push_url") {
         Some(Value::Array(urls)) => urls.iter().filter_map(Value::as_str).collect(),
         _ => vec![settings.required("push_url")?],
     };
-    if urls.is_empty() { Err(refused("its setting push_url is empty")) } else { Ok(urls) }
+    if urls.is_empty() { Err(refused("push_url is empty")) } else { Ok(urls) }
 }
 
-/// Hands a request to the service that reaches an app. The next URL is tried only if one cannot be reached. Returns the reply.
+/// Sends a push notification and returns the reply. Tries the next URL only if the previous one is unreachable.
 pub(super) async fn push(
     settings: &Settings,
     to: &str,
@@ -394,7 +389,7 @@ pub(super) async fn push(
         "transactionId": transaction, "gda": to, "challenge": challenge.expose(),
     }});
     let client = client(settings).await?;
-    let mut last = Problem::Unavailable("it has no URL".to_owned());
+    let mut last = Problem::Unavailable("no URL is configured".to_owned());
     for url in push_urls(settings)? {
         let (url, access) = target_at(settings, "push_url", url)?;
         let request = client.post(url).header(CONTENT_TYPE, "application/json").header(ACCEPT, "text/plain");
@@ -407,7 +402,7 @@ pub(super) async fn push(
     Err(last)
 }
 
-/// Tests whether a push service is reachable: whatever it answers to a request without a phone.
+/// Checks that the push service is reachable. Any reply to an empty request counts.
 pub(super) async fn reach_push(settings: &Settings) -> Result<(), Problem> {
     let client = client(settings).await?;
     for url in push_urls(settings)? {
@@ -418,14 +413,14 @@ pub(super) async fn reach_push(settings: &Settings) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Tests whether a gateway is reachable and accepts the login, without anything that could be a message.
+/// Checks that the gateway is reachable and accepts the credentials, without sending a message.
 pub(super) async fn reach(settings: &Settings) -> Result<(), Problem> {
     let (url, access) = target(settings, "URL")?;
     let client = client(settings).await?;
     let reply = send(&client, client.head(url).headers(headers(settings)?), access).await?;
     match reply.status {
-        401 => Err(refused("it does not accept the login")),
-        // Other redirects may be its response to a request without a message.
+        401 => Err(refused("the server rejected the credentials")),
+        // Other redirects may just be how the gateway responds to an empty request.
         301 => reply.taken().map(|_| ()),
         _ => Ok(()),
     }
@@ -440,7 +435,7 @@ pub(super) async fn reach_voice(settings: &Settings) -> Result<(), Problem> {
     if status == 400 {
         Ok(())
     } else {
-        Err(refused(format!("it answered with status {status} instead of 400")))
+        Err(refused(format!("the server returned status {status} instead of 400")))
     }
 }
 

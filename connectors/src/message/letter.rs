@@ -1,4 +1,4 @@
-//! E-mails as they go over the wire: RFC 5322, RFC 2045 and, for letters beyond ASCII in headers, RFC 2047.
+//! E-mail encoding: RFC 5322, RFC 2045 and, for non-ASCII headers, RFC 2047.
 
 use data_encoding::HEXLOWER;
 use lettre::message::header::{self, ContentType, HeaderName, HeaderValue, Headers, MIME_VERSION_1_0};
@@ -13,13 +13,13 @@ fn refused(problem: impl std::fmt::Display) -> Problem {
     Problem::Refused(problem.to_string())
 }
 
-/// Reads an address with or without a name.
+/// Parses an address with an optional display name.
 pub(super) fn mailbox(text: &str) -> Result<Mailbox, Problem> {
-    let mailbox: Mailbox = text.parse().map_err(|_| refused(format!("'{text}' is no e-mail address")))?;
+    let mailbox: Mailbox = text.parse().map_err(|_| refused(format!("'{text}' is not a valid e-mail address")))?;
     Ok(with_plain_domain(mailbox))
 }
 
-/// Many servers take only ASCII in addresses, and a domain can always be written so: `xn--mller-kva.example`.
+/// Converts the domain to Punycode (`xn--mller-kva.example`), because many servers accept only ASCII addresses.
 pub(super) fn with_plain_domain(mailbox: Mailbox) -> Mailbox {
     let domain = mailbox.email.domain();
     if domain.is_ascii() {
@@ -30,14 +30,14 @@ pub(super) fn with_plain_domain(mailbox: Mailbox) -> Mailbox {
     Mailbox { email: address.unwrap_or(mailbox.email), ..mailbox }
 }
 
-/// A name for a new e-mail, without which many servers do not take it.
+/// Generates a `Message-ID`. Many servers reject e-mails without one.
 pub(super) fn new_id(sender: &Address) -> Result<String, Problem> {
     let mut random = [0; 16];
-    getrandom::fill(&mut random).map_err(|_| refused("there are no random numbers for the Message-ID"))?;
+    getrandom::fill(&mut random).map_err(|_| refused("failed to generate a random Message-ID"))?;
     Ok(format!("<{}@{}>", HEXLOWER.encode(&random), sender.domain()))
 }
 
-/// An e-mail of text alone.
+/// Builds a plain-text e-mail.
 pub(super) fn plain(from: &Mailbox, to: Mailbox, subject: &str, body: &str) -> Result<Message, Problem> {
     Message::builder()
         .from(from.clone())
@@ -50,7 +50,7 @@ pub(super) fn plain(from: &Mailbox, to: Mailbox, subject: &str, body: &str) -> R
         .map_err(refused)
 }
 
-/// An e-mail by a template.
+/// Encodes an e-mail rendered from a template.
 pub(super) fn source(letter: &Letter) -> Vec<u8> {
     let value = |wanted: &str| {
         let found = letter.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
@@ -64,7 +64,7 @@ pub(super) fn source(letter: &Letter) -> Vec<u8> {
     let has_parts = kind.is_some_and(|kind| kind.to_ascii_lowercase().starts_with("multipart/"));
     let text = letter.body.expose();
     if has_parts || value("Content-Transfer-Encoding").is_some() {
-        // The template says how its text is encoded.
+        // The template specifies its own encoding.
         source.push_str("\r\n");
         source.push_str(&text.replace("\r\n", "\n").replace('\n', "\r\n"));
         return source.into_bytes();
@@ -74,7 +74,7 @@ pub(super) fn source(letter: &Letter) -> Vec<u8> {
     [source.as_bytes(), body.as_ref()].concat()
 }
 
-/// A header. In those with addresses only the names may be encoded.
+/// Encodes a header. In address headers, only the display names may be encoded.
 fn line(name: &str, value: &str) -> String {
     if value.is_ascii() {
         return format!("{name}: {value}\r\n");
@@ -90,7 +90,7 @@ fn line(name: &str, value: &str) -> String {
         ("to", Some(people)) => headers.set(header::To::from(people)),
         ("cc", Some(people)) => headers.set(header::Cc::from(people)),
         _ => {
-            // Longer names than it takes are no headers that anybody knows.
+            // A name that is too long for the library is not a real header.
             if let Ok(name) = HeaderName::new_from_ascii(name.to_owned()) {
                 headers.insert_raw(HeaderValue::new(name, value.to_owned()));
             }

@@ -1,4 +1,4 @@
-//! E-mails, and SMS by e-mail to a gateway.
+//! SMTP delivery of e-mails, and of SMS through an e-mail gateway.
 
 use std::path::Path;
 use std::time::Duration;
@@ -19,21 +19,19 @@ use super::letter::{mailbox, new_id, plain, source, with_plain_domain};
 use super::settings::{Settings, Trusted, as_text};
 use super::{Problem, template};
 
-/// The sender whose domain is used in the greeting if the settings name none.
+/// Default sender, whose domain is used in EHLO.
 const SENDER: &str = "linotp@example.com";
-/// Where Linux keeps the machine's name.
 const HOST_NAME: &str = "/proc/sys/kernel/hostname";
 
-/// How long a server may take to answer a goodbye.
 const GOODBYE: Duration = Duration::from_secs(5);
 
-/// A server and how to talk to it.
+/// Connection parameters of an SMTP server.
 struct Server {
     host: String,
     port: u16,
     connect: Duration,
     hello: ClientId,
-    /// For a connection encrypted from the start, or by STARTTLS.
+    /// Parameters for implicit TLS, as opposed to STARTTLS.
     wrapper: Option<TlsParameters>,
     start_tls: Option<TlsParameters>,
     login: Option<Credentials>,
@@ -74,9 +72,9 @@ fn refused(problem: impl std::fmt::Display) -> Problem {
     Problem::Refused(problem.to_string())
 }
 
-/// The name this node gives in EHLO: from the settings, its own if that has a domain, or else the sender's domain.
+/// Returns the EHLO name: the configured one, else the host name if it is fully qualified, else the sender's domain.
 ///
-/// The fallback would be `[127.0.0.1]`, from which Google's relay, for one, accepts nothing.
+/// The library's default is `[127.0.0.1]`, which some servers reject, including Google's relay.
 async fn hello(settings: &Settings, names: &Names) -> ClientId {
     if let Some(name) = settings.text("HELLO_NAME") {
         return ClientId::Domain(name.to_owned());
@@ -107,7 +105,7 @@ async fn server(settings: &Settings, names: &Names) -> Result<Server, Problem> {
     let (mut wrapper, mut upgrade) = (None, None);
     if use_ssl || start_tls {
         if ["CERTFILE", "certfile"].iter().any(|name| settings.text(name).is_some()) {
-            return Err(refused("client certificates are not supported for SMTP: remove its CERTFILE"));
+            return Err(refused("client certificates are not supported for SMTP; remove CERTFILE"));
         }
         let parameters = tls_parameters(host, &settings.trusted().await?).map_err(refused)?;
         if use_ssl {
@@ -144,7 +142,7 @@ fn tls_parameters(host: &str, trusted: &Trusted) -> Result<TlsParameters, Error>
 }
 
 impl Server {
-    /// A connection that is encrypted and logged in as configured.
+    /// Connects, with TLS and authentication as configured.
     async fn connect(&self) -> Result<AsyncSmtpConnection, Error> {
         let (address, limit) = ((self.host.as_str(), self.port), Some(self.connect));
         let connecting =
@@ -159,8 +157,8 @@ impl Server {
         Ok(connection)
     }
 
-    /// Hands a finished e-mail to the server and returns what it said. Any answer is final; another provider may be tried only
-    /// if there is none.
+    /// Submits an e-mail and returns the server's reply. Any reply is final; only without one is another provider
+    /// tried.
     async fn submit(&self, envelope: &Envelope, source: &[u8]) -> Result<String, Problem> {
         let mut connection = self.connect().await.map_err(problem_of)?;
         let taken = hand_over(&mut connection, envelope, source).await;
@@ -176,7 +174,7 @@ fn problem_of(error: Error) -> Problem {
     Problem::Unavailable(error.to_string())
 }
 
-/// The steps of RFC 5321 section 3.3. The library's own version waits for the answer to its QUIT.
+/// Runs a mail transaction (RFC 5321, section 3.3). The library's version would wait for the reply to QUIT.
 async fn hand_over(
     connection: &mut AsyncSmtpConnection,
     envelope: &Envelope,
@@ -186,13 +184,13 @@ async fn hand_over(
     let is_plain = |address: &Address| AsRef::<str>::as_ref(address).is_ascii();
     if !envelope.from().into_iter().chain(envelope.to()).all(is_plain) {
         if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
-            return Err(refused("the server takes no addresses with letters beyond ASCII"));
+            return Err(refused("the server does not accept non-ASCII addresses"));
         }
         parameters.push(MailParameter::SmtpUtfEight);
     }
     if !source.is_ascii() {
         if !connection.server_info().supports_feature(Extension::EightBitMime) {
-            return Err(refused("the server takes no e-mails with letters beyond ASCII"));
+            return Err(refused("the server does not accept non-ASCII e-mails"));
         }
         parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
     }
@@ -205,7 +203,7 @@ async fn hand_over(
     Ok(format!("{} {}", reply.code(), reply.message().collect::<Vec<_>>().join("\n")))
 }
 
-/// Quits in the background: the server has already answered about the message.
+/// Sends QUIT in the background, since the result of the delivery is already known.
 fn part(mut connection: AsyncSmtpConnection) {
     tokio::spawn(async move { timeout(GOODBYE, connection.abort()).await });
 }
@@ -215,20 +213,18 @@ async fn reach(settings: &Settings, names: &Names) -> Result<(), Problem> {
     let mut connection = server(settings, names).await?.connect().await.map_err(refused)?;
     let is_connected = connection.test_connected().await;
     part(connection);
-    if is_connected { Ok(()) } else { Err(refused("it ends the connection")) }
+    if is_connected { Ok(()) } else { Err(refused("the server closed the connection")) }
 }
 
-/// [`reach`] for a provider of e-mails.
 pub(super) async fn reach_mail(settings: &Settings) -> Result<(), Problem> {
     reach(settings, &EMAIL).await
 }
 
-/// [`reach`] for a gateway that takes SMS by e-mail.
 pub(super) async fn reach_sms(settings: &Settings) -> Result<(), Problem> {
     reach(settings, &SMS).await
 }
 
-/// Sends an e-mail worded by the policies, or by the provider's template.
+/// Sends an e-mail, using the provider's template if it has one and otherwise the text from the policies.
 pub(super) async fn send(
     settings: &Settings,
     templates: Option<&Path>,
@@ -256,7 +252,7 @@ pub(super) async fn send(
     server.submit(&envelope, &source(&letter)).await
 }
 
-/// Sends an e-mail as it is worded.
+/// Sends an e-mail without a template.
 pub(super) async fn send_plain(
     settings: &Settings,
     to: &str,
@@ -277,7 +273,7 @@ pub(super) async fn send_sms(settings: &Settings, to: &str, text: &SecretText) -
         .required("mailto")?
         .replace("<phone>", to)
         .parse()
-        .map_err(|_| refused("its mailto is no e-mail address"))?;
+        .map_err(|_| refused("mailto is not a valid e-mail address"))?;
     let address = with_plain_domain(Mailbox::new(None, address));
     let subject = fill(settings.text_or_default("subject")).replace(['\r', '\n'], " ");
     let body = fill(settings.text_or_default("body"));

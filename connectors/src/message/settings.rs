@@ -1,4 +1,4 @@
-//! The settings of a provider: a JSON object with LinOTP's names.
+//! Provider settings: a JSON object with LinOTP's keys.
 
 use std::path::Path;
 use std::time::Duration;
@@ -16,24 +16,23 @@ use tokio::time::Instant;
 use super::Problem;
 use crate::tls::Trust;
 
-/// The largest file with certificates or a template, in bytes.
+/// Maximum size of a certificate or template file, in bytes.
 const FILE_MAX: u64 = 1024 * 1024;
 
-/// The opened settings, and how long the provider may take.
+/// A provider's decrypted settings and timeouts.
 pub(super) struct Settings {
     values: Map<String, Value>,
     /// The fields of the provider's class, for their defaults.
     fields: &'static [Field],
-    /// Limit for connecting.
     pub(super) connect: Duration,
-    /// Limit for the whole delivery.
+    /// Timeout for the whole delivery.
     pub(super) total: Duration,
-    /// When the message must have been handed over.
+    /// The provider must have accepted the message by this time.
     pub(super) end: Instant,
 }
 
 impl Settings {
-    /// Opens a provider's settings and cuts its times to the limit.
+    /// Decrypts a provider's settings and caps its timeouts at `limit`.
     pub(super) fn open(
         channel: Channel,
         provider: &ProviderRef,
@@ -43,9 +42,9 @@ impl Settings {
         let place = provider_place(channel, &provider.name);
         let opened = keyring
             .open(Purpose::Provider, &place, &provider.definition.config)
-            .map_err(|error| Problem::Refused(format!("its settings cannot be opened: {error}")))?;
+            .map_err(|error| Problem::Refused(format!("failed to decrypt the provider settings: {error}")))?;
         let Ok(Value::Object(values)) = serde_json::from_slice(&opened) else {
-            return Err(Problem::Refused("its settings are no JSON object".to_owned()));
+            return Err(Problem::Refused("the provider settings are not a JSON object".to_owned()));
         };
         let class = ProviderClass::find(channel, &provider.definition.class);
         let fields = class.map_or(&[][..], fields::provider::fields);
@@ -63,37 +62,36 @@ impl Settings {
         Ok(Self { values, fields, connect, total, end: Instant::now() + limit })
     }
 
-    /// The value under a key.
     pub(super) fn value(&self, key: &str) -> Option<&Value> {
         self.values.get(key).filter(|value| !value.is_null())
     }
 
-    /// The text under a key, unless it is empty.
+    /// Returns the string for `key`, unless it is empty.
     pub(super) fn text(&self, key: &str) -> Option<&str> {
         self.value(key)?.as_str().map(str::trim).filter(|text| !text.is_empty())
     }
 
-    /// As [`Self::text`], with the default from the field table.
+    /// Like [`Self::text`], with the default from the field table.
     pub(super) fn text_or_default(&self, key: &str) -> &str {
         self.text(key).unwrap_or_else(|| default(self.fields, key))
     }
 
-    /// As [`Self::port`], with the default from the field table.
+    /// Like [`Self::port`], with the default from the field table.
     pub(super) fn port_or_default(&self, key: &str) -> u16 {
         self.port(key).or_else(|| default(self.fields, key).parse().ok()).unwrap_or_default()
     }
 
-    /// As [`Self::text`], for a required key.
+    /// Like [`Self::text`], for a required key.
     pub(super) fn required(&self, key: &str) -> Result<&str, Problem> {
-        self.text(key).ok_or_else(|| Problem::Refused(format!("its setting {key} is missing")))
+        self.text(key).ok_or_else(|| Problem::Refused(format!("setting {key} is missing")))
     }
 
-    /// What the provider said, without the secrets it repeats.
+    /// Masks any secrets that the provider's reply echoes.
     pub(super) fn covered(&self, said: &str) -> String {
         cover(said, &Value::Object(self.values.clone()))
     }
 
-    /// A switch: `true`, also as text.
+    /// Reads a boolean, which may also be given as a string.
     pub(super) fn is_on(&self, key: &str) -> bool {
         match self.value(key) {
             Some(Value::Bool(on)) => *on,
@@ -102,7 +100,7 @@ impl Settings {
         }
     }
 
-    /// A port, as number or text.
+    /// Reads a port, given as a number or a string.
     pub(super) fn port(&self, key: &str) -> Option<u16> {
         match self.value(key)? {
             Value::Number(number) => u16::try_from(number.as_u64()?).ok(),
@@ -111,13 +109,13 @@ impl Settings {
         }
     }
 
-    /// The members of an object, as texts.
+    /// Returns the members of an object as strings.
     pub(super) fn members(&self, key: &str) -> Vec<(&str, String)> {
         let Some(Value::Object(members)) = self.value(key) else { return Vec::new() };
         members.iter().map(|(name, value)| (name.as_str(), as_text(value))).collect()
     }
 
-    /// The recipient's number, written as the provider wants it.
+    /// Formats the recipient's phone number for this provider.
     pub(super) fn number(&self, number: &str) -> String {
         let number = number.trim_start();
         let number = match self.text("SUPPRESS_PREFIX") {
@@ -137,13 +135,12 @@ fn default(fields: &'static [Field], key: &str) -> &'static str {
     fields::by_key(fields, key).map_or("", Field::default_value)
 }
 
-/// The certificates that the settings accept.
+/// The server certificates that a provider accepts.
 pub(super) enum Trusted {
-    /// Those that this machine trusts.
+    /// Use the system trust store.
     System,
-    /// Those issued under these certificates (PEM).
+    /// Trust only these CA certificates (PEM).
     Only(String),
-    /// All.
     Anybody,
 }
 
@@ -158,7 +155,7 @@ impl Trusted {
 }
 
 impl Settings {
-    /// Reads `SERVER_CERTIFICATE`: a switch, a file or folder on the node, or the certificates themselves, which are then the
+    /// Reads `SERVER_CERTIFICATE`: a boolean, a file or directory on the node, or inline certificates, which are the
     /// same on all nodes.
     pub(super) async fn trusted(&self) -> Result<Trusted, Problem> {
         let value = match self.value("SERVER_CERTIFICATE").or_else(|| self.value("server_certificate")) {
@@ -174,7 +171,7 @@ impl Settings {
         }
     }
 
-    /// The client certificate with its private key.
+    /// Returns the client certificate and its private key.
     pub(super) async fn identity(&self) -> Result<Option<SecretText>, Problem> {
         for name in ["CLIENT_CERTIFICATE_FILE", "access_certificate"] {
             if let Some(value) = self.text(name) {
@@ -185,7 +182,7 @@ impl Settings {
     }
 }
 
-/// Certificates or a key in PEM, from the setting itself, a file or the files of a folder.
+/// Loads PEM data from the setting itself, from a file, or from all files in a directory.
 async fn pem(name: &str, value: &str) -> Result<String, Problem> {
     if value.contains("-----BEGIN ") {
         return Ok(value.to_owned());
@@ -197,7 +194,7 @@ async fn pem(name: &str, value: &str) -> Result<String, Problem> {
     let mut all = String::new();
     let mut entries = tokio::fs::read_dir(value).await.map_err(unreadable)?;
     while let Some(entry) = entries.next_entry().await.map_err(unreadable)? {
-        // Other files and dangling links are skipped: such folders contain many things.
+        // Skip binary files and dangling links, which are common in such directories.
         if let Ok(text) = read_text(&entry.path()).await {
             all.push_str(&text);
             all.push('\n');
@@ -206,16 +203,16 @@ async fn pem(name: &str, value: &str) -> Result<String, Problem> {
     Ok(all)
 }
 
-/// Reads a regular file of limited size: a device or a log must not fill the memory.
+/// Reads a regular file of limited size, so that a device or a log file cannot exhaust memory.
 pub(super) async fn read_text(path: &Path) -> std::io::Result<String> {
     let file = tokio::fs::metadata(path).await?;
     if !file.is_file() || file.len() > FILE_MAX {
-        return Err(std::io::Error::other(format!("no file of at most {FILE_MAX} bytes")));
+        return Err(std::io::Error::other(format!("not a regular file of at most {FILE_MAX} bytes")));
     }
     tokio::fs::read_to_string(path).await
 }
 
-/// A JSON value as it stands in a form or a header.
+/// Formats a JSON value for use in a form or header.
 pub(super) fn as_text(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

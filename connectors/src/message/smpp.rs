@@ -1,4 +1,4 @@
-//! SMS by SMPP 3.4, the protocol of mobile operators.
+//! SMS delivery over SMPP 3.4, the protocol used by mobile operators.
 
 mod session;
 
@@ -12,16 +12,16 @@ use super::settings::Settings;
 
 pub(crate) use self::session::Sessions;
 
-/// Says that the text starts with a header naming the part.
+/// UDHI flag: the text starts with a header that identifies the segment.
 const HAS_HEADER: u8 = 0x40;
 
-/// Bytes of an SMS, of which the header takes 6 (3GPP TS 23.040 section 9.2.3.24). More letters fit only as 7-bit ones
-/// (TS 23.038), and not every centre converts ISO 8859-1 to them.
+/// Payload bytes per SMS; a segment header takes 6 of them (3GPP TS 23.040, section 9.2.3.24). More characters fit
+/// only in the 7-bit alphabet (TS 23.038), and not every SMSC converts ISO 8859-1 to it.
 const TEXT_MAX: usize = 140;
 const PART_MAX: usize = 134;
-/// How a text is written (SMPP 3.4 section 5.2.19): in ISO 8859-1.
+/// `data_coding` for ISO 8859-1 (SMPP 3.4, section 5.2.19).
 const LATIN_1: u8 = 3;
-/// In UCS-2, for all other letters: two bytes each.
+/// `data_coding` for all other text, at two bytes per character.
 const UCS_2: u8 = 8;
 
 fn refused(problem: impl std::fmt::Display) -> Problem {
@@ -43,7 +43,7 @@ pub(super) async fn submit(
     let parts = parts(coding, &text);
     let count = u8::try_from(parts.len()).map_err(|_| refused("the message is too long for SMS"))?;
     let mut reference = [0];
-    getrandom::fill(&mut reference).map_err(|_| refused("there are no random numbers"))?;
+    getrandom::fill(&mut reference).map_err(|_| refused("failed to generate a random message reference"))?;
     for (number, part) in (1..=count).zip(parts) {
         let [reference] = reference;
         let text = Zeroizing::new([&[5, 0, 3, reference, count, number], part].concat());
@@ -52,17 +52,17 @@ pub(super) async fn submit(
     Ok(())
 }
 
-/// Tests whether the centre is reachable and accepts the login.
+/// Checks that the SMSC is reachable and accepts the credentials.
 pub(super) async fn reach(sessions: &Sessions, settings: &Settings) -> Result<(), Problem> {
     sessions.ask(settings, ENQUIRE_LINK, &Zeroizing::default()).await
 }
 
-/// The text in ISO 8859-1 if that has all its letters, otherwise in UCS-2.
+/// Encodes the text as ISO 8859-1 if possible, otherwise as UCS-2.
 fn encoded(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<Vec<u8>>), Problem> {
     let encoding = settings.text_or_default("target_encoding");
     let name: String = encoding.chars().filter(char::is_ascii_alphanumeric).collect();
     if !["iso88591", "latin1"].contains(&name.to_lowercase().as_str()) {
-        return Err(refused(format!("its target_encoding is '{encoding}', only ISO8859-1 is supported")));
+        return Err(refused(format!("target_encoding is '{encoding}', but only ISO8859-1 is supported")));
     }
     let letters = text.expose().chars().map(|letter| u8::try_from(u32::from(letter)));
     if let Ok(letters) = letters.collect::<Result<Vec<u8>, _>>() {
@@ -71,7 +71,7 @@ fn encoded(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<Vec<
     Ok((UCS_2, text.expose().encode_utf16().flat_map(u16::to_be_bytes).collect::<Vec<u8>>().into()))
 }
 
-/// Splits a long text, but never within a letter: those missing from UCS-2 are sent as pairs (RFC 2781).
+/// Splits a long text into segments without breaking a surrogate pair (RFC 2781).
 fn parts(coding: u8, text: &[u8]) -> Vec<&[u8]> {
     let (mut parts, mut rest) = (Vec::new(), text);
     while !rest.is_empty() {
@@ -87,7 +87,7 @@ fn parts(coding: u8, text: &[u8]) -> Vec<&[u8]> {
     parts
 }
 
-/// Appends a text that ends with a zero.
+/// Appends a NUL-terminated string.
 fn put(body: &mut Vec<u8>, text: &str) -> Result<(), Problem> {
     if text.contains('\0') {
         return Err(refused("a setting contains a zero byte"));
@@ -97,7 +97,7 @@ fn put(body: &mut Vec<u8>, text: &str) -> Result<(), Problem> {
     Ok(())
 }
 
-/// What stands before the text of each part.
+/// The encoded fields that precede the text in each segment.
 struct Addresses(Vec<u8>);
 
 impl Addresses {
@@ -106,9 +106,9 @@ impl Addresses {
             settings
                 .port(key)
                 .map_or(Ok(1), u8::try_from)
-                .map_err(|_| refused(format!("its {key} is no small number")))
+                .map_err(|_| refused(format!("{key} must be a number from 0 to 255")))
         };
-        // The service type is left to the centre.
+        // Use the SMSC's default service type.
         let mut body = vec![0, kind("source_addr_ton")?, kind("source_addr_npi")?];
         put(&mut body, settings.text("source_addr").unwrap_or_default())?;
         body.extend([kind("dest_addr_ton")?, kind("dest_addr_npi")?]);

@@ -1,5 +1,5 @@
-//! bcrypt (`$2a$`, `$2b$`, `$2y$`), and the variants of passlib and of `WordPress` since 6.8, which first hash the password
-//! to a fixed length.
+//! bcrypt (`$2a$`, `$2b$`, `$2y$`), and the variants of passlib and of `WordPress` since 6.8, which first hash the
+//! password to a fixed length.
 
 use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit, Mac};
@@ -11,7 +11,7 @@ const MARKERS: [&str; 3] = ["$2a$", "$2b$", "$2y$"];
 const SHA256_MARKER: &str = "$bcrypt-sha256$";
 /// An ordinary hash follows, with its own marker.
 const WORDPRESS_MARKER: &str = "$wp$2";
-/// What `WordPress` trims from a password (PHP's `trim`).
+/// The characters that `WordPress` trims from a password (PHP's `trim`).
 const BLANKS: [char; 6] = [' ', '\t', '\n', '\r', '\0', '\x0b'];
 /// The work doubles with each step; 12 takes a quarter of a second.
 const COST_MAX: u32 = 15;
@@ -47,7 +47,7 @@ fn verify_wordpress(stored: &str, password: &[u8]) -> Result<bool, UnusableHash>
     verify(stored, BASE64.encode(&mac.chain_update(password).finalize().into_bytes()).as_bytes())
 }
 
-/// `2a,12$salt$checksum` of the first version, `v=2,t=2b,r=12$salt$checksum` of the second; `None` if it is neither.
+/// Verifies `2a,12$salt$checksum` (version 1) or `v=2,t=2b,r=12$salt$checksum`. Returns `None` for anything else.
 fn verify_sha256(rest: &str, password: &[u8]) -> Option<Result<bool, UnusableHash>> {
     let mut parts = rest.split('$');
     let (settings, salt, checksum) = (parts.next()?, parts.next()?, parts.next()?);

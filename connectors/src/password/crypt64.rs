@@ -3,7 +3,7 @@
 /// The digits in the order of their values.
 const ALPHABET: &[u8; 64] = b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/// Tells whether `byte` is one of the 64 digits.
+/// Returns true if `byte` is one of the 64 digits.
 pub(super) const fn is_digit(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'/')
 }
@@ -13,7 +13,7 @@ pub(super) fn value(digit: u8) -> Option<u8> {
     ALPHABET.iter().position(|&candidate| candidate == digit).and_then(|index| u8::try_from(index).ok())
 }
 
-/// The digit for the low six bits of `value`.
+/// Returns the digit for the low six bits of `value`.
 pub(super) fn digit(value: u64) -> char {
     let index = usize::try_from(value & 0x3f).unwrap_or_default();
     char::from(ALPHABET.get(index).copied().unwrap_or(b'.'))

@@ -1,7 +1,7 @@
 //! DES crypt, the traditional scheme of `crypt(3)`: two characters of salt, eleven of checksum.
 //!
-//! BSDi's extension has `_`, four characters each of rounds and salt, and eleven of checksum; there all characters of the
-//! password count.
+//! BSDi's extension has `_`, four characters each of rounds and salt, and eleven of checksum; there all characters of
+//! the password count.
 //!
 //! The cipher is DES (FIPS 46-3) with one change: the salt exchanges bits of the expansion. A zero block is
 //! encrypted 25 times under the password. Bits are numbered as in the standard, 1 being the most significant.
@@ -12,7 +12,6 @@ const SALT_LENGTH: usize = 2;
 const HASH_LENGTH: usize = 13;
 const PASSWORD_CHARACTERS: usize = 8;
 const ENCRYPTIONS: u32 = 25;
-/// What a hash of the extended scheme starts with.
 const EXTENDED_MARKER: char = '_';
 const EXTENDED_LENGTH: usize = 20;
 
@@ -89,12 +88,12 @@ const SELECTION: [[u8; 64]; 8] = [
     ],
 ];
 
-/// Tells whether `stored` has the shape of this scheme: 13 digits of the `crypt(3)` alphabet.
+/// Returns true if `stored` has the shape of this scheme: 13 digits of the `crypt(3)` alphabet.
 pub(super) fn recognises(stored: &str) -> bool {
     stored.len() == HASH_LENGTH && stored.bytes().all(crypt64::is_digit)
 }
 
-/// Tells whether `stored` has the shape of the extended scheme.
+/// Returns true if `stored` has the shape of the extended scheme.
 pub(super) fn recognises_extended(stored: &str) -> bool {
     stored.len() == EXTENDED_LENGTH
         && stored.strip_prefix(EXTENDED_MARKER).is_some_and(|rest| rest.bytes().all(crypt64::is_digit))
@@ -129,7 +128,7 @@ pub(super) fn hash_like(stored: &str, password: &[u8]) -> Result<String, Unusabl
     Ok(text)
 }
 
-/// Appends the zero block after so many encryptions.
+/// Encrypts a zero block `encryptions` times and appends the result.
 fn push_checksum(text: &mut String, round_keys: &[u64; 16], exchange: u64, encryptions: u32) {
     let block = (0..encryptions).fold(0, |block, _| encrypt(block, round_keys, exchange));
     text.extend((0..10).map(|index| crypt64::digit(block >> (58 - 6 * index))));
@@ -137,7 +136,7 @@ fn push_checksum(text: &mut String, round_keys: &[u64; 16], exchange: u64, encry
     text.push(crypt64::digit(block << 2));
 }
 
-/// Digits as a number, the lowest first.
+/// Decodes digits, least significant first.
 fn number(digits: &str) -> Option<u64> {
     digits
         .bytes()
@@ -145,9 +144,9 @@ fn number(digits: &str) -> Option<u64> {
         .try_fold(0_u64, |number, digit| crypt64::value(digit).map(|value| (number << 6) | u64::from(value)))
 }
 
-/// The bits of the upper half of the expansion that the salt exchanges with the lower half.
+/// Returns the bits of the upper half of the expansion that the salt exchanges with the lower half.
 ///
-/// Bit `k` of the salt, counted from the lowest bit of its first character, stands for bit `k + 1` of the expansion.
+/// Bit `k` of the salt, counted from the lowest bit of its first character, selects bit `k + 1` of the expansion.
 fn salt_mask(salt: &str) -> Option<u64> {
     let number = number(salt)?;
     Some((0..24).fold(0, |mask, bit| (mask << 1) | ((number >> bit) & 1)))
@@ -159,7 +158,7 @@ fn key_of(password: &[u8]) -> u64 {
     padded.fold(0, |key, byte| (key << 8) | u64::from(byte << 1))
 }
 
-/// The sixteen 48-bit keys of a key.
+/// Derives the sixteen 48-bit round keys.
 fn schedule(key: u64) -> [u64; 16] {
     let chosen = permute(key, 64, &KEY_CHOICE_1);
     let (mut left, mut right) = (chosen >> 28, chosen & 0x0fff_ffff);

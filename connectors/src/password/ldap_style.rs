@@ -1,4 +1,4 @@
-//! Hashes as directories write them, `{SCHEME}` and base 64 (RFC 2307 and its successors).
+//! LDAP-style hashes: `{SCHEME}` followed by Base64 (RFC 2307 and its successors).
 
 use data_encoding::{BASE64, BASE64_NOPAD};
 use md5::Md5;
@@ -17,13 +17,13 @@ pub(super) fn split(stored: &str) -> Option<(&str, &str)> {
     stored.strip_prefix('{')?.split_once('}')
 }
 
-/// Whether passwords of this scheme can be checked.
+/// Returns whether passwords of this scheme can be checked.
 pub(super) fn is_known(scheme: &str) -> bool {
     ["CRYPT", "SHA", "SSHA", "MD5", "SMD5", "PKCS5S2"].iter().any(|known| scheme.eq_ignore_ascii_case(known))
 }
 
-/// Compares a password with the part after the scheme. The scheme's case does not matter: RFC 2307 itself writes `{crypt}`,
-/// which this function does not handle.
+/// Compares a password with the part after the scheme. The scheme's case does not matter: RFC 2307 itself writes
+/// `{crypt}`, which this function does not handle.
 pub(super) fn matches(scheme: &str, rest: &str, password: &[u8]) -> Result<bool, UnusableHash> {
     match scheme.to_ascii_uppercase().as_str() {
         "SHA" => digest_matches::<Sha1>(rest, password, false),
@@ -35,8 +35,8 @@ pub(super) fn matches(scheme: &str, rest: &str, password: &[u8]) -> Result<bool,
     }
 }
 
-/// The scheme of Atlassian's products: a salt of 16 bytes and 32 bytes of PBKDF2 (RFC 8018, 5.2) with 10,000 rounds of
-/// HMAC-SHA-1.
+/// Verifies an Atlassian hash: a salt of 16 bytes and 32 bytes of PBKDF2 (RFC 8018, 5.2) with 10,000
+/// rounds of HMAC-SHA-1.
 fn atlassian_matches(rest: &str, password: &[u8]) -> Result<bool, UnusableHash> {
     const ROUNDS: u32 = 10_000;
     let bytes = BASE64.decode(rest.as_bytes()).map_err(|_| UnusableHash::Malformed)?;
@@ -47,7 +47,7 @@ fn atlassian_matches(rest: &str, password: &[u8]) -> Result<bool, UnusableHash> 
     Ok(pbkdf2::with_sha1(password, salt, ROUNDS, checksum.len()).ct_eq(checksum).into())
 }
 
-/// The checksum of password and salt, followed by the salt.
+/// Verifies a hash that consists of the digest of password and salt, followed by the salt.
 fn digest_matches<D: Digest>(rest: &str, password: &[u8], salted: bool) -> Result<bool, UnusableHash> {
     let text = rest.trim_end_matches('=').as_bytes();
     let bytes = BASE64_NOPAD.decode(text).or_else(|_| BASE64.decode(rest.as_bytes()));

@@ -4,7 +4,6 @@ use md5::{Digest, Md5};
 
 use super::{UnusableHash, crypt64, split_salt};
 
-/// What a hash of this scheme starts with.
 pub(super) const MARKER: &str = "$1$";
 
 const SALT_MAX: usize = 8;
@@ -41,7 +40,7 @@ pub(super) fn hash_like(rest: &str, password: &[u8]) -> Result<String, UnusableH
     Ok(text)
 }
 
-/// The digest that enters the rounds.
+/// Computes the input of the first round.
 fn first_digest(password: &[u8], salt: &[u8]) -> [u8; 16] {
     let alternate: [u8; 16] =
         Md5::new().chain_update(password).chain_update(salt).chain_update(password).finalize().into();

@@ -1,4 +1,4 @@
-//! What MySQL's functions `PASSWORD()` (`*` and 40 hex digits) and `OLD_PASSWORD()` (16 hex digits) return.
+//! Hashes from MySQL's `PASSWORD()` (`*` and 40 hex digits) and `OLD_PASSWORD()` (16 hex digits).
 
 use data_encoding::HEXUPPER;
 use sha1::{Digest, Sha1};
@@ -7,7 +7,6 @@ fn is_hex(text: &str, length: usize) -> bool {
     text.len() == length && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// Whether `stored` has the form of either.
 pub(super) fn recognises(stored: &str) -> bool {
     stored.strip_prefix('*').is_some_and(|rest| is_hex(rest, 40)) || is_hex(stored, 16)
 }
@@ -20,7 +19,7 @@ pub(super) fn hash_like(stored: &str, password: &[u8]) -> Option<String> {
     is_hex(stored, 16).then(|| old_password(password))
 }
 
-/// The function of MySQL before 4.1: two sums modulo 2^32 over the characters; blanks and tabs do not count.
+/// Computes the pre-4.1 hash: two sums modulo 2^32 over the characters, ignoring spaces and tabs.
 fn old_password(password: &[u8]) -> String {
     let (mut first, mut second, mut add) = (1_345_345_333_u32, 0x1234_5671_u32, 7_u32);
     for byte in password.iter().filter(|byte| !matches!(byte, b' ' | b'\t')) {

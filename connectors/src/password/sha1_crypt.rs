@@ -5,7 +5,6 @@ use sha1::Sha1;
 
 use super::{UnusableHash, crypt64, parse_rounds, split_salt};
 
-/// What a hash of this scheme starts with.
 pub(super) const MARKER: &str = "$sha1$";
 
 const SALT_MAX: usize = 64;

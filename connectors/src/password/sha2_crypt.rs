@@ -4,14 +4,11 @@ use sha_crypt::Params;
 
 use super::{UnusableHash, crypt64, parse_rounds, split_salt};
 
-/// What a sha256-crypt hash starts with.
 pub(super) const MARKER_256: &str = "$5$";
-/// What a sha512-crypt hash starts with.
 pub(super) const MARKER_512: &str = "$6$";
 
 const SALT_MAX: usize = 16;
 const CHECKSUM_LENGTH_256: usize = 43;
-/// Digits of the checksum of sha512-crypt.
 pub(super) const CHECKSUM_LENGTH_512: usize = 86;
 const ROUNDS_PREFIX: &str = "rounds=";
 

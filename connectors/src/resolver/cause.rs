@@ -1,4 +1,4 @@
-//! Classifies the errors of sockets, files and TLS.
+//! Classifies socket, file and TLS errors.
 
 use std::io::{self, ErrorKind};
 
@@ -7,7 +7,7 @@ use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 
 use crate::tls;
 
-/// The failure for an I/O error, which may wrap a TLS error.
+/// Converts an I/O error, which may wrap a TLS error.
 pub(super) fn io_failure(error: &io::Error) -> ResolverFailure {
     ResolverFailure::new(io_cause(error), tls::problem_of(error).unwrap_or_else(|| error.to_string()))
 }
@@ -24,7 +24,8 @@ pub(super) fn io_cause(error: &io::Error) -> FailureCause {
         }
         ErrorKind::NotFound => FailureCause::FileNotFound,
         ErrorKind::PermissionDenied => FailureCause::PermissionDenied,
-        // The standard library reports a failed name look-up without an OS code and with a kind that stable Rust cannot name.
+        // The standard library reports a failed name lookup without an OS code and with a kind that stable Rust cannot
+        // name.
         kind if error.raw_os_error().is_none() && format!("{kind:?}") == "Uncategorized" => {
             FailureCause::UnknownHost
         }

@@ -1,4 +1,4 @@
-//! Reads the definition of a resolver: parameters with LinOTP's names, decrypting the secret ones.
+//! Reads a resolver definition. Parameters have LinOTP's names, and secret ones are decrypted.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,22 +13,21 @@ use tessera_core::settings::parse_word;
 
 use super::ResolverError;
 
-/// Stands for the node's root directory in a file name.
+/// Placeholder for the node's root directory in a file name.
 const ROOT_PLACEHOLDER: &str = "%(here)s";
 
-/// The file a parameter names; a relative name is relative to the node's root directory.
+/// Resolves a file name relative to the node's root directory.
 pub(super) fn file_path(root_dir: &Path, name: &str) -> PathBuf {
     root_dir.join(name.trim().replace(ROOT_PLACEHOLDER, &root_dir.to_string_lossy()))
 }
 
-/// Why a definition cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DefinitionError {
     #[error("missing parameter {0}")]
     Missing(&'static str),
     #[error("parameter {parameter}: {problem}")]
     Invalid { parameter: &'static str, problem: String },
-    #[error("parameter {0} cannot be opened with the keys of this node")]
+    #[error("failed to decrypt parameter {0} with this node's keys")]
     Sealed(&'static str, #[source] SealError),
 }
 
@@ -38,7 +37,7 @@ impl DefinitionError {
     }
 }
 
-/// A definition with the keys its secrets are sealed under.
+/// A resolver definition and the keyring that decrypts its secrets.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Definition<'a> {
     name: &'a str,
@@ -57,22 +56,21 @@ impl<'a> Definition<'a> {
         self.attributes
     }
 
-    /// Whether the core expects the status of each account from this resolver.
+    /// Returns whether the core expects the status of each account from this resolver.
     pub(super) fn has_account_status(&self) -> bool {
         is_active_directory(self.stored)
     }
 
-    /// Name of the resolver.
     pub(crate) const fn name(&self) -> &'a str {
         self.name
     }
 
-    /// The default of a parameter, from the field table.
+    /// Returns the parameter's default from the field table.
     fn default(&self, parameter: &str) -> &'static str {
         fields::by_key(fields::resolver::fields(self.stored.kind), parameter).map_or("", Field::default_value)
     }
 
-    /// A parameter, trimmed; empty if it is absent.
+    /// Returns the trimmed parameter, or an empty string if it is absent.
     pub(crate) fn text(&self, parameter: &'static str) -> &'a str {
         match self.stored.parameters.get(parameter) {
             Some(Parameter::Plain(text)) => text.trim(),
@@ -80,17 +78,17 @@ impl<'a> Definition<'a> {
         }
     }
 
-    /// A parameter that may not be empty.
+    /// Returns a parameter that must not be empty.
     pub(crate) fn required(&self, parameter: &'static str) -> Result<&'a str, DefinitionError> {
         Some(self.text(parameter)).filter(|text| !text.is_empty()).ok_or(DefinitionError::Missing(parameter))
     }
 
-    /// A switch; a value that is neither on nor off counts as absent.
+    /// Reads a boolean. An invalid value is treated as absent.
     pub(crate) fn switch(&self, parameter: &'static str) -> bool {
         parse_word(self.text(parameter)).or_else(|| parse_word(self.default(parameter))).unwrap_or(false)
     }
 
-    /// A limit; 0 and negative values mean none.
+    /// Reads a limit. Zero and negative values mean unlimited.
     pub(crate) fn limit(&self, parameter: &'static str) -> Result<i32, DefinitionError> {
         let text = match self.text(parameter) {
             "" => self.default(parameter),
@@ -101,7 +99,7 @@ impl<'a> Definition<'a> {
             .map_err(|_| DefinitionError::invalid(parameter, format!("'{text}' is not a whole number")))
     }
 
-    /// A secret parameter; empty if it is absent.
+    /// Decrypts a secret parameter. Returns an empty secret if it is absent.
     pub(crate) fn secret(&self, parameter: &'static str) -> Result<SecretText, DefinitionError> {
         let sealed = match self.stored.parameters.get(parameter) {
             Some(Parameter::Secret(sealed)) => sealed,
@@ -115,7 +113,6 @@ impl<'a> Definition<'a> {
         Ok(SecretText::new(String::from_utf8_lossy(&opened).into_owned()))
     }
 
-    /// The error as users of the resolver see it.
     pub(crate) fn unusable(&self, error: DefinitionError) -> ResolverError {
         let cause = match error {
             DefinitionError::Invalid { parameter: "BINDPW", .. } => FailureCause::CredentialsRefused,

@@ -1,4 +1,4 @@
-//! Asks several servers in turn without giving up on slow ones: a slow user store is not down, and its late answer counts.
+//! Hedged requests: tries further servers without cancelling slow ones, whose late responses are still used.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio::time::timeout;
 
-/// The first success. The next attempt starts when one fails or the latest one has used up its patience; earlier ones go on.
+/// Returns the first success. The next attempt starts when one fails or the latest attempt's delay has elapsed.
 ///
-/// Every attempt must end by itself.
+/// Earlier attempts keep running, so each needs its own timeout.
 ///
 /// # Errors
-/// If all fail: why, in the order in which they ended.
+/// If all attempts fail, returns their errors in order of completion.
 pub(super) async fn in_turn<T, E, F>(attempts: Vec<(Duration, F)>) -> Result<T, Vec<E>>
 where
     F: Future<Output = Result<T, E>>,
@@ -64,7 +64,7 @@ mod tests {
         }
     }
 
-    /// The first server answers only after the second one has been asked, which knows nothing.
+    /// The first server responds only after the second one has failed.
     #[tokio::test]
     async fn a_late_answer_counts() {
         let is_asked = Notify::new();

@@ -1,4 +1,4 @@
-//! Users of an LDAP directory or of Active Directory.
+//! Resolver for LDAP directories, including Active Directory.
 
 mod account;
 mod addresses;
@@ -33,27 +33,27 @@ use super::{Answer, ResolverError, UserIdResolver};
 use crate::backoff::Backoff;
 use crate::password::PasswordVerdict;
 
-/// Time for a whole look-up; less than the node waits for an answer.
+/// Timeout for a whole lookup. Shorter than the node's request timeout.
 const LOOK_UP_TIME: Duration = Duration::from_millis(3600);
-/// Groups of one user that policies can use, including nested ones.
+/// Limit on the groups per user that policies can use, including nested groups.
 const GROUPS_MAX: usize = 5000;
-/// The most entries Active Directory sends at once.
+/// Active Directory's maximum page size.
 const PAGE_MAX: i32 = 1000;
-/// No attribute at all (RFC 4511, 4.5.1.8).
+/// Requests no attributes (RFC 4511, 4.5.1.8).
 const NO_ATTRIBUTE: &str = "1.1";
 /// Matches every entry.
 const ANY_ENTRY: &str = "(objectClass=*)";
 
-/// When a password was changed, in `OpenLDAP` with a password policy, in Active Directory and in `FreeIPA`.
+/// Attributes with the time of the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
 const PASSWORD_TIMES: [&str; 3] = ["pwdChangedTime", "pwdLastSet", "krbLastPwdChange"];
-/// When anything about an entry was changed: to the microsecond in `OpenLDAP`, else to the second (RFC 4512, 3.4.4).
+/// Attributes with an entry's modification time: microseconds in `OpenLDAP`, otherwise seconds (RFC 4512, 3.4.4).
 const ENTRY_TIMES: [&str; 2] = ["entryCSN", "modifyTimestamp"];
 
-/// A directory. Users are looked up one by one; nothing is copied.
+/// Looks up users on demand, without keeping a copy of the directory.
 #[derive(Debug)]
 pub(crate) struct LdapResolver {
     servers: Arc<Servers>,
-    /// Whether it was logged that the attribute in `UIDTYPE` has several values.
+    /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
     has_told_of_ids: AtomicBool,
 }
 
@@ -61,13 +61,13 @@ impl LdapResolver {
     /// Reads the definition without connecting.
     ///
     /// # Errors
-    /// [`ResolverError::Misconfigured`] if it can never work.
+    /// Returns [`ResolverError::Misconfigured`] if the definition is invalid.
     pub(crate) async fn new(
         definition: &Definition<'_>,
         backoff: Arc<Backoff>,
     ) -> Result<Self, ResolverError> {
         let config = LdapConfig::read(definition).map_err(|error| definition.unusable(error))?;
-        // The machine's trusted certificates are many files.
+        // Loading the system trust store reads many files.
         let preparing = tokio::task::spawn_blocking(move || Servers::new(config, backoff));
         let problem = match preparing.await {
             Ok(Ok(servers)) => {
@@ -88,7 +88,7 @@ impl LdapResolver {
         Query { base, scope, filter, attributes: self.config().wanted(), patience }
     }
 
-    /// The first entry that matches, if it arrives in time.
+    /// Searches for the first matching entry.
     async fn find(&self, query: &Query<'_>, end: Instant) -> Result<FoundEntries, DirectoryError> {
         self.ask(query, end, false).await
     }
@@ -104,7 +104,7 @@ impl LdapResolver {
             tracing::warn!(
                 resolver.name = %self.config().name,
                 login,
-                "several entries of the directory match a login; none of them can log in"
+                "several directory entries match this login, so none of them can log in"
             );
         }
         Ok(entries)
@@ -130,10 +130,10 @@ impl LdapResolver {
         }
     }
 
-    /// The entry with this name; an invalid name belongs to nobody.
+    /// Returns the entry with this DN. An invalid DN yields `None`.
     async fn at(&self, dn: &str, end: Instant) -> Result<Option<Entry>, DirectoryError> {
         if dn.is_empty() {
-            // An empty name would return the server's description of itself.
+            // An empty DN would return the root DSE.
             return Ok(None);
         }
         match self.find(&self.query(dn, Scope::Base, ANY_ENTRY.to_owned()), end).await {
@@ -148,20 +148,19 @@ impl LdapResolver {
         Ok(found.entries.into_iter().next())
     }
 
-    /// The user an entry stands for.
     fn user(&self, entry: &Entry) -> Result<UserEntry, DirectoryError> {
         let config = self.config();
         let uid = match &config.uid {
             UidType::Dn => Some(entry.dn.clone()),
             UidType::ObjectGuid => entry.text("objectGUID"),
             UidType::Attribute(name) => {
-                // Any other choice would take away the tokens of users whose id has always been the first value.
+                // Keep using the first value, or existing users would lose their tokens.
                 if entry.texts(name).len() > 1 && !self.has_told_of_ids.swap(true, Ordering::Relaxed) {
                     tracing::warn!(
                         resolver.name = %config.name,
                         attribute = name,
-                        "users have several values of the attribute in UIDTYPE; the one that the directory sends first \
-                         identifies them, and their tokens are not found when it sends another one"
+                        "the UIDTYPE attribute has several values; the first one identifies the user, whose tokens \
+                         will not be found if the directory changes the order"
                     );
                 }
                 entry.text(name)
@@ -174,7 +173,7 @@ impl LdapResolver {
         let (mut attributes, mut several) = (BTreeMap::new(), BTreeMap::new());
         for (field, attribute) in &config.attributes {
             let values = entry.texts(attribute);
-            // Of several addresses the server's first one, so that OTPs are still sent to the same place.
+            // Use the first value in server order, so that OTPs keep going to the same address.
             let is_login = attribute.eq_ignore_ascii_case(&config.login_attribute);
             let value = if is_login { login.clone() } else { entry.text(attribute).unwrap_or_default() };
             attributes.insert(field.clone(), value);
@@ -191,7 +190,7 @@ impl LdapResolver {
             ),
             false => AccountStatus::ENABLED,
         };
-        // The attributes that hold logins are compared without regard to case (RFC 4519).
+        // Login attributes are case-insensitive (RFC 4519).
         Ok(UserEntry {
             several,
             ignores_case: true,
@@ -200,14 +199,14 @@ impl LdapResolver {
         })
     }
 
-    /// The user an entry stands for, with everything that policies use.
+    /// Converts an entry to a user, including all attributes that policies use.
     async fn whole_user(&self, entry: &Entry, end: Instant) -> Result<UserEntry, DirectoryError> {
         let config = self.config();
         let mut user = self.user(entry)?;
         for name in &config.looked_at {
             // A partial list could admit a user whom the missing values would exclude.
             if entry.is_cut(name) && !(config.is_active_directory() && config.groups.contains(name)) {
-                return Err(DirectoryError::Nonsense("more values of an attribute than it sends at once"));
+                return Err(DirectoryError::Nonsense("only some of the values of an attribute"));
             }
             let values = entry.texts(name);
             if !values.is_empty() {
@@ -226,14 +225,14 @@ impl LdapResolver {
         Ok(user)
     }
 
-    /// A user's groups, including nested ones. Only Active Directory can resolve these: an entry names only the direct ones.
+    /// Returns a user's groups, including nested ones. Requires Active Directory; an entry lists only direct groups.
     async fn groups_of(&self, dn: &str, end: Instant) -> Result<Vec<String>, DirectoryError> {
         let base = domain_of(dn).unwrap_or(&self.config().base);
         let query = self.query(base, Scope::Subtree, filter::leads_to("member", dn));
         let query = Query { attributes: vec![NO_ATTRIBUTE.to_owned()], ..query };
         let found = self.ask(&query, end, true).await?;
         if found.cut || found.entries.len() > GROUPS_MAX {
-            return Err(DirectoryError::Nonsense("a user with more groups than can be looked at"));
+            return Err(DirectoryError::Nonsense("a user with too many groups"));
         }
         Ok(found.entries.into_iter().map(|entry| entry.dn).collect())
     }
@@ -257,8 +256,8 @@ impl LdapResolver {
         Ok(dn.filter(|dn| !dn.is_empty()))
     }
 
-    /// When the password was changed, or else the whole entry: not every directory records the former or shows it to the
-    /// service account.
+    /// Returns when the password last changed. Falls back to the entry's modification time, because not every
+    /// directory records password changes or exposes them to the service account.
     async fn password_time(&self, uid: &UserId) -> Result<String, DirectoryError> {
         let end = Instant::now() + LOOK_UP_TIME;
         let Some(dn) = self.dn_of(uid, end).await? else { return Ok(String::new()) };
@@ -287,7 +286,7 @@ impl LdapResolver {
         })
     }
 
-    /// Lists use their own connection, so that look-ups do not wait behind them.
+    /// Searches on a separate connection, so that listings do not block lookups.
     async fn matching(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DirectoryError> {
         let config = self.config();
         let filter = config.filters.of_list(&filter::conditions(terms, &config.attributes));
@@ -301,7 +300,7 @@ impl LdapResolver {
             tracing::warn!(
                 resolver.name = %config.name,
                 users = found.entries.len(),
-                "the directory sends only a part of its users: allow the service account paged searches"
+                "the directory truncated the user list; allow paged searches for the service account"
             );
         }
         // An entry that the service account may read only in part must not break the list.
@@ -318,7 +317,6 @@ impl LdapResolver {
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.cut, problem })
     }
 
-    /// The error as users of the resolver see it.
     fn unavailable(&self, error: DirectoryError) -> ResolverError {
         ResolverError::Unavailable {
             resolver: self.config().name.clone(),
@@ -328,7 +326,7 @@ impl LdapResolver {
     }
 }
 
-/// The attributes of a definition that none of these entries has, with their parameters or fields; empty if there are none.
+/// Describes the configured attributes that none of the entries has. Returns an empty string if there are none.
 fn unseen(config: &LdapConfig, entries: &[Entry]) -> String {
     let fields = config.attributes.iter().map(|(field, attribute)| (attribute.as_str(), field.as_str()));
     let id = match &config.uid {
@@ -348,15 +346,15 @@ fn unseen(config: &LdapConfig, entries: &[Entry]) -> String {
     if unseen.is_empty() {
         return String::new();
     }
-    format!("the account of the nodes sees no user with the attribute {}", unseen.join(", "))
+    format!("the service account sees no user with the attribute {}", unseen.join(", "))
 }
 
-/// The domain an entry is in: the parts at the end of its name that begin with `DC=`. Groups may lie anywhere in it.
+/// Returns the entry's domain, i.e. the trailing `DC=` components of its DN. Groups can be anywhere in the domain.
 fn domain_of(dn: &str) -> Option<&str> {
     let is_domain =
         |part: &&str| part.trim_start().get(..3).is_some_and(|kind| kind.eq_ignore_ascii_case("dc="));
     let length: usize = dn.rsplit(',').take_while(is_domain).map(|part| part.len() + 1).sum();
-    // Without the comma before it.
+    // Skip the leading comma.
     dn.get((dn.len() + 1).checked_sub(length)?..).filter(|domain| !domain.is_empty())
 }
 
@@ -383,7 +381,7 @@ impl UserIdResolver for LdapResolver {
         })
     }
 
-    /// Without the groups, which take a search of their own for each user.
+    /// Omits groups, which would need an extra search per user.
     fn show_by_uid<'a>(&'a self, uid: &'a UserId) -> Answer<'a, Option<Arc<UserEntry>>> {
         Box::pin(async move {
             let end = Instant::now() + LOOK_UP_TIME;

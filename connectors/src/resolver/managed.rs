@@ -1,4 +1,4 @@
-//! Imported users, which the cluster stores sealed in the definition of their resolver.
+//! Resolver for imported users, who are stored encrypted in the resolver definition.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,7 +13,6 @@ use super::definition::{Definition, DefinitionError};
 use super::{ANY_FIELD, Answer, ResolverError, UserIdResolver};
 use crate::password::{PasswordVerdict, UnusableHash, check_database_password};
 
-/// The users, ready to be looked up.
 pub(crate) struct ManagedResolver {
     users: Arc<[ManagedUser]>,
     entries: Vec<Arc<UserEntry>>,
@@ -33,7 +32,7 @@ impl ManagedResolver {
         let users: Vec<ManagedUser> = match text.expose() {
             "" => Vec::new(),
             text => serde_json::from_str(text)
-                .map_err(|_| definition.unusable(DefinitionError::invalid(USERS, "it cannot be read")))?,
+                .map_err(|_| definition.unusable(DefinitionError::invalid(USERS, "malformed user list")))?,
         };
         let entry = |user: &ManagedUser| {
             UserEntry::new(UserId::from(user.userid.as_str()), user.username.clone(), user.attributes())

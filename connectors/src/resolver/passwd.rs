@@ -1,9 +1,10 @@
 //! Users from a file in the format of `/etc/passwd`.
 //!
-//! The file is parsed once and kept in memory; a look-up is a hash-table access. At most every [`FILE_CHECK_INTERVAL`] one
-//! caller compares the file's identity (inode, size, times) with what was loaded and reads the file again if it differs.
-//! Meanwhile the others continue with the old users, so a change is visible after the interval and the time it takes to read
-//! the file. If the file becomes unusable, so does the store: users that may have been removed are not served from memory.
+//! The file is parsed once and kept in memory; a lookup is a hash-table access. At most every [`FILE_CHECK_INTERVAL`]
+//! one caller compares the file's identity (inode, size, times) with what was loaded and reads the file again if it
+//! differs. Meanwhile the others continue with the old users, so a change is visible after the interval and the time it
+//! takes to read the file. If the file becomes unusable, so does the resolver, because cached users may have been
+//! removed.
 
 mod file;
 mod matching;
@@ -27,13 +28,12 @@ use super::definition::file_path;
 use super::{Answer, ResolverError, UserIdResolver};
 use crate::password::{PasswordVerdict, check_password};
 
-/// Shortest time between two checks of the file's identity. A look-up in between costs no system call; the first one after
-/// it notices a changed file.
+/// Shortest time between two checks of the file's identity. A lookup in between costs no system call; the first one
+/// after it notices a changed file.
 pub const FILE_CHECK_INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 
 const INTERVAL_MS: u64 = 250;
 
-/// What a passwd resolver is configured with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PasswdConfig {
     /// Name of the resolver, for messages.
@@ -45,13 +45,13 @@ pub struct PasswdConfig {
 }
 
 impl PasswdConfig {
-    /// The file name with the placeholder filled in.
+    /// Returns the file name with the placeholder filled in.
     fn path(&self) -> PathBuf {
         file_path(&self.root_dir, &self.file_name)
     }
 }
 
-/// A user store that reads a password file. Cloning is cheap and shares the loaded file.
+/// A resolver that reads a password file. Cloning is cheap and shares the loaded file.
 #[derive(Debug, Clone)]
 pub struct PasswdResolver {
     store: Arc<Store>,
@@ -60,7 +60,7 @@ pub struct PasswdResolver {
 impl PasswdResolver {
     /// Loads the file; blocks while it reads.
     ///
-    /// A file that cannot be used is not an error here: the resolver answers with the reason and looks again after
+    /// An unusable file is not an error here. Lookups report the reason, and the resolver checks the file again after
     /// [`FILE_CHECK_INTERVAL`], so that it recovers by itself.
     #[must_use]
     pub fn new(config: &PasswdConfig) -> Self {
@@ -78,7 +78,7 @@ impl PasswdResolver {
         Self { store: Arc::new(store) }
     }
 
-    /// Loads the file and insists that it can be used; blocks while it reads.
+    /// Loads the file and fails if it is unusable. Blocks while reading.
     ///
     /// # Errors
     ///
@@ -90,11 +90,7 @@ impl PasswdResolver {
         Ok(resolver)
     }
 
-    /// The users of a file whose text is kept in the cluster; blocks while it reads.
-    ///
-    /// # Errors
-    ///
-    /// [`ResolverError::Misconfigured`] when it has no usable line.
+    /// Parses a password file stored in the cluster. Blocks while parsing, and fails if no line is usable.
     pub(crate) fn of_text(name: &str, text: &SecretText) -> Result<Self, ResolverError> {
         let path = PathBuf::from("in the cluster");
         let snapshot = Snapshot::of(text.expose().as_bytes(), &path, name);
@@ -118,23 +114,19 @@ impl PasswdResolver {
         self.store.table().ok().map(|table| table.content_hash())
     }
 
-    /// The file with all symbolic links resolved: the resolver id that LinOTP stores with a token.
+    /// Returns the file with all symbolic links resolved: the resolver id that LinOTP stores with a token.
     #[must_use]
     pub fn resolved_path(&self) -> PathBuf {
         self.store.path.canonicalize().unwrap_or_else(|_| self.store.path.clone())
     }
 
-    /// Looks at the file now instead of at the next due look-up; blocks while it reads.
-    ///
-    /// # Errors
-    ///
-    /// As [`PasswdResolver::open`].
+    /// Checks the file for changes immediately. Blocks while reading.
     pub fn refresh(&self) -> Result<(), ResolverError> {
         self.store.refresh();
         self.store.table().map(drop)
     }
 
-    /// The users, after checking the file if that is due.
+    /// Returns the users, first checking the file for changes if a check is due.
     async fn table(&self) -> Result<Arc<Table>, ResolverError> {
         if self.store.is_check_due() {
             let store = Arc::clone(&self.store);
@@ -183,7 +175,7 @@ impl UserIdResolver for PasswdResolver {
                     resolver.name = %self.store.name,
                     user.id = %uid,
                     reason = %reason,
-                    "password of a user cannot be checked"
+                    "cannot verify the user's password hash"
                 );
             }
             Ok(verdict)
@@ -222,11 +214,11 @@ impl UserIdResolver for PasswdResolver {
             let mut problems = Vec::new();
             if let Skipped { count, first: Some((line, reason)) } = table.skipped() {
                 problems
-                    .push(format!("lines that cannot be read: {count}, the first is line {line} ({reason})"));
+                    .push(format!("invalid lines: {count}, the first is line {line} ({reason})"));
             }
             if table.shared_logins() > 0 {
                 problems.push(format!(
-                    "logins that several users have, so that nobody is found by them: {}",
+                    "ambiguous logins, which match no user: {}",
                     table.shared_logins()
                 ));
             }
@@ -239,7 +231,7 @@ impl UserIdResolver for PasswdResolver {
     }
 }
 
-/// The loaded file and what is needed to notice that it changed.
+/// The loaded file and the state for detecting changes.
 #[derive(Debug)]
 struct Store {
     name: String,
@@ -249,7 +241,7 @@ struct Store {
     current: ArcSwap<Snapshot>,
     timer: CheckTimer,
     opened: Instant,
-    /// Held while the file is looked at, so that a large file is not read twice at the same time.
+    /// Held while checking the file, so that a large file is not read twice concurrently.
     refreshing: Mutex<()>,
 }
 
@@ -280,7 +272,7 @@ impl Store {
             (_, Ok(table)) => tracing::info!(
                 resolver.name = %self.name,
                 users = table.user_count(),
-                "password file loaded again"
+                "password file reloaded"
             ),
             // Logged once, not at every check while the file stays unusable.
             (Ok(_), Err(error)) => tracing::error!(

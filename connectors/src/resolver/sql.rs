@@ -1,4 +1,4 @@
-//! Users in a table of PostgreSQL, MySQL, MariaDB or SQLite.
+//! Resolver for a user table in PostgreSQL, MySQL, MariaDB or SQLite.
 
 mod config;
 mod connection;
@@ -25,7 +25,7 @@ use super::{Answer, ResolverError, UserIdResolver};
 use crate::backoff::Backoff;
 use crate::password::{PasswordVerdict, UnusableHash, check_database_password};
 
-/// A table. Users are looked up one by one; nothing is copied.
+/// Looks up users on demand, without keeping a copy of the table.
 #[derive(Debug)]
 pub(crate) struct SqlResolver {
     database: Arc<Database>,
@@ -33,9 +33,6 @@ pub(crate) struct SqlResolver {
 
 impl SqlResolver {
     /// Reads the definition without connecting.
-    ///
-    /// # Errors
-    /// [`ResolverError::Misconfigured`] if it can never work.
     pub(crate) fn new(
         definition: &Definition<'_>,
         root_dir: &Path,
@@ -46,9 +43,6 @@ impl SqlResolver {
     }
 
     /// Connects to the database. A missing or wrong table is only logged, as in LinOTP: it may be created later.
-    ///
-    /// # Errors
-    /// [`ResolverError::Unavailable`] if there is no connection.
     pub(crate) fn reach(&self) -> Answer<'_, ()> {
         Box::pin(async move {
             let problem = match self.database.ask_now(|table| table.by_login("")).await {
@@ -58,13 +52,13 @@ impl SqlResolver {
             };
             if !problem.is_empty() {
                 let name = &self.database.config.name;
-                tracing::warn!(resolver.name = %name, problem, "the table of an SQL resolver is not right");
+                tracing::warn!(resolver.name = %name, problem, "SQL resolver table is missing or invalid");
             }
             Ok(())
         })
     }
 
-    /// The users with this login, each once.
+    /// Returns the distinct users with this login.
     async fn by_login(&self, login: &str) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
         if login.is_empty() {
             return Ok(Vec::new());
@@ -80,7 +74,7 @@ impl SqlResolver {
             tracing::warn!(
                 resolver.name = %self.database.config.name,
                 login,
-                "several users of the table have the same login; none of them is taken"
+                "several users in the table have this login, so none of them can log in"
             );
         }
         Ok(users)
@@ -88,11 +82,11 @@ impl SqlResolver {
 
     async fn by_uid(&self, uid: &UserId) -> Result<Option<UserEntry>, DatabaseError> {
         let (table, rows) = self.database.look_up(|table| Some(table.by_id(uid))).await?;
-        // Values that a database considers equal need not be.
+        // The database's equality is looser than ours, so compare again.
         Ok(rows.into_iter().filter_map(|row| table.user(row)).find(|user| user.user_id == *uid))
     }
 
-    /// The hash of a user's password; `None` if there is none.
+    /// Returns the user's password hash, if any.
     async fn password_of(&self, uid: &UserId) -> Result<Option<String>, DatabaseError> {
         let (_, rows) = self.database.look_up(|table| table.password_of(uid)).await?;
         let hash = |row: Row| {
@@ -119,7 +113,7 @@ impl SqlResolver {
         Ok(verdict)
     }
 
-    /// `Limit` applies to searches only; a list of everybody must be complete.
+    /// Searches for users. `Limit` applies only to searches, because a full listing must be complete.
     async fn matching(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
         let limit = match usize::try_from(self.database.config.limit) {
             Ok(limit) if limit > 0 && !terms.is_empty() => limit.min(MANY_MAX),
@@ -131,7 +125,7 @@ impl SqlResolver {
                 let text = format!("the table has more than {limit} users, which is too many for a list");
                 return Err(DatabaseError::Unusable(ResolverFailure::other(text)));
             }
-            tracing::info!(resolver.name = %self.database.config.name, limit, "a search found more users than are shown");
+            tracing::info!(resolver.name = %self.database.config.name, limit, "search results truncated");
         }
         let mut known = HashSet::new();
         let users = rows.into_iter().take(limit).filter_map(|row| table.user(row));
@@ -142,14 +136,13 @@ impl SqlResolver {
         let (table, rows) = self.database.ask_now(Table::count).await?;
         let count = rows.into_iter().flatten().flatten().next().and_then(|text| text.parse().ok());
         let rows = count
-            .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("the users cannot be counted")))?;
+            .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("failed to count the users")))?;
         Ok(match table.missing.as_str() {
             "" => ResolverTest::Rows(rows),
             problem => ResolverTest::Partly { rows, problem: problem.to_owned() },
         })
     }
 
-    /// The error as users of the resolver see it.
     fn unavailable(&self, error: DatabaseError) -> ResolverError {
         ResolverError::Unavailable {
             resolver: self.database.config.name.clone(),

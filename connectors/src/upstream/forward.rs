@@ -1,4 +1,4 @@
-//! Servers to which logins are forwarded for a decision.
+//! Forwards logins to remote HTTP and RADIUS servers.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -12,21 +12,21 @@ use super::{TIMEOUT, answer_of, last_cause, place_of};
 use crate::heard::{Heard, Name, SILENCE, Said};
 use crate::tls::{Trust, TrustError};
 
-/// The largest reply that is read, in bytes.
+/// Maximum reply size in bytes.
 const REPLY_MAX: usize = 64 * 1024;
 
-/// Why no server decided. The texts contain no passwords or secrets.
+/// Forwarding failed. The messages contain no passwords or secrets.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ForwardError {
     #[error(transparent)]
     Tls(#[from] TrustError),
-    #[error("the HTTP client cannot be set up")]
+    #[error("failed to set up the HTTP client")]
     Client(#[source] reqwest::Error),
-    #[error("forward_server contains something that is no URL")]
+    #[error("forward_server contains an invalid URL")]
     Url,
     #[error("the server replied with HTTP status {0}")]
     Status(u16),
-    #[error("the server's reply is no text of reasonable length")]
+    #[error("the server's reply is too long or not valid UTF-8")]
     Reply,
     #[error("the server did not reply in time")]
     Cut,
@@ -35,25 +35,21 @@ pub(crate) enum ForwardError {
     #[error("{server} cannot be reached: {problem}")]
     Unreachable { server: String, problem: String },
     #[error(
-        "the reply of RADIUS server {0} was not taken: it has no Message-Authenticator and may be forged (CVE-2024-3596)"
+        "ignored the reply of RADIUS server {0}: it has no Message-Authenticator and may be forged (CVE-2024-3596)"
     )]
     Unsigned(String),
     #[error("no server can be reached")]
     Silent,
 }
 
-/// A server's decision about a login.
 type Decision = Result<RemoteReply, ForwardError>;
 
-/// The servers of a node, shared with the tasks that ask them.
+/// Forwarding state, shared with the tasks that send the requests.
 #[derive(Debug, Default)]
 pub(crate) struct ForwardServers(Arc<Servers>);
 
 impl ForwardServers {
-    /// Asks the servers in order until one decides. Silent ones come last.
-    ///
-    /// # Errors
-    /// When none answers, or one replies with an error.
+    /// Tries the servers in order until one accepts or rejects the login. Unresponsive servers are tried last.
     pub(crate) async fn ask(&self, servers: &[RemoteServer], login: &ForwardedLogin) -> Decision {
         let all = Arc::clone(&self.0);
         let named: Vec<(Name, RemoteServer)> =
@@ -64,13 +60,13 @@ impl ForwardServers {
         answer_of(asking, patience).await.unwrap_or(Err(ForwardError::Silent))
     }
 
-    /// Number of servers that are down.
+    /// Returns the number of servers that are down.
     pub(crate) fn count_down(&self, now: std::time::Instant) -> usize {
         self.0.heard.count_down(now)
     }
 }
 
-/// The HTTP clients, created on first use, and what is known about the servers.
+/// Lazily created HTTP clients, and server health.
 #[derive(Debug, Default)]
 struct Servers {
     radius: Known,
@@ -80,7 +76,6 @@ struct Servers {
 }
 
 impl Servers {
-    /// The name under which a server is remembered, without passwords.
     fn name_of(&self, server: &RemoteServer) -> Name {
         match server {
             RemoteServer::Radius { host, port, secret, .. } => {
@@ -94,8 +89,7 @@ impl Servers {
         let end = Instant::now() + TIMEOUT;
         let share = TIMEOUT / u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
         let servers = self.heard.in_order(servers);
-        // A web interface that received a login decides about it: another node of its cluster would only say that the OTP is
-        // used up.
+        // Do not hedge HTTP requests: another node of the same cluster would only report that the OTP is already used.
         let attempts = servers.iter().map(|(name, server)| {
             let is_http = matches!(server, RemoteServer::Http { .. });
             (name, if is_http { TIMEOUT } else { share.max(SILENCE) }, self.attempt(server, login, end))
@@ -163,12 +157,11 @@ impl Servers {
     }
 }
 
-/// Whether anything came from the server.
 const fn was_heard(decision: &Decision) -> bool {
     !matches!(decision, Err(ForwardError::Cut | ForwardError::Silent | ForwardError::Unreachable { .. }))
 }
 
-/// A challenge is as good as a yes: a server that does not know the login has none.
+/// Classifies a reply. A challenge counts as an accept, since only a server that knows the login can issue one.
 fn said(reply: RemoteReply) -> Said<Decision> {
     let is_no = match &reply {
         RemoteReply::Accepted | RemoteReply::Challenged { .. } => false,

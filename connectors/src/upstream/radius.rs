@@ -22,18 +22,18 @@ use self::packet::{Asked, decode, encode};
 pub(super) use self::packet::{RadiusError, Request};
 use crate::heard::{Heard, Name, SILENCE, Said};
 
-/// How long an address has to reply before the request is repeated and the next address of the name is asked, too.
+/// Delay before the request is retransmitted and the host's next address is also tried.
 const INTERVAL: Duration = SILENCE;
-/// Addresses of a name that are asked.
+/// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 8;
-/// Servers remembered for their Message-Authenticator.
+/// Limit on servers that are remembered as having sent a Message-Authenticator.
 const SIGNERS_MAX: usize = 10_000;
 
-/// What is known about RADIUS servers since this node started.
+/// State learned about RADIUS servers since this node started.
 #[derive(Debug, Default)]
 pub(crate) struct Known {
     signers: Signers,
-    /// A name may have an address that nobody can reach.
+    /// Tracked per address, because some addresses of a host may be unreachable.
     heard: Heard,
 }
 
@@ -54,7 +54,6 @@ impl Signers {
     }
 }
 
-/// Whom to ask.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Server<'a> {
     pub(crate) host: &'a str,
@@ -70,21 +69,16 @@ impl Server<'_> {
     }
 }
 
-/// What became of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The server's reply.
     Reply(RemoteReply),
-    /// It cannot be reached or is silent.
+    /// The server is unreachable or timed out.
     Silence,
     /// Its reply was ignored because it had no Message-Authenticator.
     Unsigned,
 }
 
-/// Asks a server until a reply comes or the time is up. Every address of its name is tried.
-///
-/// # Errors
-/// When the request cannot be made.
+/// Sends an Access-Request to each of the server's addresses until one replies or the deadline passes.
 pub(super) async fn ask(
     server: &Server<'_>,
     known: &Known,
@@ -127,8 +121,8 @@ async fn ask_at(
     Ok(if judge.has_refused.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::Silence })
 }
 
-/// Sends the request to one address repeatedly until time is up. If nothing listens there, the next address is asked at
-/// once; if there is none, another attempt may reach a server that is just starting.
+/// Retransmits the request to one address until the deadline. Gives up at once if the port is closed, unless this is
+/// the only address, whose server may still be starting.
 async fn exchange(
     address: SocketAddr,
     packet: &[u8],
@@ -151,7 +145,7 @@ async fn exchange(
     Said::Nothing(None)
 }
 
-/// Decides which replies of a server are taken.
+/// Decides whether to accept replies without a Message-Authenticator.
 struct Judge<'a> {
     server: &'a Server<'a>,
     signers: &'a Signers,
@@ -159,8 +153,7 @@ struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    /// Uses what is known about the server now, not when it was asked: another request may have learnt in the meantime that
-    /// it signs.
+    /// Checks the current state, since a concurrent request may have learned by now that the server signs its replies.
     fn takes(&self, is_signed: bool) -> bool {
         if is_signed {
             self.signers.add(self.server);
@@ -173,7 +166,7 @@ impl Judge<'_> {
             let Server { host, port, .. } = *self.server;
             tracing::warn!(
                 server = %format_args!("{host}:{port}"),
-                "a RADIUS reply without Message-Authenticator is not taken: it may be forged"
+                "ignoring RADIUS reply without Message-Authenticator: it may be forged"
             );
         }
         false
@@ -189,7 +182,7 @@ async fn connect(address: SocketAddr) -> std::io::Result<UdpSocket> {
     Ok(socket)
 }
 
-/// The first reply that is certainly from the server. Others are ignored (RFC 2865 section 3); `None` if the socket fails.
+/// Returns the first authentic reply and ignores others (RFC 2865, section 3). Returns `None` on a socket error.
 async fn receive(socket: &UdpSocket, asked: &Asked<'_>, judge: &Judge<'_>) -> Option<RemoteReply> {
     let mut buffer = vec![0_u8; PACKET_MAX];
     loop {
@@ -236,7 +229,7 @@ mod tests {
             let asking = ask_at(addresses.clone(), &server, &known, &request, end);
             let (outcome, ()) = clock.run(futures::future::join(asking, accept(answering))).await;
             assert_eq!(outcome.map_err(|error| error.to_string()), accepted);
-            // The first time it is asked twice, the second time not at all.
+            // The unresponsive address gets two packets in the first round and none in the second.
             let mut packet = [0; PACKET_MAX];
             while silent.try_recv(&mut packet).is_ok() {}
         }

@@ -1,8 +1,8 @@
 //! Yubico validation servers (validation protocol 2.0).
 //!
-//! A server stores an OTP and its nonce before it has an answer. If it, or a server synchronised with it, is asked again, it
-//! only says `REPLAYED_REQUEST`, and the first request gets the answer. So each server is asked once, and a slow one may
-//! continue while the next one is asked.
+//! A server records an OTP and its nonce before it replies. A repeated request to it, or to a server synchronised with
+//! it, only gets `REPLAYED_REQUEST`. So each server is queried once, and a slow request keeps running while the next
+//! server is tried.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -16,13 +16,13 @@ use super::{TIMEOUT, answer_of, last_cause, place_of};
 use crate::heard::{Heard, Said};
 use crate::tls::{Trust, TrustError};
 
-/// How long a server has to answer before the next one is asked, too. It waits a second for those it is synchronised with.
+/// Delay before the next server is also tried. A server waits up to one second for its peers.
 const PATIENCE: Duration = Duration::from_millis(1500);
-/// The largest reply that is read, in bytes; real ones have about 300.
+/// Maximum reply size in bytes. Real replies have about 300.
 const REPLY_MAX: usize = 8 * 1024;
-/// Random bytes of a nonce, which is sent as twice as many hex digits. Old servers take no more than 32.
+/// Nonce length before hex encoding. Old servers accept at most 32 characters.
 const NONCE_BYTES: usize = 16;
-/// The longest status there is has 21 characters.
+/// The longest defined status has 21 characters.
 const STATUS_MAX: usize = 40;
 
 /// A request's parameters and the server's reply.
@@ -32,20 +32,20 @@ pub(crate) struct YubicoReply {
     pub(crate) body: String,
 }
 
-/// Why there is no reply. The texts name no OTP.
+/// Validation failed without a result. The messages never contain the OTP.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum YubicoError {
     #[error(transparent)]
     Tls(#[from] TrustError),
-    #[error("the HTTP client cannot be set up")]
+    #[error("failed to set up the HTTP client")]
     Client(#[source] reqwest::Error),
-    #[error("no random bytes")]
+    #[error("failed to get random bytes")]
     Entropy,
-    #[error("yubico.url contains something that is no URL")]
+    #[error("yubico.url contains an invalid URL")]
     Url,
     #[error("the validation server replied with HTTP status {0}")]
     Status(u16),
-    #[error("the validation server's reply is no text of reasonable length")]
+    #[error("the validation server's reply is too long or not valid UTF-8")]
     Reply,
     #[error("the validation server at {0} replied {1}, which says nothing about the OTP")]
     Undecided(String, String),
@@ -53,11 +53,11 @@ pub(crate) enum YubicoError {
     Unsigned(String),
     #[error("the validation server at {server} cannot be reached: {problem}")]
     Unreachable { server: String, problem: String },
-    #[error("no validation server answers")]
+    #[error("no validation server responded")]
     Silent,
 }
 
-/// The HTTP client, created on first use, and what is known about the servers.
+/// The lazily created HTTP client, and server health.
 #[derive(Debug, Default)]
 pub(crate) struct YubicoServers {
     client: Mutex<Option<reqwest::Client>>,
@@ -65,10 +65,7 @@ pub(crate) struct YubicoServers {
 }
 
 impl YubicoServers {
-    /// Asks the servers in order until one says whether the OTP is right.
-    ///
-    /// # Errors
-    /// If none does: what was wrong with the last one.
+    /// Tries the servers in order until one accepts or rejects the OTP. Otherwise returns the last error.
     pub(crate) async fn ask(
         &self,
         urls: &[String],
@@ -109,7 +106,7 @@ impl YubicoServers {
         answer_of(asking, patience).await.unwrap_or(Err(YubicoError::Silent))
     }
 
-    /// Number of servers that are down.
+    /// Returns the number of servers that are down.
     pub(crate) fn count_down(&self, now: std::time::Instant) -> usize {
         self.heard.count_down(now)
     }
@@ -128,7 +125,6 @@ impl YubicoServers {
     }
 }
 
-/// Whether anything came from a server.
 const fn was_heard(said: &Result<String, YubicoError>) -> bool {
     !matches!(said, Err(YubicoError::Silent | YubicoError::Unreachable { .. }))
 }
@@ -139,7 +135,7 @@ async fn validate(client: &reqwest::Client, target: &Url, end: Instant) -> Resul
     read(sent.map_err(|error| unanswered(&place_of(target.as_str()), &error))?).await
 }
 
-/// Why there was no reply, without the URL, which contains the OTP.
+/// Converts a request error, omitting the URL because it contains the OTP.
 fn unanswered(server: &str, error: &reqwest::Error) -> YubicoError {
     if error.is_connect() {
         return YubicoError::Unreachable { server: server.to_owned(), problem: last_cause(error) };
@@ -147,7 +143,7 @@ fn unanswered(server: &str, error: &reqwest::Error) -> YubicoError {
     YubicoError::Silent
 }
 
-/// Why a reply does not decide.
+/// Returns the error for an inconclusive reply.
 fn undecided(server: &str, body: &str) -> YubicoError {
     let status =
         body.lines().find_map(|line| line.trim().strip_prefix("status=")).unwrap_or("without a status");

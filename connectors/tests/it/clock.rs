@@ -1,4 +1,5 @@
-//! A clock that moves only when the test lets it, so that the speed of the machine does not decide which timeout expires.
+//! A clock that moves only when the test lets it, so that the speed of the machine does not decide which timeout
+//! expires.
 
 use std::pin::Pin;
 use std::sync::mpsc::{Sender, channel};
@@ -11,15 +12,15 @@ use super::support::HANG_GUARD;
 
 /// How far a running clock moves in one step. Every task can run between two steps.
 const STEP: Duration = Duration::from_millis(10);
-/// The least real time per step of [`Clock::run`]. Longer than a step, so that the system's clock is always ahead.
+/// Minimum real time per step of [`Clock::run`]. Longer than a step, so that the system's clock is always ahead.
 const SLOW: Duration = Duration::from_millis(12);
-/// The least real time per step of [`Clock::skip`].
+/// Minimum real time per step of [`Clock::skip`].
 const FAST: Duration = Duration::from_millis(1);
 
 /// Tokio's clock, stopped. The runtime must have one thread.
 ///
-/// A paused clock alone jumps to the next timeout whenever all tasks wait for sockets. It does not jump while a blocking
-/// task runs, so this keeps one.
+/// A paused clock alone jumps to the next timeout whenever all tasks wait for sockets. It does not jump while a
+/// blocking task runs, so this type keeps one running.
 pub(crate) struct Clock(Sender<()>);
 
 impl Clock {
@@ -36,7 +37,7 @@ impl Clock {
         self.run_while(|| true, work)
     }
 
-    /// As [`Self::run`], but the clock stands still whenever `runs` returns false.
+    /// Like [`Self::run`], but the clock stands still whenever `runs` returns false.
     pub(crate) fn run_while<F: Future>(
         &self,
         runs: impl Fn() -> bool,
@@ -50,7 +51,7 @@ impl Clock {
         self.skip_while(|| true, work)
     }
 
-    /// As [`Self::skip`], but the clock stands still whenever `runs` returns false. Any server can answer then.
+    /// Like [`Self::skip`], but the clock stands still whenever `runs` returns false. Any server can answer then.
     pub(crate) fn skip_while<F: Future>(
         &self,
         runs: impl Fn() -> bool,
@@ -61,7 +62,7 @@ impl Clock {
 }
 
 impl Drop for Clock {
-    /// After the guard, all timeouts expire. A test that needed one of them must not pass.
+    /// Once `HANG_GUARD` elapses, all timeouts fire. A test that relied on that must fail.
     fn drop(&mut self) {
         let was_stopped = self.0.send(()).is_ok();
         assert!(was_stopped || std::thread::panicking(), "the test hung while the clock was stopped");

@@ -1,4 +1,4 @@
-//! Questions of the core and their answers.
+//! Tests how `Connectors` answers the core's questions.
 
 use std::fs;
 use std::path::PathBuf;
@@ -76,7 +76,7 @@ async fn a_changed_definition_takes_effect_at_once() {
     assert_eq!(user_id(&connectors, &one, "alice").await.as_deref(), Some("1"));
 }
 
-/// Trying a definition that may be refused must not replace the one in use.
+/// Loading an invalid definition must not replace the one in use.
 #[tokio::test]
 async fn definitions_that_cannot_be_used_are_reported() {
     let (_dir, connectors) = connectors(&[("users", "alice:x:1:1:\n"), ("empty", "")]);
@@ -152,7 +152,7 @@ async fn users_that_are_kept_in_the_cluster_need_no_file() {
             assert_eq!(store.accepts(login, password).await, Ok(expected), "{login} {password}");
         }
         assert_eq!(store.search(&[("username", "b*")]).await.unwrap(), ["bob"]);
-        assert_eq!(store.search(&[("password", "x")]).await.unwrap().len(), 2, "it is no field");
+        assert_eq!(store.search(&[("password", "x")]).await.unwrap().len(), 2, "password must not be a searchable field");
         assert_eq!(store.test().await, Answer::Tested(ResolverTest::Rows(2)));
     }
 }

@@ -1,5 +1,4 @@
-//! Logins forwarded to web interfaces, which are small HTTP servers on loopback here. The tests of the web interface ask a
-//! whole second server.
+//! Login forwarding over HTTP, against small mock servers on loopback. The API tests use a real second server.
 
 use std::path::PathBuf;
 
@@ -13,13 +12,13 @@ use super::clock::Clock;
 use super::support::{keyring, reserved_port};
 use super::tls_server::TlsServer;
 
-/// A server that answers one request and returns it.
+/// Starts a server that answers one request. The task returns that request.
 pub(crate) async fn server(reply: String) -> (String, JoinHandle<String>) {
     let (url, requests) = server_of([reply]).await;
     (url, tokio::spawn(async { requests.await.unwrap().concat() }))
 }
 
-/// A server that answers some requests, each on a connection of its own, and returns them.
+/// Starts a server that answers one request per connection. The task returns the requests.
 pub(crate) async fn server_of<const N: usize>(replies: [String; N]) -> (String, JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/validate/check", listener.local_addr().unwrap());
@@ -83,7 +82,7 @@ async fn the_login_is_posted_as_a_form_to_the_first_server_that_is_there() {
     assert_eq!(form, "user=h%2Bns&pass=a+b%26c%3D%C3%BC&realm=r1&data=10+%E2%82%AC");
 }
 
-/// A node that cannot decide says 503; a load balancer whose nodes are gone says 502.
+/// An unavailable node returns 503, and a load balancer without backends returns 502.
 #[tokio::test]
 async fn a_server_that_cannot_decide_is_passed_over() {
     let _clock = Clock::stop();
@@ -97,14 +96,14 @@ async fn a_server_that_cannot_decide_is_passed_over() {
     }
 }
 
-/// A server that replied has decided, whatever it replied: the next one is not asked.
+/// Any other reply is final, so the next server is not tried.
 #[tokio::test]
 async fn replies_that_are_no_answer_are_told_without_the_password() {
     let _clock = Clock::stop();
     for (first, expected) in [
         (reply("500 Oops", ""), "the server replied with HTTP status 500"),
         (reply("302 Found", ""), "the server replied with HTTP status 302"),
-        (reply("200 OK", &"x".repeat(70_000)), "the server's reply is no text of reasonable length"),
+        (reply("200 OK", &"x".repeat(70_000)), "the server's reply is too long or not valid UTF-8"),
         ("nonsense\r\n\r\n".to_owned(), "the server did not reply in time"),
     ] {
         let (first, _task) = server(first).await;
@@ -114,11 +113,11 @@ async fn replies_that_are_no_answer_are_told_without_the_password() {
     }
     let refused = "127.0.0.1 cannot be reached: Connection refused (os error 111)".to_owned();
     assert_eq!(ask(vec![nobody()]).await, Answer::Unavailable(refused));
-    let unparsable = "forward_server contains something that is no URL".to_owned();
+    let unparsable = "forward_server contains an invalid URL".to_owned();
     assert_eq!(ask(vec!["http://[".to_owned()]).await, Answer::Unavailable(unparsable));
 }
 
-/// The administrator learns why nobody can log in.
+/// The error must tell the administrator why logins fail.
 #[tokio::test]
 #[ignore = "servers: needs openssl"]
 async fn a_server_with_an_unknown_certificate_gets_no_password() {

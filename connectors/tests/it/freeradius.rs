@@ -1,20 +1,20 @@
-//! A real FreeRADIUS, started for a test and stopped with it. The tests of the command line use it too.
+//! Runs a real FreeRADIUS for the duration of a test. Also used by the CLI tests.
 
 use std::net::UdpSocket;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The secret that clients share with it.
+/// The RADIUS shared secret.
 pub(crate) const SECRET: &str = "geheim$1#x";
-/// The password of hans.
+/// The password of user `hans`.
 pub(crate) const PASSWORD: &str = "correct horse battery staple!";
-/// The OTP of max.
+/// The OTP of user `max`.
 pub(crate) const OTP: &str = "287082";
-/// After this time a server that does not listen counts as hanging.
+/// A server that is not listening after this long is considered hung.
 const HANG_GUARD: Duration = Duration::from_secs(120);
 
-/// Hans has a password at the client `otp`, max has an OTP; eva is challenged whatever she sends, and her answer is 4711.
+/// `hans` has a password for NAS `otp`, and `max` has an OTP. `eva` always gets a challenge, whose answer is 4711.
 fn configuration(folder: &Path, port: u16) -> String {
     format!(
         r#"
@@ -95,7 +95,7 @@ impl Drop for FreeRadius {
     }
 }
 
-/// Its program. Fails the test if there is none.
+/// Returns the name of the FreeRADIUS binary. Fails the test if it is not installed.
 pub(crate) fn program() -> Option<&'static str> {
     let found = ["freeradius", "radiusd"].into_iter().find(|name| {
         Command::new(name).arg("-v").stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok()
@@ -105,10 +105,10 @@ pub(crate) fn program() -> Option<&'static str> {
 }
 
 impl FreeRadius {
-    /// Starts one on a free port and waits until it listens. Somebody else may take the port before it does.
+    /// Starts a server on a free port and waits until it listens. Retries, since another process may take the port.
     pub(crate) fn start(program: &str) -> Self {
         let started = (0..5).find_map(|_| Self::try_start(program));
-        assert!(started.is_some(), "FreeRADIUS does not run");
+        assert!(started.is_some(), "FreeRADIUS failed to start");
         started.unwrap()
     }
 
@@ -129,21 +129,20 @@ impl FreeRadius {
             if server.process.try_wait().unwrap().is_some() {
                 return None;
             }
-            assert!(begin.elapsed() < HANG_GUARD, "FreeRADIUS does not listen");
+            assert!(begin.elapsed() < HANG_GUARD, "FreeRADIUS is not listening");
             std::thread::yield_now();
         }
         Some(server)
     }
 }
 
-/// Whether somebody has bound the UDP port. Checked without binding it, which would take it from the server.
+/// Returns true if the UDP port is bound. Does not try to bind it, which could take it from the server.
 fn is_taken(port: u16) -> bool {
     let sockets = std::fs::read_to_string("/proc/net/udp").unwrap();
     let end = format!(":{port:04X}");
     sockets.lines().any(|line| line.split_whitespace().nth(1).is_some_and(|local| local.ends_with(&end)))
 }
 
-/// A port that nobody uses.
 pub(crate) fn free_port() -> u16 {
     UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }

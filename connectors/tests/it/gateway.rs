@@ -1,4 +1,4 @@
-//! Something between a node and a server that does not always let everything through.
+//! A TCP proxy that delays or drops traffic between a node and a server.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -9,8 +9,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
-/// A firewall that silently drops the packets of idle connections. A virtual address that moves to another server looks the
-/// same.
+/// Simulates a firewall that silently drops idle connections, or a virtual IP that moves to another server.
 pub(crate) struct Gateway {
     pub(crate) address: SocketAddr,
     counts: Arc<Counts>,
@@ -18,35 +17,33 @@ pub(crate) struct Gateway {
 
 #[derive(Default)]
 struct Counts {
-    /// How often the gateway has forgotten its connections.
+    /// How many times the proxy has dropped its connections.
     forgotten: AtomicUsize,
     /// The number of the newest connection, from 1.
     newest: AtomicUsize,
-    /// The highest number of a connection that has lost a packet.
+    /// The newest connection that has lost a packet.
     lossy: AtomicUsize,
     /// Packets that are being delayed.
     delayed: AtomicUsize,
 }
 
-/// What happens to the answers of the server.
+/// Faults applied to the server's responses.
 #[derive(Clone, Copy)]
 pub(crate) struct Answers {
-    /// How late they are.
     pub(crate) delay: Duration,
-    /// How many of them pass on each connection.
+    /// Number of responses let through per connection.
     pub(crate) count: usize,
 }
 
-/// All pass at once.
 pub(crate) const ALL: Answers = Answers { delay: Duration::ZERO, count: usize::MAX };
 
 impl Gateway {
-    /// One in front of a server on this machine.
+    /// Starts a proxy in front of a local server.
     pub(crate) async fn start(server: u16) -> Self {
         Self::with(server, ALL).await
     }
 
-    /// One that treats the server's answers like this.
+    /// Starts a proxy that applies the given faults.
     pub(crate) async fn with(server: u16, answers: Answers) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -79,7 +76,7 @@ impl Gateway {
         self.counts.delayed.load(Ordering::Relaxed) > 0
     }
 
-    /// Whether the newest connection has lost a packet, so that its client waits in vain.
+    /// Returns true if the newest connection has lost a packet, so its client will never get a response.
     pub(crate) fn is_stalled(&self) -> bool {
         let lossy = self.counts.lossy.load(Ordering::Relaxed);
         lossy > 0 && lossy == self.counts.newest.load(Ordering::Relaxed)
@@ -113,7 +110,7 @@ async fn forward(
         passed += 1;
     }
     if forgotten.load(Ordering::Relaxed) != born {
-        // Not even the end of the connection gets through.
+        // Do not forward the close either.
         std::future::pending::<()>().await;
     }
 }

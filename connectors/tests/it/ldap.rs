@@ -1,4 +1,4 @@
-//! Users of a real OpenLDAP server.
+//! The LDAP resolver against a real OpenLDAP server.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
@@ -11,10 +11,9 @@ use super::log::Log;
 use super::slapd::{SERVICE, Slapd, has_ipv6, parameters};
 use super::support::{Silent, Store, reserved_port, resolver};
 
-/// Names with their values.
 type Pairs<'a> = &'a [(&'a str, &'a str)];
 
-/// A resolver without TLS, with some parameters changed.
+/// Builds a resolver without TLS, with the given parameter overrides.
 pub(crate) fn store(uris: &str, changes: Pairs<'_>) -> Store {
     Store::new(resolver(ResolverKind::Ldap, &parameters(uris, changes)))
 }
@@ -71,7 +70,7 @@ async fn users_are_found_and_their_passwords_checked() {
         assert_eq!(store.accepts_id("", "alice-password").await, Ok(false));
     }
     let store = store(&uri(slapd.port), &[]);
-    // The referral in the answer to each of these is not followed.
+    // Each of these searches returns a referral, which must not be followed.
     for login in [
         "nobody",
         "",
@@ -105,7 +104,7 @@ async fn users_are_found_and_their_passwords_checked() {
     }
 }
 
-/// OpenLDAP answers with `uid`, `sn` and `mail`, and its own tools take filters with blanks.
+/// OpenLDAP responds with `uid`, `sn` and `mail`, and its own tools accept whitespace in filters.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn attributes_and_filters_may_be_written_as_other_programs_take_them() {
@@ -142,15 +141,15 @@ async fn the_next_server_is_asked_only_if_one_cannot_answer() {
     assert_eq!(store.accepts_id("uid=nobody,dc=example", "wrong").await, Ok(false));
     assert!(!first.was_asked() && !second.was_asked());
 
-    // An empty password does not even reach a server that could be asked.
+    // An empty password is rejected without contacting the server.
     let silent = Silent::new();
     let unasked = self::store(&uri(silent.port()), &[("UIDTYPE", "DN")]);
     assert_eq!(unasked.accepts_id(alice, "").await, Ok(false));
     assert!(!silent.was_asked());
 }
 
-/// The refusal of a bind as Active Directory words it: message 1, `BindResponse`, `invalidCredentials` (RFC 4511, 4.2.2).
-/// `data` is the number of a Windows error ([MS-ERREF] 2.2).
+/// Starts a server that rejects binds like Active Directory: `invalidCredentials` (RFC 4511, 4.2.2) with the Windows
+/// error code `data` ([MS-ERREF] 2.2).
 fn refusing(data: &str) -> u16 {
     let text = format!(
         "80090308: LdapErr: DSID-0C09042A, comment: AcceptSecurityContext error, data {data}, v4563\0"
@@ -170,18 +169,18 @@ fn refusing(data: &str) -> u16 {
     port
 }
 
-/// Active Directory calls any password of such an account wrong. Runs on one thread, because only its log is captured.
+/// Active Directory reports these accounts as a wrong password. Single-threaded, because log capture is per thread.
 #[tokio::test]
 async fn the_log_says_what_is_wrong_with_an_account_and_not_that_a_password_is_wrong() {
     let _clock = Clock::stop();
     let alice = "uid=alice,dc=example";
     let (log, _kept) = Log::keep();
     for (data, reason) in
-        [("52e", None), ("532", Some("its password has expired")), ("775", Some("it is locked"))]
+        [("52e", None), ("532", Some("the password has expired")), ("775", Some("the account is locked"))]
     {
         let store = store(&uri(refusing(data)), &[("UIDTYPE", "DN")]);
         assert_eq!(store.accepts_id(alice, "geheim").await, Ok(false));
-        let lines = log.lines("refuses the bind of a user");
+        let lines = log.lines("rejected a user's bind");
         let said =
             reason.map(|reason| lines.iter().any(|line| line.contains(reason) && line.contains(alice)));
         assert!(said.unwrap_or(lines.is_empty()), "{data}: {lines:?}");
@@ -255,7 +254,7 @@ async fn long_lists_come_in_pages_and_a_test_stops_at_the_size_limit() {
     };
     assert_eq!((uids.len(), size_limit_exceeded), (500, true));
     assert!(uids.contains(&"uid=alice,dc=example".to_owned()));
-    // A filter that everybody matches does not fetch everybody, and names nobody.
+    // A filter that matches all users fetches only two of them, and the login is ambiguous.
     let careless = self::store(&uri(slapd.port), &[("LDAPFILTER", "(|(uid=%s)(objectClass=*))")]);
     assert_eq!(careless.by_login("x").await.unwrap_err(), "2 users");
 }
@@ -271,9 +270,9 @@ async fn administrators_are_told_what_is_wrong_and_no_password() {
         (&here, &[("BINDPW", "geheim-falsch")], "invalidCredentials"),
         (&here, &[("LDAPBASE", "dc=other")], "noSuchObject"),
         (&nobody, &[], "refused"),
-        (&here, &[("LDAPURI", "http://x")], "'http://x' is no LDAP server"),
+        (&here, &[("LDAPURI", "http://x")], "'http://x' is not an LDAP URI"),
         (&here, &[("LDAPFILTER", "(uid=%s")], "is not an LDAP filter"),
-        (&here, &[("LDAPFILTER", "(uid=x)")], "the place of the login, %s, is missing"),
+        (&here, &[("LDAPFILTER", "(uid=x)")], "the login placeholder %s is missing"),
         (&here, &[("USERINFO", "{uid}")], "a JSON object such as"),
         (&here, &[("BINDPW", "")], "needs its password"),
         (&here, &[("CACERTIFICATE", "x"), ("EnforceTLS", "True")], "PEM"),
@@ -296,15 +295,15 @@ async fn administrators_are_told_what_is_wrong_and_no_password() {
     }
 }
 
-/// The acceptance of a bind: message 1, `BindResponse`, `success` (RFC 4511, 4.2.2).
+/// A successful bind: message 1, `BindResponse`, `success` (RFC 4511, 4.2.2).
 const BOUND: &[u8] = b"\x30\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x04\x00";
 /// An entry `uid=a` with the attributes `uid` and `entryUUID`, as message 2.
 const ENTRY: &[u8] = b"\x30\x2e\x02\x01\x02\x64\x29\x04\x05uid=a\x30\x20\x30\x0a\x04\x03uid\x31\x03\x04\x01a\
     \x30\x12\x04\x09entryUUID\x31\x05\x04\x03abc";
-/// The end of a search.
+/// `SearchResultDone`.
 const DONE: &[u8] = b"\x30\x0c\x02\x01\x02\x65\x07\x0a\x01\x00\x04\x00\x04\x00";
 
-/// A server that accepts the service account and answers the first search with these bytes, repeated.
+/// Starts a server that accepts the service account and answers the first search with these bytes, repeated.
 fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -315,7 +314,7 @@ fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
             let _ = stream.write_all(BOUND);
             let _ = stream.read(&mut request);
             let block = answer.repeat(100);
-            // The client closes the connection when it has had enough.
+            // The client closes the connection when it reaches its limit.
             let sent = (0..times / 100).try_for_each(|_| stream.write_all(&block));
             let _ = sent.and_then(|()| stream.write_all(end));
             let _ = stream.read(&mut request);
@@ -328,11 +327,11 @@ fn scripted(answer: &'static [u8], times: usize, end: &'static [u8]) -> u16 {
 async fn nonsense_from_a_server_is_no_user_and_no_harm() {
     let _clock = Clock::stop();
     let answers: [(&'static [u8], usize, &str); 5] = [
-        (ENTRY, 100_000, "more entries than can be taken"),
+        (ENTRY, 100_000, "too many entries"),
         (b"HTTP/1.1 400 Bad Request\r\n\r\n", 100, ""),
-        // An entry without attributes, a name that is no text, and an operation that does not exist.
-        (b"\x30\x07\x02\x01\x02\x64\x02\x04\x00", 100, "an entry that cannot be read"),
-        (b"\x30\x0b\x02\x01\x02\x64\x06\x04\x02\xff\xfe\x30\x00", 100, "an entry that cannot be read"),
+        // An entry without attributes, a DN that is not UTF-8, and an unknown operation.
+        (b"\x30\x07\x02\x01\x02\x64\x02\x04\x00", 100, "a malformed entry"),
+        (b"\x30\x0b\x02\x01\x02\x64\x06\x04\x02\xff\xfe\x30\x00", 100, "a malformed entry"),
         (b"\x30\x05\x02\x01\x02\x7f\x00", 100, ""),
     ];
     for (answer, times, expected) in answers {
@@ -345,7 +344,7 @@ async fn nonsense_from_a_server_is_no_user_and_no_harm() {
     assert_eq!(store.search(&[]).await.unwrap().len(), 100_000);
 }
 
-/// A server that accepts connections and stays silent: the first request notices it, later ones do not wait.
+/// The server accepts connections but never responds. The first request times out, and later ones fail fast.
 #[tokio::test]
 async fn a_silent_server_is_left_alone_after_one_attempt() {
     let clock = Clock::stop();
@@ -356,10 +355,10 @@ async fn a_silent_server_is_left_alone_after_one_attempt() {
     assert!(silent.was_asked());
     for _ in 0..100 {
         let problem = store.by_login("alice").await.unwrap_err();
-        assert!(problem.contains("is tried again in"), "{problem}");
+        assert!(problem.contains("will be retried in"), "{problem}");
     }
     assert!(!silent.was_asked());
-    // A test asks the server regardless.
+    // The resolver test ignores the backoff.
     assert!(matches!(clock.skip(store.test()).await, Answer::ResolverFailed(_)));
     assert!(silent.was_asked());
 }

@@ -24,10 +24,10 @@ async fn the_first_logins_of_the_morning_find_their_users() {
     let found = clock.skip_while(|| gateway.is_stalled(), look_ups).await;
     let found: Vec<_> = found.into_iter().map(|user| user.unwrap().is_some()).collect();
     assert_eq!(found, [true; 5]);
-    assert!(store.by_login("user00006").await.unwrap().is_some(), "the server is not left alone");
+    assert!(store.by_login("user00006").await.unwrap().is_some(), "the server must not be blocked");
 }
 
-/// The time for an answer starts with the search, and a second search has as much.
+/// The response timeout applies to each search separately.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn a_second_search_is_made_however_short_the_time_for_an_answer_is() {
@@ -41,7 +41,7 @@ async fn a_second_search_is_made_however_short_the_time_for_an_answer_is() {
     assert_eq!(store.connectors.outlook().blocked_servers, 0);
 }
 
-/// It looks healthy to anyone who only connects.
+/// Such a server passes a connection-only health check.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn a_server_that_answers_binds_alone_costs_no_login_where_there_is_another() {
@@ -56,12 +56,12 @@ async fn a_server_that_answers_binds_alone_costs_no_login_where_there_is_another
         assert!(clock.skip_while(waits, both.by_login(login)).await.unwrap().is_some());
     }
     assert_eq!(both.accepts("alice", "alice-password").await, Ok(true));
-    // Where it is the only one, it is found out.
+    // Without another server, it is eventually blocked.
     let alone = store(&uri(mute.port()), &[("TIMEOUT", "5;1")]);
     for _ in 0..3 {
         let problem = clock.skip_while(|| mute.is_stalled(), alone.by_login("alice")).await.unwrap_err();
-        assert!(problem.contains("no answer in time"), "{problem}");
+        assert!(problem.contains("request timed out"), "{problem}");
     }
     let problem = alone.by_login("alice").await.unwrap_err();
-    assert!(problem.contains("is tried again in"), "{problem}");
+    assert!(problem.contains("will be retried in"), "{problem}");
 }

@@ -14,7 +14,7 @@ use super::log::Log;
 use super::slapd::{ROOT, Slapd};
 use super::support::Store;
 
-/// Adds an entry through the server, which then treats it like any other.
+/// Adds an entry over LDAP, so that the server's overlays process it.
 async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
     let (connection, mut ldap) = LdapConnAsync::new(&uri(slapd.port)).await.unwrap();
     ldap3::drive!(connection);
@@ -24,7 +24,6 @@ async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
     ldap.add(dn, attributes).await.unwrap().success().unwrap();
 }
 
-/// The same resolver, with attributes that policies ask for.
 fn looking_at(mut store: Store, attributes: &[&str]) -> Store {
     store.resolver.attributes = attributes.iter().map(|name| Box::from(*name)).collect();
     store
@@ -71,12 +70,12 @@ async fn a_user_has_one_login_whatever_was_typed() {
     assert_eq!(values(&robert, "username"), ["robert", "Bobby", "rbrown"]);
     let mails = ["b@example.com", "r@example.com"];
     assert_eq!(values(&robert, "email"), mails);
-    // Messages go to the one that the directory names first.
+    // Messages go to the address that the directory returns first.
     assert!(mails.contains(&robert.attributes["email"].as_str()));
     assert_eq!(values(&robert, "givenname"), [""]);
 }
 
-/// Runs on one thread, because only its log is captured.
+/// Single-threaded, because log capture is per thread.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn an_id_that_is_one_of_several_values_is_logged_once() {
@@ -88,17 +87,17 @@ async fn an_id_that_is_one_of_several_values_is_logged_once() {
         for login in ["alice", "bob", "alice"] {
             assert!(store.by_login(login).await.unwrap().is_some());
         }
-        assert_eq!(log.lines("several values of the attribute in UIDTYPE").len(), times, "{uid_type}");
+        assert_eq!(log.lines("UIDTYPE attribute has several values").len(), times, "{uid_type}");
     }
 }
 
-/// A misspelt attribute would silently leave its field empty for everybody.
+/// A misspelt attribute would silently leave its field empty for all users.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn a_test_names_attributes_that_nobody_has() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
-    let wrong = "the account of the nodes sees no user with the attribute ";
+    let wrong = "the service account sees no user with the attribute ";
     let cases: [(&[(&str, &str)], &str); 4] = [
         (&[("USERINFO", r#"{"username": "userid", "givenname": "givenName"}"#)], ""),
         (&[("USERINFO", r#"{"username": "uid", "mobile": "mobil"}"#)], "mobil (mobile)"),
@@ -133,8 +132,8 @@ async fn groups_are_read_if_a_policy_looks_at_them() {
         alice(looking_at(store(&uri(slapd.port), &[]), &["memberOf", "userPassword", "no such"])).await;
     assert_eq!(values(&asked, "memberOf"), groups);
     assert_eq!(asked.several.len(), 2, "two addresses, two groups, no password: {asked:?}");
-    assert_eq!(asked.attributes, unasked.attributes, "what is shown of users stays");
-    // Under a name that the administrator chose.
+    assert_eq!(asked.attributes, unasked.attributes, "displayed attributes must not change");
+    // Groups mapped to a custom field name.
     let map = r#"{"username": "uid", "groups": "memberOf"}"#;
     let mapped = alice(looking_at(store(&uri(slapd.port), &[("USERINFO", map)]), &["groups"])).await;
     assert_eq!(values(&mapped, "groups"), groups);
@@ -146,7 +145,7 @@ fn tlv(tag: u8, content: &[u8]) -> Vec<u8> {
     [&[tag, 0x82, high, low], content].concat()
 }
 
-/// The entry of a search (RFC 4511, 4.5.2).
+/// Encodes a `SearchResultEntry` (RFC 4511, 4.5.2).
 fn entry(dn: &str, attributes: &[(&str, &str)]) -> Vec<u8> {
     let attributes = attributes.iter().map(|(name, value)| {
         tlv(0x30, &[tlv(4, name.as_bytes()), tlv(0x31, &tlv(4, value.as_bytes()))].concat())
@@ -155,7 +154,7 @@ fn entry(dn: &str, attributes: &[(&str, &str)]) -> Vec<u8> {
     tlv(0x64, &[tlv(4, dn.as_bytes()), tlv(0x30, &attributes)].concat())
 }
 
-/// The next message of a client: its number and its operation; `None` at the end.
+/// Reads a client message and returns its ID and operation, or `None` at EOF.
 fn message(stream: &mut TcpStream) -> Option<(u8, Vec<u8>)> {
     let mut head = [0; 2];
     stream.read_exact(&mut head).ok()?;
@@ -176,7 +175,7 @@ const BIND: u8 = 0x60;
 const SEARCH: u8 = 0x63;
 const RULE: &[u8] = b"1.2.840.113556.1.4.1941";
 
-/// Stands in for Active Directory: Bob is in `Sales` directly and in `All` because `Sales` is. Records the searches for
+/// Mocks Active Directory: Bob is in `Sales` directly, and in `All` through `Sales`. Records the searches for
 /// groups, and answers them only if `knows_groups`.
 fn active_directory(knows_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -224,16 +223,16 @@ const ACTIVE_DIRECTORY: [(&str, &str); 6] = [
     ("TIMEOUT", "5;1"),
 ];
 
-/// Only users whose groups take the directory too long are kept out.
+/// A slow group search fails only the affected user's login.
 #[tokio::test]
 async fn late_groups_of_one_user_do_not_make_a_server_silent() {
     let clock = Clock::stop();
     let (port, searches) = active_directory(false);
     let mut store = looking_at(store(&uri(port), &ACTIVE_DIRECTORY), &["memberOf"]);
-    // Time passes only once the directory has all searches for groups.
+    // Advance the clock only once the directory has received all group searches.
     let has_searches = |count| searches.lock().unwrap().len() >= count;
     assert!(clock.skip_while(|| has_searches(1), store.by_login("bob")).await.is_err());
-    // At the same time, so that no answer comes between them.
+    // Run concurrently, so that no successful response resets the timeout count.
     let three = futures::future::join3(store.by_login("bob"), store.by_login("bob"), store.by_login("bob"));
     let late = clock.skip_while(|| has_searches(4), three).await;
     assert!(late.0.is_err() && late.1.is_err() && late.2.is_err(), "{late:?}");
@@ -265,7 +264,7 @@ async fn active_directory_tells_the_groups_of_groups() {
         assert!(asked.windows(part.len()).any(|found| found == part), "{}", String::from_utf8_lossy(&asked));
     }
 
-    // Names in a list need no groups.
+    // Listings do not fetch groups.
     let (resolver, user_ids) = (store.resolver.clone(), vec![BOB.into()]);
     let listed = store.ask(&Question::UsersById { resolver, user_ids, page: None }).await;
     let Answer::Users(users) = listed else { panic!("{listed:?}") };

@@ -1,4 +1,4 @@
-//! What a test's own thread logs.
+//! Captures the log output of the test's thread.
 
 use std::fmt::{Debug, Write as _};
 use std::sync::{Arc, Mutex};
@@ -8,19 +8,19 @@ use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::{DefaultGuard, set_default};
 use tracing::{Event, Level, Metadata, Subscriber};
 
-/// Keeps a line with all fields for each event, but for those that only developers need.
+/// Records one line with all fields for each event at info level or above.
 #[derive(Default)]
 pub(crate) struct Log(Mutex<Vec<String>>);
 
 impl Log {
-    /// Begins to keep what is logged by this thread, until the guard is dropped.
+    /// Captures this thread's log until the guard is dropped.
     pub(crate) fn keep() -> (Arc<Self>, DefaultGuard) {
         let log = Arc::new(Self::default());
         let guard = set_default(Arc::clone(&log));
         (log, guard)
     }
 
-    /// The lines with this text.
+    /// Returns the lines that contain `text`.
     pub(crate) fn lines(&self, text: &str) -> Vec<String> {
         self.0.lock().unwrap().iter().filter(|line| line.contains(text)).cloned().collect()
     }

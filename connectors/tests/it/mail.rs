@@ -1,4 +1,4 @@
-//! What servers and readers make of our e-mails: a server that can do no more than it must (RFC 5321), and Python's `email`.
+//! Checks our e-mails against a minimal SMTP server (RFC 5321) and Python's `email` parser.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -15,19 +15,18 @@ use super::clock::Clock;
 use super::message::{OTP, deliver, provider};
 use super::support::require;
 
-/// What a server was sent.
 pub(crate) struct Received {
     hello: String,
     recipient: String,
     pub(crate) source: String,
 }
 
-/// A server that takes one e-mail. It has no extensions, so everything it gets must be ASCII.
+/// Starts a server that accepts one e-mail. It offers no extensions, so all input must be ASCII.
 pub(crate) async fn server() -> (u16, JoinHandle<Received>) {
     server_that("250 yes", true).await
 }
 
-/// One that says this about recipients, and may keep the connection open without a word when the client says goodbye.
+/// Starts a server that replies to RCPT with `on_recipient`, and optionally never replies to QUIT.
 async fn server_that(on_recipient: &'static str, says_goodbye: bool) -> (u16, JoinHandle<Received>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -70,7 +69,7 @@ print(json.dumps({
     'version': mail['MIME-Version'], 'type': mail.get_content_type(), 'text': mail.get_content().strip(),
 }))";
 
-/// An e-mail as Python reads it.
+/// Parses an e-mail with Python.
 fn read(source: &str) -> Value {
     require("python3", "--version");
     let mut reader = Command::new("python3")
@@ -83,7 +82,7 @@ fn read(source: &str) -> Value {
     serde_json::from_slice(&reader.wait_with_output().unwrap().stdout).unwrap()
 }
 
-/// Sends e-mails with letters beyond ASCII everywhere. Returns what the server received, and what a reader should find.
+/// Sends e-mails with non-ASCII text in every field. Returns each received e-mail and its expected parsed form.
 async fn send_international_mails() -> Vec<(Received, Value)> {
     let mut mails = Vec::new();
     let subject =
@@ -127,7 +126,7 @@ async fn names_subjects_and_domains_may_have_any_letters() {
     let _clock = Clock::stop();
     for (Received { hello, recipient, source }, _) in send_international_mails().await {
         assert_eq!(hello, "EHLO otp1.example.com\r\n");
-        // By Python's codec `idna`.
+        // Computed with Python's `idna` codec.
         assert_eq!(recipient, "RCPT TO:<alice@xn--mller-kva.example>\r\n");
         assert!(source.is_ascii(), "{source}");
         // RFC 2047 section 2.
@@ -163,7 +162,7 @@ async fn a_server_is_greeted_by_a_name() {
     assert!(name.contains('.') && !name.contains(['[', ' ']), "{name}");
 }
 
-/// What the server has said by then counts.
+/// The result depends only on the replies before QUIT.
 #[tokio::test]
 async fn nobody_waits_for_the_answer_to_a_goodbye() {
     let _clock = Clock::stop();
@@ -175,7 +174,7 @@ async fn nobody_waits_for_the_answer_to_a_goodbye() {
         let sent = deliver(Channel::Email, vec![post], "alice@example.org", text).await;
         let refusal = sent.err().unwrap_or_default();
         assert_eq!(
-            refusal.contains("did not take the message"),
+            refusal.contains("did not accept the message"),
             on_recipient.starts_with("550"),
             "{refusal}"
         );

@@ -4,7 +4,7 @@
     clippy::unwrap_used,
     clippy::panic,
     clippy::wildcard_enum_match_arm,
-    reason = "a test helper that cannot go on, or gets another variant than it needs, fails its test"
+    reason = "test helpers fail the test on errors and unexpected variants"
 )]
 
 mod clock;

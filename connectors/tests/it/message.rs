@@ -78,7 +78,7 @@ impl MailServer {
         Self::start_with(&[])
     }
 
-    /// One that accepts mails only over STARTTLS, with the certificate and key in these files.
+    /// Starts a server that accepts mails only over STARTTLS, with the certificate and key in these files.
     fn start_encrypted(certificate: &Path, key: &Path) -> Self {
         Self::start_with(&[
             "--tlscert".as_ref(),
@@ -104,11 +104,11 @@ impl MailServer {
         Self { process, output, port }
     }
 
-    /// The next message, as it came.
+    /// Reads the next message verbatim.
     fn message(&mut self) -> String {
         let mut text = String::new();
         while !text.contains("END MESSAGE") {
-            assert!(self.output.read_line(&mut text).unwrap() > 0, "the mail server has ended: {text}");
+            assert!(self.output.read_line(&mut text).unwrap() > 0, "the mail server has exited: {text}");
         }
         text
     }
@@ -135,7 +135,7 @@ async fn a_gateway_is_sent_what_its_settings_say() {
         request.ends_with("\r\n\r\nto=%2B49170111&text=Gr%C3%BC%C3%9Fe+%26+287082&account=x"),
         "{request}"
     );
-    // `me:geheim` by `base64`.
+    // Base64 of `me:geheim`.
     assert!(request.contains("authorization: Basic bWU6Z2VoZWlt\r\n") && request.contains("x-key: k\r\n"));
 }
 
@@ -156,12 +156,13 @@ async fn the_reply_of_a_gateway_is_final() {
             assert!(taken, "{rule}");
             continue;
         };
-        assert!(!taken && error.starts_with("provider A did not take the message"), "{rule}: {error}");
+        assert!(!taken && error.starts_with("provider A did not accept the message"), "{rule}: {error}");
         assert!(!error.contains(OTP), "{error}");
     }
 }
 
-/// Usually a redirect from `http` to `https`. A 301 turns the POST into a GET without the message (RFC 9110 section 15.4.2).
+/// Usually a redirect from `http` to `https`. A 301 turns the POST into a GET without the message (RFC 9110 section
+/// 15.4.2).
 #[tokio::test]
 async fn a_gateway_that_sends_a_message_on_has_not_taken_it() {
     let _clock = Clock::stop();
@@ -191,14 +192,14 @@ async fn a_gateway_that_sends_a_message_on_has_not_taken_it() {
             assert!(first.contains(OTP) && (second.contains(OTP) || place == "/sent"), "{second}");
         } else {
             let error = sent.unwrap_err();
-            assert!(error.contains("it has moved to http://127.0.0.1:"), "{class} {status}: {error}");
-            assert!(error.ends_with("/new: change its URL"), "{class} {status}: {error}");
+            assert!(error.contains("redirects to http://127.0.0.1:"), "{class} {status}: {error}");
+            assert!(error.ends_with("/new; update the provider's URL"), "{class} {status}: {error}");
             task.abort();
         }
     }
 }
 
-/// It accepted the connection and stays silent. It may have the message, but the user is waiting for one.
+/// The gateway accepts the connection but never responds. A duplicate SMS is better than none.
 #[tokio::test]
 async fn a_silent_gateway_is_passed_over_in_time() {
     let clock = Clock::stop();
@@ -212,7 +213,7 @@ async fn a_silent_gateway_is_passed_over_in_time() {
     assert!(task.await.unwrap().contains(OTP));
 }
 
-/// The response is made with Python's `hashlib` by RFC 2069.
+/// The expected response was computed with Python's `hashlib`, following RFC 2069.
 #[tokio::test]
 async fn a_gateway_may_ask_for_a_digest() {
     let _clock = Clock::stop();
@@ -238,7 +239,7 @@ async fn a_gateway_may_ask_for_a_digest() {
     let (url, _task) = server(asks("Negotiate")).await;
     config["URL"] = json!(url);
     let error = sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await.unwrap_err();
-    assert!(error.contains("another login than a digest"), "{error}");
+    assert!(error.contains("does not offer digest"), "{error}");
 }
 
 #[tokio::test]
@@ -289,7 +290,7 @@ async fn types_of_providers_may_be_mixed() {
     let message = server.message();
     assert!(message.contains("Subject: +49 (170) 111"), "{message}");
     let error = sms(vec![gone]).await.unwrap_err();
-    assert!(error.starts_with("no sms provider can be reached: A: "), "{error}");
+    assert!(error.starts_with("no sms provider is reachable: A: "), "{error}");
 }
 
 #[tokio::test]
@@ -325,7 +326,7 @@ async fn e_mails_use_the_wording_of_the_policies_or_a_template() {
     assert!(!error.contains(OTP), "a server without STARTTLS gets nothing: {error}");
 }
 
-/// A site's own certificate authority and a certificate for a server at 127.0.0.1: authority, certificate, key.
+/// Generates a private CA and a server certificate for 127.0.0.1. Returns the CA, the certificate and its key.
 pub(crate) fn certificates() -> [String; 3] {
     let authority_key = KeyPair::generate().unwrap();
     let mut parameters = CertificateParams::new(Vec::new()).unwrap();
@@ -338,7 +339,7 @@ pub(crate) fn certificates() -> [String; 3] {
     [authority.pem(), certificate.pem(), key.serialize_pem()]
 }
 
-/// What a provider says when it is tested without a message.
+/// Tests a provider without sending a message.
 pub(crate) async fn test(channel: Channel, class: &str, config: &Value) -> Result<(), String> {
     let question =
         Question::TestProvider { channel, provider: provider(channel, "T", class, config), content: None };
@@ -361,7 +362,7 @@ async fn whoever_tests_a_gateway_reads_its_answer_but_no_password() {
         transaction: "test".to_owned(),
         wording: Wording::Sms(SmsText::new("")),
     };
-    let refused = "its reply with status 200 is not that of a success".to_owned();
+    let refused = "the reply (status 200) does not indicate success".to_owned();
     for (problem, said) in [(None, "ID 7 for ********"), (Some(refused), "ERR ******** is no account")] {
         let question = Question::TestProvider {
             channel: Channel::Sms,
@@ -397,7 +398,7 @@ async fn mails_go_out_encrypted_to_the_right_server_or_not_at_all() {
         let text = MailText { body: Some(text.into()), ..MailText::default() };
         deliver(Channel::Email, vec![mail], "hans@example.org", Wording::Mail(text)).await
     };
-    // This machine does not trust the site's authority.
+    // This machine does not trust the private CA.
     for wrong in [json!(null), json!(other)] {
         let error = send(&config(&wrong), "wrong").await.unwrap_err();
         assert!(error.contains("certificate") && !error.contains(OTP), "{error}");
@@ -411,12 +412,12 @@ async fn mails_go_out_encrypted_to_the_right_server_or_not_at_all() {
     }
     for text in ["by file", "by text", "by nothing"] {
         let message = server.message();
-        assert!(message.contains(&format!("\n{text}{OTP}\n")), "the first mails have not arrived: {message}");
+        assert!(message.contains(&format!("\n{text}{OTP}\n")), "the rejected mails must not have arrived: {message}");
     }
     let mut plain = config(&json!(authority));
     plain["START_TLS"] = json!(false);
     let error = send(&plain, "").await.unwrap_err();
-    assert!(error.contains("STARTTLS"), "the server insists: {error}");
+    assert!(error.contains("STARTTLS"), "the server requires STARTTLS: {error}");
 }
 
 #[tokio::test]
@@ -430,7 +431,7 @@ async fn providers_are_tested_without_a_message() {
     assert!(task.await.unwrap().starts_with("HEAD /validate/check?key=k "));
     let (url, _task) = server(reply("401 No", "")).await;
     let refused = test(Channel::Sms, "RestSMSProvider", &json!({ "URL": url })).await;
-    assert_eq!(refused, Err("it does not accept the login".to_owned()));
+    assert_eq!(refused, Err("the server rejected the credentials".to_owned()));
     assert!(test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": nobody() })).await.is_err());
     for (status, works) in [("400 Bad Request", true), ("200 OK", false)] {
         let (url, task) = server(reply(status, "")).await;
@@ -441,7 +442,7 @@ async fn providers_are_tested_without_a_message() {
         assert!(task.await.unwrap().ends_with("\r\n\r\n{}"));
     }
     let needs_message = test(Channel::Sms, "FileSMSProvider", &json!({})).await.unwrap_err();
-    assert!(needs_message.contains("whom to send it to"), "{needs_message}");
+    assert!(needs_message.contains("specify a recipient"), "{needs_message}");
 }
 
 #[tokio::test]
@@ -466,8 +467,8 @@ async fn templates_stay_in_their_folder() {
         connectors.deliver(&message, &keyring()).await.map_err(|error| error.to_string())
     };
     for (template, problem) in [
-        ("file://../x", "outside of the folder"),
-        ("file://link", "outside of the folder"),
+        ("file://../x", "outside the template directory"),
+        ("file://link", "outside the template directory"),
         ("file://../nosuch", "No such file"),
         ("file:///etc/passwd", "No such file"),
         ("file://nosuch", "No such file"),

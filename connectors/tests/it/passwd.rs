@@ -44,7 +44,7 @@ fn resolver(content: &str) -> (TempDir, PasswdResolver) {
     (dir, resolver)
 }
 
-/// The id of the only user with this login.
+/// Returns the id of the only user with this login.
 async fn uid_of(resolver: &PasswdResolver, login: &str) -> Option<String> {
     let users = resolver.find_by_login(login).await.unwrap();
     let [user] = &*users else { return None };
@@ -148,9 +148,9 @@ async fn of_several_lines_of_a_user_the_last_one_wins_and_a_shared_login_is_nobo
     let (_dir, resolver) = resolver("a:x:1:1:first\nb:x:2:1:\na:x:3:1:again\nc:x:2:1:other login\n");
     assert_eq!(resolver.find_by_login("a").await.unwrap().len(), 2);
     let ResolverTest::Partly { rows: 3, problem } = resolver.test().await.unwrap() else {
-        panic!("all is well")
+        panic!("expected a partial result")
     };
-    assert!(problem.ends_with("nobody is found by them: 1"), "{problem}");
+    assert!(problem.ends_with("which match no user: 1"), "{problem}");
     assert_eq!(uid_of(&resolver, "b").await.as_deref(), Some("2"));
     let two = resolver.find_by_uid(&UserId::from("2")).await.unwrap().unwrap();
     assert_eq!((two.login.as_str(), two.attributes["description"].as_str()), ("c", "other login"));
@@ -162,9 +162,9 @@ async fn lines_that_cannot_be_used_do_not_stop_the_others() {
     fs::write(dir.path().join("users"), b"bad\nb\xffd:x:1:1:\n:x:2:1:\nc:x::1:\ngood:x:4:1:\n").unwrap();
     let resolver = PasswdResolver::open(&config(&dir)).unwrap();
     let ResolverTest::Partly { rows: 1, problem } = resolver.test().await.unwrap() else {
-        panic!("the lines are not told");
+        panic!("the invalid lines were not reported");
     };
-    assert_eq!(problem, "lines that cannot be read: 4, the first is line 1 (fewer than five fields)");
+    assert_eq!(problem, "invalid lines: 4, the first is line 1 (fewer than five fields)");
     assert_eq!(uid_of(&resolver, "good").await.as_deref(), Some("4"));
 }
 

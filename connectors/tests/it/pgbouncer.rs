@@ -22,7 +22,7 @@ impl Drop for PgBouncer {
 }
 
 impl PgBouncer {
-    /// With its defaults except for the mode, and two connections to the server.
+    /// Starts `PgBouncer` in the given pool mode, with two server connections.
     fn start(server: &SqlServer, mode: &str) -> Self {
         require("pgbouncer", "--version");
         let (folder, port) = (tempfile::tempdir().unwrap(), reserved_port());
@@ -59,14 +59,14 @@ impl PgBouncer {
     }
 }
 
-/// Several nodes share few connections, which know the statements of all of them.
+/// Several nodes share a few server connections, so their prepared statements could collide.
 #[tokio::test]
 #[ignore = "servers: needs PostgreSQL and PgBouncer"]
 async fn users_are_found_through_pgbouncer() {
     let _clock = Clock::stop();
     let server = SqlServer::start(Kind::Postgres);
     server.run(USERS);
-    // In sessions each client keeps its connection, and a node has two.
+    // In session mode each client keeps its connection, and one node already uses both.
     for (mode, nodes) in [("session", 1), ("transaction", 3)] {
         let pool = PgBouncer::start(&server, mode);
         let nodes: Vec<_> = (0..nodes).map(|_| store("postgresql", pool.port, &[])).collect();

@@ -40,7 +40,7 @@ async fn freeradius_decides_and_challenges() {
     assert_eq!(ask(right(), "eva", "4711", Some("abc")).await, Answer::Remote(RemoteReply::Accepted));
     assert_eq!(ask(right(), "eva", "4712", Some("abc")).await, Answer::Remote(RemoteReply::Rejected));
 
-    // A missing server is skipped; one that does not know the secret is silent.
+    // An unreachable server is skipped. A server with a different secret does not respond.
     let silent = vec![server(free_port(), SECRET), server(radius.port, SECRET)];
     // Each of two servers has 1.8 s before the next one is asked.
     let begin = Instant::now();
@@ -61,7 +61,7 @@ async fn freeradius_decides_and_challenges() {
     assert_eq!(answer, Answer::Remote(RemoteReply::Rejected));
 
     let Answer::Unavailable(text) = ask(right(), "hans", &"x".repeat(129), None).await else {
-        panic!("long")
+        panic!("expected an error for the overlong password")
     };
     assert_eq!(text, "RADIUS server: the password is longer than RADIUS allows");
 }

@@ -1,4 +1,4 @@
-//! RADIUS servers that answer late or not at all, alone and beside others. `FreeRADIUS` cannot be told to.
+//! RADIUS servers that respond late or never. These are mocks, because `FreeRADIUS` cannot be made to do that.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ const SECRET: &str = "geheim";
 /// RFC 2865 section 4.
 const ACCESS_ACCEPT: u8 = 2;
 const ACCESS_REJECT: u8 = 3;
-/// The time that all servers of a question share.
+/// Total timeout across all servers.
 const TIMEOUT: Duration = Duration::from_millis(3600);
 
 async fn silent() -> (Arc<UdpSocket>, RemoteServer) {
@@ -43,7 +43,7 @@ fn login(servers: &[&RemoteServer]) -> Question {
     Question::AskServer { servers: servers.iter().copied().cloned().collect(), login }
 }
 
-/// Answers one request (RFC 2865 section 3), if need be only after `go`, and then notifies `done`.
+/// Answers one request (RFC 2865 section 3), waiting for `go` if given, and then notifies `done`.
 async fn answer(socket: &UdpSocket, code: u8, go: Option<&Notify>, done: &Notify) {
     let mut request = [0; 4096];
     let (_, client) = socket.recv_from(&mut request).await.unwrap();
@@ -57,14 +57,14 @@ async fn answer(socket: &UdpSocket, code: u8, go: Option<&Notify>, done: &Notify
     done.notify_one();
 }
 
-/// Waits for requests that get no answer. A server counts as silent only after 1.2 s of real time; the rest is skipped.
+/// Waits for requests to time out. Detecting an unresponsive server takes 1.2 s of real time; the rest is skipped.
 async fn wait_out<T>(clock: &Clock, requests: impl Future<Output = T>) -> T {
     let mut requests = Box::pin(requests);
-    assert!(clock.run(timeout(Duration::from_millis(1250), &mut requests)).await.is_err(), "it did not wait");
+    assert!(clock.run(timeout(Duration::from_millis(1250), &mut requests)).await.is_err(), "the request finished too early");
     clock.skip(requests).await
 }
 
-/// Their common back end has used up the OTP for the first one.
+/// The servers share a backend, in which the first server has consumed the OTP.
 #[tokio::test]
 async fn a_late_yes_counts_more_than_a_quick_no() {
     let clock = Clock::stop();
@@ -89,7 +89,7 @@ async fn a_server_is_known_to_be_down_although_the_clients_hang_up() {
     let (connectors, keys, question) = (Connectors::new(PathBuf::new()), keyring(), login(&[&server]));
     let end = Instant::now() + HANG_GUARD;
     while connectors.outlook().blocked_servers == 0 {
-        assert!(Instant::now() < end, "nobody notices");
+        assert!(Instant::now() < end, "the server was never marked as down");
         let _ = timeout(Duration::from_millis(100), connectors.answer(&question, &keys)).await;
     }
 }
@@ -101,7 +101,7 @@ async fn a_server_that_is_down_is_asked_all_the_same() {
     let (socket, right) = silent().await;
     let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());
     let RemoteServer::Radius { port, .. } = right else { panic!() };
-    // It ignores clients with another secret, at nobody else's expense.
+    // The server ignores requests with a wrong secret. That must not affect requests with the right one.
     let (wrong, right) = (login(&[&server(port, "another")]), login(&[&right]));
     for _ in 0..3 {
         let answer = wait_out(&clock, connectors.answer(&wrong, &keys)).await;

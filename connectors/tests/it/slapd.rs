@@ -1,4 +1,4 @@
-//! A private OpenLDAP server that ends with the test.
+//! Runs a private OpenLDAP server for the duration of a test.
 
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write as _;
@@ -31,8 +31,7 @@ impl Drop for Slapd {
     }
 }
 
-/// The service account's paged searches may return everything, its others 500 entries, as an OpenLDAP administrator would
-/// set it up.
+/// As in a typical setup, the service account's paged searches are unlimited, and its others are capped at 500 entries.
 const CONFIGURATION: &str = r#"
 include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
@@ -63,7 +62,7 @@ access to * by dn.exact="cn=otp,dc=example" read by anonymous auth by * none
 overlay memberof
 "#;
 
-/// The parameters of a resolver without TLS, with some changed.
+/// Returns the parameters of a resolver without TLS, with the given overrides.
 pub(crate) fn parameters(uris: &str, changes: &[(&str, &str)]) -> BTreeMap<String, String> {
     let mut parameters: BTreeMap<String, String> = [
         ("LDAPURI", uris),
@@ -88,7 +87,7 @@ pub(crate) fn parameters(uris: &str, changes: &[(&str, &str)]) -> BTreeMap<Strin
 /// Referrals to another server. Active Directory has one for each of its domains and partitions.
 const REFERRALS: usize = 20;
 
-/// Two users as a directory has them, whose passwords are `<uid>-password`, and the referrals.
+/// Builds the LDIF: alice and bob (password `<uid>-password`), the referrals, and `users` more users.
 fn people(users: usize, referral: u16) -> String {
     let mut ldif = format!(
         "dn: dc=example\nobjectClass: dcObject\nobjectClass: organization\no: Example\n\n\
@@ -121,13 +120,12 @@ fn people(users: usize, referral: u16) -> String {
     ldif
 }
 
-/// Whether this machine has IPv6.
+/// Returns whether this machine has IPv6.
 pub(crate) fn has_ipv6() -> bool {
     TcpListener::bind("[::1]:0").is_ok()
 }
 
 impl Slapd {
-    /// Gives a user another password.
     pub(crate) async fn set_password(&self, dn: &str, password: &str) {
         self.set(dn, "userPassword", password).await;
     }
@@ -143,7 +141,7 @@ impl Slapd {
         ldap.unbind().await.unwrap();
     }
 
-    /// Starts one with alice, bob and this many more users.
+    /// Starts a server with alice, bob and `users` more users.
     pub(crate) fn start(users: usize, referral: u16, with_tls: bool) -> Self {
         require("slapd", "-VV");
         let folder = tempfile::tempdir().unwrap();

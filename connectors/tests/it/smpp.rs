@@ -1,4 +1,4 @@
-//! SMS by SMPP to an independent SMS centre, the Python library `smpp34`.
+//! SMPP delivery to an independent SMSC implementation, the Python library `smpp34`.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -46,7 +46,7 @@ impl Centre {
 
     fn message(&mut self) -> Value {
         let mut line = String::new();
-        assert!(self.output.read_line(&mut line).unwrap() > 0, "the SMS centre has ended");
+        assert!(self.output.read_line(&mut line).unwrap() > 0, "the SMS centre has exited");
         serde_json::from_str(&line).unwrap()
     }
 }
@@ -77,7 +77,7 @@ async fn an_sms_centre_takes_short_and_long_messages() {
     let message = centre.message();
     assert_eq!((&message["text"], &message["data_coding"]), (&json!(others), &json!(8)));
 
-    // 3GPP TS 23.040: 140 bytes, and 134 behind a header. No letter is cut in two.
+    // 3GPP TS 23.040: 140 bytes, or 134 after a header. No character is split.
     let (latin, others) = ("x".repeat(155), format!("{}😀{}", "я".repeat(60), "я".repeat(20)));
     for (text, lengths) in [(latin, [6 + 134, 6 + 27]), (others, [6 + 132, 6 + 44])] {
         assert_eq!(send(&config, "1", &format!("<otp>{text}")).await, Ok(()));
@@ -91,8 +91,8 @@ async fn an_sms_centre_takes_short_and_long_messages() {
     }
 
     let error = send(&config, "0", "<otp>").await.unwrap_err();
-    assert!(error.contains("does not take the message (status 0xb)") && !error.contains(OTP), "{error}");
+    assert!(error.contains("rejected the message (status 0xb)") && !error.contains(OTP), "{error}");
     config["port"] = json!(reserved_port());
     let error = send(&config, "1", "<otp>").await.unwrap_err();
-    assert!(error.starts_with("no sms provider can be reached: A: "), "{error}");
+    assert!(error.starts_with("no sms provider is reachable: A: "), "{error}");
 }

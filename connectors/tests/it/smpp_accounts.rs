@@ -1,5 +1,4 @@
-//! What mobile operators allow an account at their SMS centre, and what busy or failing centres do (SMPP 3.4). The
-//! library of the other tests can do none of it.
+//! Account limits and busy or failing SMSCs (SMPP 3.4). Uses a mock, because `smpp34` cannot simulate these.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,7 +16,7 @@ use tokio::sync::Semaphore;
 use super::clock::Clock;
 use super::message::{deliver_by, provider};
 
-/// Requests, by SMPP 3.4 section 5.1.2.1.
+/// Command IDs (SMPP 3.4, section 5.1.2.1).
 const BIND_TRANSMITTER: u32 = 0x02;
 const SUBMIT_SM: u32 = 0x04;
 const DELIVER_SM: u32 = 0x05;
@@ -25,16 +24,16 @@ const BIND_TRANSCEIVER: u32 = 0x09;
 const ENQUIRE_LINK: u32 = 0x15;
 const ANSWER: u32 = 0x8000_0000;
 
-/// Statuses, by section 5.1.3.
+/// Status codes (section 5.1.3).
 const INVALID_BIND_STATUS: u32 = 0x04;
 const ALREADY_BOUND: u32 = 0x05;
 const BIND_FAILED: u32 = 0x0d;
 const QUEUE_FULL: u32 = 0x14;
 const THROTTLED: u32 = 0x58;
 
-/// A centre that allows an account a single session and never answers a goodbye.
+/// An SMSC that allows one session per account and never responds to an unbind.
 struct Centre {
-    /// The status of a login to send, of one to send and receive, and of a message.
+    /// The statuses returned for a transmitter bind, a transceiver bind and a message.
     statuses: [u32; 3],
     account: Semaphore,
     logins: AtomicUsize,
@@ -51,7 +50,7 @@ impl Centre {
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let serving = Arc::clone(&serving);
-                // It ends with the connection.
+                // The task ends with the connection.
                 tokio::spawn(async move { serving.serve(stream).await });
             }
         });
@@ -64,7 +63,7 @@ impl Centre {
         loop {
             let (name, number) = read(&mut stream).await?;
             if name == SUBMIT_SM && !has_receipt {
-                // Clients that do not take a receipt are no longer served.
+                // The client must acknowledge the delivery receipt before it is served again.
                 assert_eq!(read(&mut stream).await?, (DELIVER_SM | ANSWER, 1));
                 has_receipt = true;
             }
@@ -95,7 +94,7 @@ impl Centre {
     }
 }
 
-/// Name and number of the next request or answer.
+/// Reads a PDU and returns its command ID and sequence number.
 async fn read(stream: &mut TcpStream) -> std::io::Result<(u32, u32)> {
     let length = stream.read_u32().await?;
     let (name, _status, number) =
@@ -133,7 +132,7 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
     let send = async |node| send(node, &[&gateway]).await;
     assert_eq!(tokio::join!(send(first), send(first), send(first)), (Ok(()), Ok(()), Ok(())));
     assert_eq!(centre.logins.load(Ordering::Relaxed), 1);
-    // The first one always has something to send, yet the other gets its turn, and then the first one again.
+    // The first node sends continuously. The second must still get the session, and then give it back.
     let steady = async {
         loop {
             assert_eq!(send(first).await, Ok(()));
@@ -149,7 +148,7 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
     clock.run(futures::future::select(Box::pin(other), Box::pin(steady))).await;
 }
 
-/// It is up, just busy: the next message may go to it again.
+/// A busy SMSC is still up, so the next message may use it again.
 #[tokio::test]
 async fn a_busy_centre_is_passed_over_and_not_left_alone() {
     let clock = Clock::stop();
@@ -169,7 +168,7 @@ async fn a_busy_centre_is_passed_over_and_not_left_alone() {
     clock.run(futures::future::join_all(sending)).await;
 }
 
-/// Nothing was sent by then, so another provider may have the message.
+/// Nothing has been sent at that point, so it is safe to try another provider.
 #[tokio::test]
 async fn a_connection_that_breaks_at_the_login_is_not_the_end() {
     let _clock = Clock::stop();
@@ -191,5 +190,5 @@ async fn an_account_may_have_to_receive_in_order_to_send() {
     }
     let (gateway, _centre) = Centre::start([INVALID_BIND_STATUS, 0x0e, 0]).await;
     let error = send(&Connectors::new(PathBuf::new()), &[&gateway]).await.unwrap_err();
-    assert!(error.contains("does not accept the login (status 0x4)"), "{error}");
+    assert!(error.contains("rejected the credentials (status 0x4)"), "{error}");
 }

@@ -1,4 +1,4 @@
-"""An SMS centre for the tests (SMPP 3.4): prints what it is sent, one JSON object a line, and knows no number 0."""
+"""A test SMSC (SMPP 3.4). Prints each message as a line of JSON, and rejects the recipient 0."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-//! Users of real databases.
+//! The SQL resolver against real databases.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -21,14 +21,13 @@ use super::log::Log;
 use super::sql_server::{ACCOUNT, DATABASE, Kind, SqlServer};
 use super::support::{Silent, Store, reserved_port, resolver};
 
-/// Names with their values.
 pub(crate) type Pairs<'a> = &'a [(&'a str, &'a str)];
 
 const MAP: &str = r#"{"userid": "id", "username": "login", "password": "hash", "salt": "salt", "email": "mail",
     "givenname": "given name", "points": "points"}"#;
 
-/// A table whose names need quotes. The hashes are of `password`, made by `openssl passwd -6`, passlib and bcrypt. Dave's
-/// has an unsupported scheme, Erin has none.
+/// A table whose names need quotes. The hashes are of `password`, made by `openssl passwd -6`, passlib and bcrypt.
+/// Dave's has an unsupported scheme, Erin has none.
 pub(crate) const USERS: &str = r#"
 CREATE TABLE "Users" (id INTEGER PRIMARY KEY, login VARCHAR(60), hash VARCHAR(200), salt VARCHAR(20), mail VARCHAR(60),
     "given name" VARCHAR(60), points DECIMAL(8, 2), active INTEGER);
@@ -45,7 +44,7 @@ INSERT INTO "Users" VALUES
         NULL, NULL, NULL, NULL, 0);
 "#;
 
-/// A resolver of the table, with some parameters changed.
+/// Builds a resolver for the `Users` table, with the given parameter overrides.
 pub(crate) fn store(driver: &str, port: u16, changes: Pairs<'_>) -> Store {
     let port = port.to_string();
     let mut parameters: BTreeMap<String, String> = [
@@ -66,7 +65,7 @@ pub(crate) fn store(driver: &str, port: u16, changes: Pairs<'_>) -> Store {
     Store::new(resolver(ResolverKind::Sql, &parameters))
 }
 
-/// For every database: users are found and shown without their hashes, passwords are checked, injected SQL is just text.
+/// Checks that users are returned without their hashes, passwords are verified, and SQL injection has no effect.
 async fn check_users(store: &Store, name: &str) {
     let alice = store.by_login("alice").await.unwrap().unwrap();
     assert_eq!(alice.user_id.as_str(), "1");
@@ -154,7 +153,7 @@ async fn check_searches(store: &Store, name: &str) {
         (&[("userid", "< 3")], &["alice", "bob"]),
         (&[("userid", ">0 OR 1=1")], &[]),
         (&[("searchTerm", "*ob*")], &["bob"]),
-        // Searches cannot probe hashes, neither by name nor by chance.
+        // Searches cannot probe hashes, either by field name or through `searchTerm`.
         (&[("searchTerm", "$6$*")], &[]),
         (&[("password", "$6$*")], everybody),
         (&[("username", "x' OR '1'='1")], &[]),
@@ -166,7 +165,7 @@ async fn check_searches(store: &Store, name: &str) {
     }
 }
 
-/// Administrators' mistakes: each is reported, without any password.
+/// Checks that each configuration error is reported without leaking a password.
 async fn check_mistakes(driver: &str, port: u16, mistakes: &[(Pairs<'_>, &str)]) {
     for (changes, expected) in mistakes {
         let store = store(driver, port, changes);
@@ -189,7 +188,7 @@ async fn check_mistakes(driver: &str, port: u16, mistakes: &[(Pairs<'_>, &str)])
     }
 }
 
-/// Finds Hans by columns of which some ignore case: there is one login, and it is known whether `HANS` is the same user.
+/// Checks that each column's case sensitivity is detected, and that the canonical login is returned.
 async fn check_spelling(driver: &str, port: u16, changes: Pairs<'_>, columns: &[(&str, bool)]) {
     for (column, ignores_case) in columns {
         let map = format!(r#"{{"userid": "id", "username": "{column}"}}"#);
@@ -203,7 +202,7 @@ async fn check_spelling(driver: &str, port: u16, changes: Pairs<'_>, columns: &[
     }
 }
 
-/// With the 100,000 users in the table `many`.
+/// Checks listing, search and lookup on the table `many`, which has 100,000 users.
 async fn check_many(store: &Store, name: &str) {
     assert_eq!(store.search(&[]).await.unwrap().len(), 100_000, "{name}");
     assert_eq!(store.search(&[("username", "user0*")]).await.unwrap().len(), 1000, "{name}");
@@ -267,17 +266,17 @@ async fn users_of_postgresql() {
         ),
         (&[("Where", "active")], "must be type boolean"),
         (&[("Port", &nobody)], "refused"),
-        (&[("Port", "x")], "'x' is no port"),
+        (&[("Port", "x")], "'x' is not a valid port"),
         (&[("Driver", "mssql+pyodbc")], "'mssql+pyodbc' is not supported"),
         (&[("Map", "{userid}")], "a JSON object such as"),
-        (&[("Map", r#"{"userid": "id"}"#)], "the column of 'username' is missing"),
-        (&[("Connect", "postgresql://otp:geheim@localhost/x")], "belongs into the parameter Password"),
-        (&[("conParams", "sslmode=always")], "verify-full is needed"),
+        (&[("Map", r#"{"userid": "id"}"#)], "no column is mapped to 'username'"),
+        (&[("Connect", "postgresql://otp:geheim@localhost/x")], "put the password in the parameter Password"),
+        (&[("conParams", "sslmode=always")], "verify-ca or verify-full"),
     ];
     check_mistakes(driver, server.port, &mistakes).await;
     check_certificates(driver, &server).await;
 
-    // Cipher suites that are no longer accepted: by default encryption is only preferred.
+    // With only obsolete cipher suites, the default mode falls back to plaintext.
     server.run(
         "ALTER SYSTEM SET ssl_max_protocol_version = 'TLSv1.2'; ALTER SYSTEM SET ssl_ciphers = 'AES256-SHA256';
          SELECT pg_reload_conf();",
@@ -287,13 +286,13 @@ async fn users_of_postgresql() {
     let insists = store(driver, server.port, &[("conParams", "sslmode=require")]);
     assert!(insists.by_login("alice").await.is_err());
 
-    // The kept connections ended with the server.
+    // The restart breaks all pooled connections.
     server.restart();
     assert!(whole.by_login("alice").await.unwrap().is_some());
     check_locked_table(&clock, driver, &server).await;
 }
 
-/// Once an authority is given, certificates are checked, including the name of the server.
+/// Checks that configuring a CA enables certificate and host name verification.
 async fn check_certificates(driver: &str, server: &SqlServer) {
     let other = rcgen::KeyPair::generate().unwrap();
     let other = rcgen::CertificateParams::new(vec!["localhost".to_owned()])
@@ -328,8 +327,8 @@ async fn check_certificates(driver: &str, server: &SqlServer) {
     }
 }
 
-/// A server that accepts connections but does not answer about the table: this is noticed within the time of a login, later
-/// logins do not wait, and a test brings the server back.
+/// With the table locked, the first lookup times out within the login timeout, later ones fail fast, and a successful
+/// resolver test unblocks the server.
 async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     let store = store(driver, server.port, &[]);
     let mut tool = server.tool().stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
@@ -341,7 +340,7 @@ async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     assert!(clock.skip(store.by_login("alice")).await.unwrap_err().contains("no answer within"));
     assert!(begin.elapsed() < Duration::from_secs(4), "on the test's clock");
     let problem = store.by_login("alice").await.unwrap_err();
-    assert!(problem.contains("is tried again in"), "{problem}");
+    assert!(problem.contains("will be retried in"), "{problem}");
     drop(input);
     tool.wait().unwrap();
     assert_eq!(store.test().await, Answer::Tested(ResolverTest::Rows(7)));
@@ -363,7 +362,7 @@ async fn users_of_mariadb() {
     let whole = store(driver, server.port, &[]);
     check_users(&whole, "mariadb").await;
     check_many(&store(driver, server.port, MANY), "mariadb").await;
-    // To the database every word is equal to 0, and 'a' to 'A'.
+    // MariaDB considers any word equal to 0, and 'a' equal to 'A'.
     let map = r#"{"userid": "id", "username": "login"}"#;
     let numbered = store(driver, server.port, &[("Table", "numbered"), ("Map", map), ("Where", "")]);
     assert!(numbered.by_login("0").await.unwrap().is_some());
@@ -423,18 +422,18 @@ async fn users_of_sqlite() {
         ],
     )
     .await;
-    // A missing column is reported but does no harm; SQLite itself would take its name for a text.
+    // A missing column is reported but not fatal. SQLite itself would treat the name as a string literal.
     let map = r#"{"userid": "id", "username": "login", "email": "e-mail"}"#;
     let partly = store("sqlite", 0, &[here, &[("Map", map)]].concat());
     assert_eq!(partly.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
     let Answer::Tested(ResolverTest::Partly { rows, problem }) = partly.test().await else {
-        panic!("all is well")
+        panic!("expected a partial result")
     };
     assert_eq!(rows, 7);
     assert!(problem.contains("has no column e-mail (email); it has id, login, hash"), "{problem}");
 }
 
-/// A server gets at most ten look-ups at once. Those that queue run out of time, which is not its fault.
+/// At most ten lookups run concurrently. Timeouts of queued lookups must not count against the server.
 #[tokio::test]
 #[ignore = "servers: needs PostgreSQL"]
 async fn look_ups_that_waited_for_others_do_not_make_a_server_silent() {
@@ -444,7 +443,7 @@ async fn look_ups_that_waited_for_others_do_not_make_a_server_silent() {
         "{USERS} CREATE TABLE pause (seconds FLOAT); INSERT INTO pause VALUES (0);
          CREATE SEQUENCE asked; GRANT USAGE ON asked TO otp;"
     ));
-    // Look-ups after the tenth get no answer while the test runs.
+    // Lookups after the tenth get no answer while the test runs.
     let sleep = "pg_sleep(seconds * CASE WHEN nextval('asked') > 10 THEN 1000 ELSE 1 END)";
     let slow = format!("(SELECT {sleep} FROM pause) IS NOT NULL");
     let store = store("postgresql", server.port, &[("Where", &slow)]);
@@ -457,14 +456,14 @@ async fn look_ups_that_waited_for_others_do_not_make_a_server_silent() {
         clock.run_while(|| answered.get() >= 10, join_all((0..look_ups).map(ask))).await;
         answered.get()
     };
-    // The connections are made while nothing is slow.
+    // Open the connections while the server is still fast.
     assert_eq!(answered(10).await, 10);
     server.run("UPDATE pause SET seconds = 2.5; ALTER SEQUENCE asked RESTART;");
     assert_eq!(answered(15).await, 10);
     assert_eq!(store.connectors.outlook().blocked_servers, 0);
 }
 
-/// Kept connections lead nowhere after a fail-over of the address, or behind a firewall that drops them.
+/// Pooled connections go stale after an IP failover, or when a firewall drops them.
 #[tokio::test]
 #[ignore = "servers: needs PostgreSQL"]
 async fn look_ups_on_connections_that_lead_nowhere_are_made_on_new_ones() {
@@ -480,14 +479,14 @@ async fn look_ups_on_connections_that_lead_nowhere_are_made_on_new_ones() {
     };
     assert_eq!(Box::pin(four()).await, [true; 4]);
     gateway.forget();
-    // A look-up waits 1.2 s on a kept connection.
+    // A lookup waits 1.2 s on a pooled connection.
     let begun = Instant::now();
     let waits = || begun.elapsed() < Duration::from_millis(1300);
     assert_eq!(clock.skip_while(waits, four()).await, [true; 4]);
     assert_eq!(store.connectors.outlook().blocked_servers, 0);
 }
 
-/// Its only cipher suite is no longer accepted. Runs on one thread, because the log is captured for that thread only.
+/// The server offers only an obsolete cipher suite. Single-threaded, because log capture is per thread.
 #[tokio::test]
 #[ignore = "servers: needs MariaDB"]
 async fn a_server_with_which_tls_fails_is_asked_without_and_the_log_says_so() {
@@ -515,7 +514,7 @@ async fn a_server_with_which_tls_fails_is_asked_without_and_the_log_says_so() {
 #[tokio::test]
 async fn a_connection_that_breaks_is_not_made_again_without_encryption() {
     let _clock = Clock::stop();
-    // Agrees to TLS, or begins to greet, and ends the connection.
+    // The server agrees to TLS or starts its greeting, then closes the connection.
     let greeting = b"\x4a\x00\x00\x00\x0a11.8";
     for (driver, answer) in [("postgresql", &b"S"[..]), ("mysql", &greeting[..])] {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -545,7 +544,7 @@ async fn a_silent_server_is_left_alone_and_cannot_be_set() {
     assert_eq!(store.connectors.outlook().blocked_servers, 1);
     for _ in 0..100 {
         let problem = store.by_login("alice").await.unwrap_err();
-        assert!(problem.contains("is tried again in"), "{problem}");
+        assert!(problem.contains("will be retried in"), "{problem}");
     }
     assert!(!silent.was_asked());
     let load = Question::LoadResolver { resolver: store.resolver.clone() };
@@ -559,7 +558,6 @@ async fn a_silent_server_is_left_alone_and_cannot_be_set() {
     assert_eq!(empty.ask(&load).await, Answer::Loaded);
 }
 
-/// Whatever a server sends is an error and does no harm.
 #[tokio::test]
 async fn nonsense_from_a_server_is_no_user_and_no_harm() {
     let _clock = Clock::stop();
@@ -570,9 +568,9 @@ async fn nonsense_from_a_server_is_no_user_and_no_harm() {
         b"S\x16\x03\x01",
         &[0; 64],
         &[0xff; 64],
-        // PostgreSQL: no TLS; an authentication message that says it is shorter than its length.
+        // PostgreSQL: no TLS, then an authentication message with an impossibly short length.
         b"NR\x00\x00\x00\x01\x00\x00\x00\x00",
-        // MySQL: a greeting without an end.
+        // MySQL: a truncated greeting.
         b"\x05\x00\x00\x00\x0a11.8",
     ];
     for answer in answers {

@@ -1,4 +1,4 @@
-//! Private PostgreSQL and MariaDB servers that end with the test.
+//! Runs private PostgreSQL and MariaDB servers for the duration of a test.
 
 use std::fs::{self, Permissions};
 use std::io::Write as _;
@@ -12,12 +12,11 @@ use tempfile::TempDir;
 
 use super::support::{HANG_GUARD, require, reserved_port};
 
-/// The user `nobody`, who runs PostgreSQL if the tests run as root, because it refuses to.
+/// UID of `nobody`. PostgreSQL refuses to run as root, so it runs as this user if the tests do.
 const NOBODY: u32 = 65534;
 
-/// The account of the resolvers and its password, with characters that are special in URLs.
+/// The resolvers' user name and password. The password has characters that are special in URLs.
 pub(crate) const ACCOUNT: (&str, &str) = ("otp", "p@ss:wo/rd");
-/// The database of the tests.
 pub(crate) const DATABASE: &str = "staff";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +40,7 @@ impl Drop for SqlServer {
     }
 }
 
-/// A program of PostgreSQL, which Debian keeps out of the search path.
+/// Locates a PostgreSQL binary. Debian does not put them on the search path.
 fn postgres(program: &str) -> PathBuf {
     let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let programs = versions.map(|version| version.path().join("bin").join(program));
@@ -52,7 +51,7 @@ fn is_root() -> bool {
     fs::metadata("/proc/self").unwrap().uid() == 0
 }
 
-/// A program of PostgreSQL that does not run as root.
+/// Builds a command that runs a PostgreSQL binary as a non-root user.
 fn postgres_as_user(program: &str) -> Command {
     let mut command = Command::new(postgres(program));
     if is_root() {
@@ -61,7 +60,7 @@ fn postgres_as_user(program: &str) -> Command {
     command
 }
 
-/// Runs a program to its end and returns what it printed, or its errors.
+/// Runs a command and returns its stdout, or its stderr if it fails.
 fn run(mut command: Command, input: &str) -> Result<String, String> {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
@@ -73,7 +72,7 @@ fn run(mut command: Command, input: &str) -> Result<String, String> {
 }
 
 impl SqlServer {
-    /// Starts one with TLS and an empty database. The account may read the tables that are made later.
+    /// Starts a server with TLS and an empty database. The account can read any tables that are created later.
     pub(crate) fn start(kind: Kind) -> Self {
         match kind {
             Kind::Postgres => require(&postgres("initdb").to_string_lossy(), "--version"),
@@ -110,7 +109,7 @@ impl SqlServer {
         Self { kind, process, port, certificate, folder }
     }
 
-    /// Ends the server without waiting for its clients. PostgreSQL must be asked: if killed, it leaves shared memory behind.
+    /// Stops the server immediately. PostgreSQL gets SIGQUIT, because SIGKILL would leak shared memory.
     fn end(&mut self) {
         let asked = self.kind == Kind::Postgres
             && Command::new("kill").args(["-QUIT", &self.process.id().to_string()]).status().is_ok();
@@ -125,7 +124,7 @@ impl SqlServer {
         self.restart_with(&[]);
     }
 
-    /// As [`Self::restart`], with further options.
+    /// Like [`Self::restart`], with further options.
     pub(crate) fn restart_with(&mut self, options: &[&str]) {
         self.end();
         self.process = launch(self.kind, self.folder.path(), self.port, options);
@@ -136,7 +135,7 @@ impl SqlServer {
         run(self.tool(), sql).unwrap()
     }
 
-    /// The server's own tool, which reads statements from its standard input.
+    /// Returns the database's command-line client, which reads statements from standard input.
     pub(crate) fn tool(&self) -> Command {
         tool(self.kind, self.folder.path(), self.port, DATABASE)
     }
@@ -181,8 +180,8 @@ fn launch(kind: Kind, folder: &Path, port: u16, options: &[&str]) -> Child {
     let mut process = command.spawn().unwrap();
     let begin = Instant::now();
     while run(tool(kind, folder, port, ""), "SELECT 1;").is_err() {
-        assert_eq!(process.try_wait().unwrap(), None, "{kind:?} has ended");
-        assert!(begin.elapsed() < HANG_GUARD, "{kind:?} does not answer");
+        assert_eq!(process.try_wait().unwrap(), None, "{kind:?} has exited");
+        assert!(begin.elapsed() < HANG_GUARD, "{kind:?} is not responding");
     }
     process
 }

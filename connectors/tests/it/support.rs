@@ -1,4 +1,4 @@
-//! Definitions of resolvers, questions, and servers that misbehave.
+//! Test helpers: resolver fixtures and misbehaving servers.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -15,15 +15,15 @@ use tessera_core::secret::{KeyId, Keyring, Purpose, SecretText};
 use tessera_core::user::{ResolverSpec, UserEntry};
 use tokio::net::TcpSocket;
 
-/// After this time a test that still waits counts as hanging.
+/// A test that is still waiting after this long is considered hung.
 pub(crate) const HANG_GUARD: Duration = Duration::from_secs(120);
 
-/// The keys the secrets in the tests are sealed under.
+/// Returns the keyring that encrypts test secrets.
 pub(crate) fn keyring() -> Keyring {
     Keyring::new(KeyId(1), &[7; 32])
 }
 
-/// A definition as the cluster stores it: its password is sealed.
+/// Builds a resolver definition as the cluster stores it, with an encrypted password.
 pub(crate) fn resolver(kind: ResolverKind, parameters: &BTreeMap<String, String>) -> ResolverRef {
     let parameters = parameters.iter().map(|(name, text)| {
         let value = if ["BINDPW", "Password"].contains(&name.as_str()) {
@@ -64,7 +64,7 @@ impl Store {
         user(self.ask(&Question::UserById { resolver, user_id }).await)
     }
 
-    /// Whether the password is that of the user with this login.
+    /// Checks the password of the user with this login.
     pub(crate) async fn accepts(&self, login: &str, password: &str) -> Result<bool, String> {
         let Some(user) = self.by_login(login).await? else { return Ok(false) };
         self.accepts_id(user.user_id.as_str(), password).await
@@ -79,7 +79,7 @@ impl Store {
         }
     }
 
-    /// What changes with the password of a user.
+    /// Returns a value that changes with the user's password.
     pub(crate) async fn password_mark(&self, login: &str) -> String {
         let user_id = self.by_login(login).await.unwrap().unwrap().user_id.clone();
         match self.ask(&Question::PasswordMark { resolver: self.resolver.clone(), user_id }).await {
@@ -88,7 +88,7 @@ impl Store {
         }
     }
 
-    /// The logins that match, sorted.
+    /// Returns the logins that match, sorted.
     pub(crate) async fn search(&self, terms: &[(&str, &str)]) -> Result<Vec<String>, String> {
         let term = |(field, pattern): &(&str, &str)| SearchTerm {
             field: (*field).to_owned(),
@@ -120,7 +120,7 @@ fn user(answer: Answer) -> Result<Option<Arc<UserEntry>>, String> {
     }
 }
 
-/// Fails the test unless the program can be started, which the argument `version` makes it prove.
+/// Fails the test unless the program is installed. `version` is the flag that prints its version.
 pub(crate) fn require(program: &str, version: &str) {
     let found = Command::new(program)
         .arg(version)
@@ -131,10 +131,10 @@ pub(crate) fn require(program: &str, version: &str) {
     assert!(found.is_ok(), "{program} is not installed; `./test servers` installs it");
 }
 
-/// A port that refuses connections until the test starts a server on it.
+/// Returns a port that refuses connections until the test starts a server on it.
 ///
-/// It stays bound as long as the process runs, so the system gives it to no other test. A server that sets `SO_REUSEADDR`
-/// can still listen on it.
+/// It stays bound as long as the process runs, so the system gives it to no other test. A server that sets
+/// `SO_REUSEADDR` can still listen on it.
 pub(crate) fn reserved_port() -> u16 {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_reuseaddr(true).unwrap();
@@ -148,13 +148,13 @@ pub(crate) fn reserved_port() -> u16 {
 pub(crate) fn wait_for_port(name: &str, server: &mut Child, port: u16) {
     let begun = Instant::now();
     while TcpStream::connect(("127.0.0.1", port)).is_err() {
-        assert_eq!(server.try_wait().unwrap(), None, "{name} has ended");
-        assert!(begun.elapsed() < HANG_GUARD, "{name} does not listen");
+        assert_eq!(server.try_wait().unwrap(), None, "{name} has exited");
+        assert!(begun.elapsed() < HANG_GUARD, "{name} is not listening");
         std::thread::yield_now();
     }
 }
 
-/// Notices whether anybody connects; answers nobody.
+/// A server that accepts connections but never responds.
 pub(crate) struct Silent(TcpListener);
 
 impl Silent {
@@ -172,7 +172,7 @@ impl Silent {
         self.0.local_addr().unwrap().port()
     }
 
-    /// Whether somebody has connected since the last call.
+    /// Returns true if a client has connected since the last call.
     pub(crate) fn was_asked(&self) -> bool {
         match self.0.accept() {
             Ok(_) => true,

@@ -1,4 +1,4 @@
-//! A web server of `openssl` with a certificate from the site's own authority.
+//! An `openssl s_server` with a certificate from a private CA.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use super::message::certificates;
 use super::support::require;
 
-/// It replies to every request with a page about the connection, and runs until this is dropped.
+/// Replies to every request with a status page, and runs until dropped.
 pub(crate) struct TlsServer {
     process: Child,
     /// Host and port.
@@ -37,7 +37,6 @@ impl TlsServer {
         Self { process, address, folder }
     }
 
-    /// The file with the authority.
     pub(crate) fn authority(&self) -> PathBuf {
         self.folder.path().join("ca.pem")
     }

@@ -18,8 +18,8 @@ use super::support::keyring;
 const SECRET: &[u8] = b"geheim";
 const ACCESS_ACCEPT: u8 = 2;
 
-/// Accepts everybody; signs its replies to users whose names begin with `s`. Those to users whose names end with `w` wait
-/// until the test lets them go.
+/// Accepts every login. Replies are signed if the user name starts with `s`, and held until `release` if it ends
+/// with `w`.
 struct Server {
     address: SocketAddr,
     socket: Arc<UdpSocket>,
@@ -75,7 +75,7 @@ impl Server {
     }
 }
 
-/// The value of the User-Name (RFC 2865 section 5.1).
+/// Returns the value of the User-Name (RFC 2865 section 5.1).
 fn user_name(request: &[u8]) -> String {
     let mut attributes = &request[20..];
     loop {
@@ -87,7 +87,7 @@ fn user_name(request: &[u8]) -> String {
     }
 }
 
-/// An Access-Accept (RFC 2865 section 4.2), with a Message-Authenticator (RFC 3579 section 3.2) or without.
+/// Returns an Access-Accept (RFC 2865 section 4.2), with a Message-Authenticator (RFC 3579 section 3.2) or without.
 fn accept(request: &[u8], is_signed: bool) -> Vec<u8> {
     let mut attributes = if is_signed { vec![0; 18] } else { Vec::new() };
     let length = u8::try_from(20 + attributes.len()).unwrap();
@@ -122,8 +122,8 @@ async fn a_server_that_once_signed_has_to_go_on() {
     assert_eq!(ask(&server, "eva").await, accepted(), "an old server");
     assert_eq!(ask(&server, "signed").await, accepted());
     check_unsigned(clock.skip(ask(&server, "eva")).await);
-    assert_eq!(ask(&server, "signed").await, accepted(), "it is still asked");
-    assert_eq!(ask(&other, "eva").await, accepted(), "of others nothing is known");
+    assert_eq!(ask(&server, "signed").await, accepted(), "signed replies should still be accepted");
+    assert_eq!(ask(&other, "eva").await, accepted(), "other servers should be unaffected");
 }
 
 /// A forged reply must not get through because its request was sent before the server was known to sign.

@@ -1,4 +1,4 @@
-//! Questions to validation servers of Yubico, answered by small HTTP servers on loopback.
+//! Yubico OTP validation against small mock servers on loopback.
 
 use std::io::{Read as _, Write as _};
 use std::path::PathBuf;
@@ -20,12 +20,12 @@ use super::tls_server::TlsServer;
 
 const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
 
-/// A server that answers one request with a status, signed with `secret`, and returns the request's first line.
+/// Starts a server that answers one request with a status, signed with `secret`, and returns the request's first line.
 async fn server(status: &'static str) -> (String, JoinHandle<String>) {
     slow_server(status, None).await
 }
 
-/// The same, but it answers only once it is told to.
+/// Like `server`, but replies only after `go` is notified.
 async fn slow_server(status: &'static str, go: Option<Arc<Notify>>) -> (String, JoinHandle<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/wsapi/2.0/verify", listener.local_addr().unwrap());
@@ -55,8 +55,8 @@ async fn slow_server(status: &'static str, go: Option<Arc<Notify>>) -> (String, 
     (url, task)
 }
 
-/// A reply as in the validation protocol 2.0: the signature is over the other lines, sorted and joined with `&`. Yubico's own
-/// program does not say what `BAD_OTP` is about.
+/// Builds a protocol 2.0 reply. The signature covers the other lines, sorted and joined with `&`. Like Yubico's own
+/// server, it omits the OTP and nonce from `BAD_OTP`.
 fn signed(status: &str, request: &str) -> String {
     let nonce = request.split(['?', '&']).find_map(|part| part.strip_prefix("nonce=")).unwrap();
     let text = match status {
@@ -87,7 +87,6 @@ fn check_status(answer: &Answer, status: &str) {
     assert!(body.contains(&format!("status={status}\r\n")), "{body}");
 }
 
-/// An address nobody listens on.
 fn nobody() -> String {
     format!("http://127.0.0.1:{}/verify", reserved_port())
 }
@@ -108,7 +107,7 @@ async fn next_server_is_asked_when_one_does_not_answer() {
     assert_eq!(line, format!("GET /wsapi/2.0/verify?nonce={nonce}&otp={OTP}&id=87 HTTP/1.1"));
 }
 
-/// What the protocol calls an error says nothing about the OTP.
+/// An error status says nothing about whether the OTP is valid.
 #[tokio::test]
 async fn next_server_is_asked_when_one_has_a_problem() {
     let _clock = Clock::stop();
@@ -128,11 +127,11 @@ async fn next_server_is_asked_when_one_has_a_problem() {
     for status in ["BAD_OTP", "REPLAYED_OTP"] {
         let ((first, _task), (second, unasked)) = (server(status).await, server("OK").await);
         check_status(&ask(vec![first, second]).await, status);
-        assert!(!unasked.is_finished(), "{status} decides");
+        assert!(!unasked.is_finished(), "{status} should be final");
     }
 }
 
-/// The second server shares the memory of the first one, which still has the answer.
+/// The second server is synchronised with the first, whose reply is still pending.
 #[tokio::test]
 async fn a_slow_server_is_waited_for_and_not_asked_twice() {
     let clock = Clock::stop();
@@ -153,11 +152,11 @@ async fn errors_are_told_without_the_otp() {
     for (urls, expected) in [
         (vec![server("HTTP 500 Oops").await.0], "HTTP status 500"),
         (vec![server("BACKEND_ERROR").await.0], "replied BACKEND_ERROR"),
-        (vec![long], "reasonable length"),
+        (vec![long], "too long"),
         (vec![unsigned], "not signed with yubico.secret"),
         (vec![nobody()], "cannot be reached: Connection refused"),
-        (vec!["nonsense".to_owned()], "no URL"),
-        (Vec::new(), "no validation server answers"),
+        (vec!["nonsense".to_owned()], "invalid URL"),
+        (Vec::new(), "no validation server responded"),
     ] {
         match ask(urls).await {
             Answer::Unavailable(text) => {
@@ -178,13 +177,13 @@ fn check_child(output: &std::process::Output) {
     assert!(output.status.success() && printed.contains(" 1 passed;"), "{printed}");
 }
 
-/// As with all other servers. Whom a machine trusts is set in the environment, hence the processes.
+/// The trust store is configured through the environment, so each case runs in a child process.
 #[tokio::test]
 #[ignore = "servers: needs openssl"]
 async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
     let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
-        let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("it has no answers") };
+        let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
         return;
     }
@@ -195,7 +194,7 @@ async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
         (None, "cannot be reached: invalid peer certificate"),
     ] {
         let mut test = std::process::Command::new(std::env::current_exe().unwrap());
-        test.args(["--exact", "yubico::an_own_server_needs_a_certificate_that_this_machine_trusts"]);
+        test.args(["--exact", "yubico::self_hosted_server_needs_a_trusted_certificate"]);
         test.arg("--include-ignored");
         test.envs(CHILD.into_iter().zip([url.as_str(), expected]));
         test.envs(trusted.map(|file| ("SSL_CERT_FILE", file)));
@@ -209,7 +208,7 @@ async fn an_own_server_needs_a_certificate_that_this_machine_trusts() {
 async fn the_proxy_of_the_machine_is_asked() {
     let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD.map(std::env::var) {
-        let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("it has no answers") };
+        let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
         return;
     }
@@ -223,7 +222,7 @@ async fn the_proxy_of_the_machine_is_asked() {
         String::from_utf8_lossy(&request[..length]).into_owned()
     });
     let output = std::process::Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "yubico::the_proxy_of_the_machine_is_asked"])
+        .args(["--exact", "yubico::uses_proxy_from_environment"])
         .envs(CHILD.into_iter().zip(["https://yubico.invalid/wsapi/2.0/verify", "cannot be reached"]))
         .env("HTTPS_PROXY", address)
         .env_remove("NO_PROXY")

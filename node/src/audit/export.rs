@@ -1,4 +1,4 @@
-//! Checks an exported history on any machine: it needs only the file and the public key.
+//! Verifies an exported audit log offline, using only the file and the public key.
 
 use std::collections::BTreeMap;
 
@@ -8,21 +8,18 @@ use tessera_raft::history::chain_row;
 
 use super::seal::PublicKey;
 
-/// What is wrong with an exported row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExportFault {
-    /// Another row was expected here.
-    #[error("row {0} is missing or stands in another place")]
+    #[error("row {0} is missing or out of order")]
     Missing(u64),
-    /// Its hash is not that of its contents and the rows before it.
+    /// The hash does not match the row's content and its predecessors.
     #[error("row {0} was changed")]
     Changed(u64),
-    /// It is a signature that does not match.
-    #[error("row {0} is a signature of another key, or for other rows than those before it")]
+    #[error("row {0} is a signature by another key, or does not match the preceding rows")]
     Seal(u64),
 }
 
-/// Follows the rows of an export.
+/// Verifies the rows of an export one by one.
 #[derive(Clone, Debug)]
 pub struct ExportCheck {
     key: PublicKey,
@@ -34,17 +31,14 @@ pub struct ExportCheck {
 }
 
 impl ExportCheck {
-    /// Starts after a row whose hash the export states. The first signature shows whether it is right.
+    /// Starts from the chain position stated in the export. The first signature confirms that position.
     #[must_use]
     pub fn new(before: HistoryHead, key: PublicKey) -> Self {
         let recent = BTreeMap::from([(before.number, before.hash)]);
         Self { key, last: before, recent, seals: 0, signed: 0 }
     }
 
-    /// The next row, with the hash stated for it.
-    ///
-    /// # Errors
-    /// [`ExportFault`].
+    /// Verifies the next row against its stated hash.
     pub fn add(&mut self, number: u64, row: &HistoryRow, hash: &ChainHash) -> Result<(), ExportFault> {
         let next = self.last.number.saturating_add(1);
         if number != next {
@@ -71,13 +65,13 @@ impl ExportCheck {
         Ok(())
     }
 
-    /// The last valid row.
+    /// Returns the last valid row.
     #[must_use]
     pub const fn last(&self) -> u64 {
         self.last.number
     }
 
-    /// Valid signatures, and the last row they cover; later rows are not signed yet.
+    /// Returns the number of valid signatures and the last row that they cover.
     #[must_use]
     pub const fn signed(&self) -> (u64, u64) {
         (self.seals, self.signed)

@@ -1,4 +1,4 @@
-//! What vouches for a row of the history: the next signature, or the head of the chain in the replicated state.
+//! Verifies history rows against the next signature, or against the chain head in the replicated state.
 
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::seal::SealV1;
@@ -10,12 +10,11 @@ use crate::node::Node;
 
 /// Rows read at a time.
 const READ_ROWS: usize = 256;
-/// How many rows are followed to the next signature. Signatures are much closer together; without one, only the links
-/// between the rows count.
+/// Limit on the rows scanned for the next signature, which is normally much closer. Without one, only the hash links
+/// are checked.
 const STRETCH_MAX: usize = 20_000;
 
-/// Reads rows and whether they are vouched for. Ask for them in ascending order: those up to the next signature are
-/// kept.
+/// Reads and verifies rows. Request them in ascending order, because rows up to the next signature are cached.
 pub(super) struct Proof<'a> {
     history: &'a HistoryReader,
     head: HistoryHead,
@@ -23,7 +22,7 @@ pub(super) struct Proof<'a> {
     stretch: Vec<(ChainedRow, bool)>,
 }
 
-/// A signature among the rows.
+/// Returns the signature if the row is one.
 pub(super) fn seal_in(row: &ChainedRow) -> Option<SealV1> {
     match row.read() {
         Ok(HistoryRow::Seal(seal)) => Some(seal),
@@ -40,7 +39,7 @@ impl<'a> Proof<'a> {
         Self { history, head, key, stretch: Vec::new() }
     }
 
-    /// A row, and whether it is vouched for; `None` if it was removed.
+    /// Returns a row and whether it is verified, or `None` if it has been pruned.
     pub(super) fn row(&mut self, number: u64) -> Result<Option<(ChainedRow, bool)>, HistoryError> {
         let known = |stretch: &[(ChainedRow, bool)]| {
             let at = stretch.binary_search_by_key(&number, |(row, _)| row.number).ok()?;
@@ -53,7 +52,7 @@ impl<'a> Proof<'a> {
         Ok(known(&self.stretch))
     }
 
-    /// The rows from `first` up to the next signed one, or to the head.
+    /// Reads the rows from `first` up to the next signed row, or up to the head.
     fn read(&self, first: u64) -> Result<Vec<(ChainedRow, bool)>, HistoryError> {
         let mut previous = self.history.hash(first.saturating_sub(1))?.unwrap_or_default();
         let mut rows: Vec<(ChainedRow, bool)> = Vec::new();
@@ -89,7 +88,7 @@ impl<'a> Proof<'a> {
         Ok(rows)
     }
 
-    /// Whether a signature is valid and matches the row with its number.
+    /// Returns whether a signature is valid and matches the row with its number.
     fn is_genuine(&self, seal: &SealV1, rows: &[(ChainedRow, bool)]) -> bool {
         let stored = rows.iter().rev().find(|(row, _)| row.number == seal.number);
         stored.is_some_and(|(row, _)| row.hash == seal.hash) && self.key.is_some_and(|key| key.verifies(seal))
@@ -99,16 +98,16 @@ impl<'a> Proof<'a> {
 /// An invalid signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SealFault {
-    /// It was not made with the cluster's signing key, or was changed.
+    /// The signature was altered or made with another key.
     #[error("row {0} is a signature that was not made with the key of this cluster")]
     Forged(u64),
-    /// It is genuine, but the rows before it are not those that were signed.
-    #[error("row {0} is a signature for other rows than those before it")]
+    /// The signature is genuine, but the preceding rows are not the ones that were signed.
+    #[error("row {0} is a signature that does not match the preceding rows")]
     OtherRows(u64),
 }
 
 impl SealFault {
-    /// The row of the signature.
+    /// Returns the row of the signature.
     #[must_use]
     pub const fn row(self) -> u64 {
         match self {
@@ -117,24 +116,21 @@ impl SealFault {
     }
 }
 
-/// How far a node has verified its audit trail.
+/// The result of verifying a node's audit log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AuditCheck {
-    /// The hashes.
+    /// The result of verifying the hash chain.
     pub chain: HistoryCheck,
     /// Valid signatures among the rows verified.
     pub seals: u64,
-    /// The last row that one of them covers; 0 if there is none.
+    /// The last row covered by a signature, or 0.
     pub signed: u64,
     /// The first invalid signature.
     pub fault: Option<SealFault>,
 }
 
 impl Node {
-    /// Verifies the history of this node from a row on, at most `limit` rows: the chain of hashes, and the signatures.
-    ///
-    /// # Errors
-    /// When the rows cannot be read.
+    /// Verifies the hash chain and signatures of up to `limit` local rows, starting at `from`.
     pub async fn verify_audit(&self, from: u64, limit: usize) -> Result<AuditCheck, HistoryError> {
         let chain = self.store().verify_history(from, limit).await?;
         let (history, key) = (self.store().history(), self.audit_key());

@@ -1,8 +1,8 @@
-//! Signing the head of the audit trail.
+//! Signs the head of the audit log.
 //!
-//! The leader signs it every thousand rows, and once a minute if there is anything new. The signature is a row that all
-//! nodes have. The Ed25519 key pair is derived from a secret of the cluster, so any node can continue, and everybody
-//! who has the public key can check an exported trail.
+//! The leader signs every thousand rows, and once a minute if there are new rows. A signature is itself a replicated
+//! row. The Ed25519 key pair is derived from a cluster secret, so any node can sign, and anyone with the public key can
+//! verify an export.
 
 use std::time::Duration;
 
@@ -24,26 +24,26 @@ use crate::run::RunError;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// New rows are signed after this time at the latest.
 const SEAL_AFTER: Duration = Duration::from_secs(60);
-/// … or once there are this many. Proving a row means following the chain to the next signature.
+/// Unsigned rows that trigger a signature. Verifying a row requires following the chain to the next signature.
 const SEAL_ROWS: u64 = 1000;
-/// What precedes the 32 bytes of an Ed25519 key in DER (RFC 8410 section 4).
+/// DER prefix of a 32-byte Ed25519 public key (RFC 8410, section 4).
 const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 const PEM_BEGIN: &str = "-----BEGIN PUBLIC KEY-----";
 const PEM_END: &str = "-----END PUBLIC KEY-----";
 
-/// The key that verifies signatures of the audit trail.
+/// The key that verifies signatures of the audit log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PublicKey([u8; 32]);
 
 impl PublicKey {
-    /// Whether a signature was made with the secret part of this key.
+    /// Returns true if the signature was made with the matching private key.
     #[must_use]
     pub fn verifies(&self, seal: &SealV1) -> bool {
         let message = SealV1::message(seal.at, seal.number, &seal.hash);
         UnparsedPublicKey::new(&ED25519, self.0).verify(message.as_bytes(), &seal.signature).is_ok()
     }
 
-    /// The key in the form that other programs read: `SubjectPublicKeyInfo` in PEM.
+    /// Encodes the key as a PEM `SubjectPublicKeyInfo`.
     #[must_use]
     pub fn to_pem(&self) -> String {
         let der: Vec<u8> = SPKI_PREFIX.iter().chain(&self.0).copied().collect();
@@ -59,19 +59,14 @@ impl PublicKey {
     }
 }
 
-/// Why the head was not signed.
 #[derive(Debug, thiserror::Error)]
 pub enum NotSealed {
-    /// The secret key cannot be used.
-    #[error("the signing key of the audit trail is missing or cannot be opened")]
+    #[error("the audit log signing key is missing or cannot be decrypted")]
     Key,
-    /// The rows cannot be read.
-    #[error("the audit trail cannot be read")]
+    #[error("failed to read the audit log")]
     History(#[from] HistoryError),
-    /// The cluster could not commit it.
     #[error(transparent)]
     Run(#[from] RunError),
-    /// It was refused.
     #[error("the signature was refused: {0}")]
     Refused(Refusal),
 }
@@ -82,19 +77,16 @@ impl Node {
         Ed25519KeyPair::from_seed_unchecked(&secret).ok()
     }
 
-    /// The key that verifies signatures of the audit trail; `None` before the first start is complete.
+    /// Returns the key that verifies audit log signatures, or `None` until the cluster is bootstrapped.
     #[must_use]
     pub fn audit_key(&self) -> Option<PublicKey> {
         Some(PublicKey(self.key_pair()?.public_key().as_ref().try_into().ok()?))
     }
 
-    /// Signs the newest row of the audit trail and returns its number, or `None` if there was nothing new. The leader
-    /// also does this by itself.
-    ///
-    /// # Errors
-    /// [`NotSealed`].
+    /// Signs the newest audit row and returns its number, or `None` if there is nothing new. The leader also does this
+    /// periodically.
     pub async fn seal_audit(&self) -> Result<Option<u64>, NotSealed> {
-        // The newest row of the whole cluster: a signature made here a moment ago may not be applied here yet.
+        // Use a barrier, because a signature that this node just made may not be applied locally yet.
         let head = self.store().barrier().await.map_err(RunError::from)?.history();
         self.store().settle_history().await?;
         let newest = self.store().history().row(head.number)?;
@@ -111,7 +103,7 @@ impl Node {
     }
 }
 
-/// Signs the audit trail while this node leads.
+/// Signs the audit log periodically while this node is the leader.
 pub(crate) async fn keep_sealed(node: Node) {
     let (mut signed, mut at) = (0, Instant::now());
     loop {
@@ -127,7 +119,7 @@ pub(crate) async fn keep_sealed(node: Node) {
         }
         match node.seal_audit().await {
             Ok(_) => (signed, at) = (head, Instant::now()),
-            Err(error) => tracing::warn!(error = %error, "the audit trail was not signed"),
+            Err(error) => tracing::warn!(error = %error, "failed to sign the audit log"),
         }
     }
 }

@@ -1,7 +1,7 @@
-//! The leader's next step to bring the members in line with the record of the nodes, and what must not be done.
+//! Plans the leader's next step towards the membership in the `Nodes` record.
 //!
-//! Nothing here looks at a clock or a network: times, and which nodes answer, are passed in. It takes one step at a
-//! time, and never one that would leave the cluster without a majority of nodes that answer.
+//! This module is pure: durations and reachability are passed in. It plans one step at a time, and never one that would
+//! leave the cluster without a quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,85 +10,74 @@ use tessera_core::decide::cluster::membership::enumerated;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{Member, PROMOTION_LAG};
 
-/// What the leader knows of a member.
+/// A member's health as seen by the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Health {
-    /// How long it has answered without a break and kept up with the log; `None` if it does not now.
+    /// How long the member has continuously been reachable and caught up, if it is now.
     pub healthy_for: Option<Duration>,
-    /// How long it has not answered; `None` when it does.
+    /// `None` if the member is reachable.
     pub silent_for: Option<Duration>,
-    /// Log entries it lacks; `None` if unknown.
+    /// Number of log entries that the member is missing, if known.
     pub lag: Option<u64>,
 }
 
 /// The members as the leader sees them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Sight {
-    /// This node, which leads.
+    /// This node.
     pub leader: u64,
-    /// The members with a vote.
     pub voters: BTreeSet<u64>,
-    /// All members.
     pub members: BTreeMap<u64, Member>,
-    /// What is known of each.
     pub health: BTreeMap<u64, Health>,
 }
 
-/// What an administrator may set (`tessera config set autopilot.…`).
+/// Set with `tessera config set autopilot.…`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Rules {
     /// A joining node must have been healthy for this long before it votes.
     pub promote_after: Duration,
-    /// A voter that has not answered for this long is removed; `None`: never.
+    /// A voter that is unreachable for this long is removed. `None` disables removal.
     pub remove_dead_after: Option<Duration>,
-    /// But never below this number of voters.
+    /// Automatic removal never goes below this number of voters.
     pub voters_min: usize,
 }
 
-/// The next thing to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Let a node receive the log.
     AddLearner(u64, Member),
-    /// Tell the others where a member is now.
+    /// Update a member's address.
     Move(u64, Member),
-    /// Give a learner a vote.
+    /// Promote a learner to voter.
     Promote(u64),
-    /// Give the vote of a member to a learner, and remove the member.
+    /// Promote the learner `new` and remove the voter `old`.
     Replace {
-        /// The member.
         old: u64,
-        /// The learner.
         new: u64,
     },
-    /// Remove a member.
     Remove(u64),
-    /// Hand over leadership, because this node is to be removed.
+    /// Transfer leadership, because this node is about to be removed.
     HandOver(u64),
-    /// Retire an id for ever; its removal follows.
+    /// Retire an ID permanently. A later step removes the node.
     Retire(u64),
 }
 
-/// Why a node cannot be removed now. The text says what to do instead.
+/// A membership change is not possible now. The message says what to do instead.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Refused(pub String);
 
-/// Whether a majority of `voters` is among `live`.
+/// Returns whether a majority of `voters` is among `live`.
 fn majority_lives(voters: &BTreeSet<u64>, live: &BTreeSet<u64>) -> bool {
     voters.intersection(live).count() > voters.len() / 2
 }
 
-/// How many more voters may fail; `None` if the majority is already lost.
+/// Returns how many more voters may fail, or `None` if quorum is already lost.
 #[must_use]
 pub(super) fn tolerates(voters: &BTreeSet<u64>, live: &BTreeSet<u64>) -> Option<usize> {
     voters.intersection(live).count().checked_sub(voters.len() / 2 + 1)
 }
 
-/// Whether `node` can be removed without losing the majority.
-///
-/// # Errors
-/// A sentence for the administrator.
+/// Checks that `node` can be removed without losing quorum.
 pub(super) fn removal(voters: &BTreeSet<u64>, live: &BTreeSet<u64>, node: u64) -> Result<(), Refused> {
     if !voters.contains(&node) {
         return Ok(());
@@ -96,7 +85,7 @@ pub(super) fn removal(voters: &BTreeSet<u64>, live: &BTreeSet<u64>, node: u64) -
     let rest: BTreeSet<u64> = voters.iter().copied().filter(|id| *id != node).collect();
     if rest.is_empty() {
         return Err(Refused(format!(
-            "node {node} is the only node with a vote and cannot be removed: let another one join first (`tessera \
+            "node {node} is the only voter and cannot be removed: add another node first (`tessera \
              cluster token`)"
         )));
     }
@@ -107,8 +96,8 @@ pub(super) fn removal(voters: &BTreeSet<u64>, live: &BTreeSet<u64>, node: u64) -
     let (need, have) = (rest.len() / 2 + 1, rest.len() - dead.len());
     let others = if dead.len() == 1 { "it" } else { "them" };
     Err(Refused(format!(
-        "removing node {node} would leave {} with a vote, of which {} not answer: {need} of {} are needed and {have} would \
-         be there. Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
+        "removing node {node} would lose quorum: it would leave {} voting, of which {} not respond ({need} of {} \
+         needed, {have} available). Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
         nodes_text(&rest),
         do_text(&dead),
         rest.len(),
@@ -133,7 +122,7 @@ struct Planner<'a> {
     live: BTreeSet<u64>,
 }
 
-/// The next step; `None` when there is nothing to do, or nothing can be done safely.
+/// Returns the next step, or `None` if nothing needs doing or nothing can be done safely.
 #[must_use]
 pub(super) fn next(record: &NodesV1, sight: &Sight, rules: &Rules) -> Option<Step> {
     let answers = |(id, health): (&u64, &Health)| health.silent_for.is_none().then_some(*id);
@@ -163,8 +152,7 @@ impl Planner<'_> {
         self.sight.health.get(&id).copied().unwrap_or_default()
     }
 
-    /// Retires the id of a node whose replacement votes. Also if both have the same address, where the old node can no
-    /// longer be.
+    /// Retires a node once its replacement is a voter, or has taken over its address.
     fn finish_replacement(&self) -> Option<Step> {
         self.recorded().find_map(|(new, member)| {
             let old = member.replaces.filter(|old| self.is_member(*old))?;
@@ -175,7 +163,7 @@ impl Planner<'_> {
         })
     }
 
-    /// A member whose id is retired.
+    /// Removes a member whose ID is retired.
     fn remove(&self) -> Option<Step> {
         let unwanted = self.sight.members.keys().copied().filter(|id| !self.is_member(*id));
         for id in unwanted {
@@ -195,14 +183,14 @@ impl Planner<'_> {
         None
     }
 
-    /// The voter to lead instead of this node: one that stays, answers, and has the most of the log.
+    /// Picks the next leader: the most up-to-date reachable voter that is not being removed.
     fn successor(&self) -> Option<u64> {
         let stays = |id: &&u64| **id != self.sight.leader && self.is_member(**id) && self.live.contains(*id);
         let candidates = self.sight.voters.iter().filter(stays).copied();
         candidates.min_by_key(|id| self.health(*id).lag.unwrap_or(u64::MAX))
     }
 
-    /// A member of the record that Raft does not know yet, or knows at another address.
+    /// Adds a recorded member that Raft does not know yet, or updates its address.
     fn admit(&self) -> Option<Step> {
         self.recorded().find_map(|(id, member)| {
             let place =
@@ -218,7 +206,7 @@ impl Planner<'_> {
         })
     }
 
-    /// A learner that is ready for a vote.
+    /// Promotes a learner that has caught up.
     fn promote(&self) -> Option<Step> {
         self.recorded().find_map(|(id, member)| {
             let waiting = self.sight.members.contains_key(&id) && !self.sight.voters.contains(&id);
@@ -242,7 +230,7 @@ impl Planner<'_> {
         })
     }
 
-    /// A voter that has been dead for too long and can be removed safely.
+    /// Retires a voter that has been unreachable for too long, if that is safe.
     fn retire_dead(&self) -> Option<Step> {
         let limit = self.rules.remove_dead_after?;
         if self.sight.voters.len() <= self.rules.voters_min {

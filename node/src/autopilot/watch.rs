@@ -1,4 +1,4 @@
-//! How long members have been well or silent.
+//! Tracks how long each member has been healthy or unreachable.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::Since;
 use super::plan::Health;
 
-/// What the leader has seen of the members since it was elected.
+/// Member health observed since this node became leader.
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     healthy_since: Since,
@@ -17,7 +17,7 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// Notes a round of answers; `lag` is what the leader knows of a member's log.
+    /// Records one round of statuses. `lag` returns a member's replication lag.
     pub(super) fn note(&mut self, answers: &[NodeStatus], now: Instant, lag: impl Fn(u64) -> Option<u64>) {
         self.lag = answers.iter().map(|status| (status.id, lag(status.id))).collect();
         self.healthy_since.retain(|id, _| self.lag.contains_key(id));
@@ -42,7 +42,7 @@ impl Watch {
     }
 }
 
-/// Remembers since when a condition has held.
+/// Records when a condition became true, and clears the time when it is false.
 fn keep(since: &mut Since, id: u64, now: Instant, is_so: bool) {
     if is_so {
         since.entry(id).or_insert(now);

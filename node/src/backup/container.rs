@@ -1,4 +1,4 @@
-//! The encrypted file around a backup.
+//! The encrypted container format of backup files.
 //!
 //! ```text
 //! offset  bytes
@@ -17,8 +17,8 @@
 //! derived from it as `HMAC-SHA-256(secret, label || the first 46 bytes)`: the label `tessera backup head 1` gives the
 //! one for the HMAC, `tessera backup data 1` the one for AES-256-GCM. As the salt is new for every file, so are they. A
 //! chunk is the ciphertext and the 16-byte tag; its nonce is its number (u64, big endian), three zero bytes, and 1 for
-//! the last chunk, else 0. So a chunk opens only in its place, and a truncated file lacks its last chunk. The last
-//! chunk may be empty; all others are full. The checksum tells a damaged head from a wrong passphrase.
+//! the last chunk, else 0. So chunks cannot be reordered, and truncation is detected. The last chunk may be empty; all
+//! others are full. The checksum distinguishes a corrupt header from a wrong passphrase.
 
 use std::io::{self, Read, Write};
 
@@ -41,15 +41,14 @@ const CHUNK: u32 = 64 * 1024;
 const CHUNK_MAX: u32 = 16 * 1024 * 1024;
 /// RFC 9106 section 4, second recommended option: 64 MiB, 3 passes, 4 lanes.
 const COST: Cost = Cost { memory_kib: 64 * 1024, passes: 3, lanes: 4 };
-/// The most a file may demand of its reader: 1 GiB, 16 passes, 16 lanes.
+/// The highest argon2id cost accepted when reading: 1 GiB, 16 passes, 16 lanes.
 const COST_MAX: Cost = Cost { memory_kib: 1024 * 1024, passes: 16, lanes: 16 };
 /// The shortest passphrase accepted for a new backup.
 pub const PASSPHRASE_CHARACTERS_MIN: usize = 12;
 
-/// What a backup is encrypted with.
+/// The secret that encrypts a backup.
 #[derive(Debug)]
 pub enum BackupSecret {
-    /// A passphrase.
     Passphrase(SecretText),
     /// The 32 random bytes of a backup key file.
     Key(BackupKey),
@@ -73,56 +72,44 @@ struct Cost {
 
 const NO_COST: Cost = Cost { memory_kib: 0, passes: 0, lanes: 0 };
 
-/// Why a file cannot be opened or written.
 #[derive(Debug, thiserror::Error)]
 pub enum ContainerError {
-    /// It cannot be read or written.
     #[error("cannot {action} the file")]
     Io {
         /// `read` or `write`.
         action: &'static str,
-        /// The reason.
         #[source]
         source: io::Error,
     },
-    /// It is no backup.
     #[error("this is not a Tessera backup")]
     NotABackup,
-    /// It was written by a newer program.
-    #[error("the file has layout {0}, this program reads layout 1: use a newer one")]
+    #[error("the file has format version {0}, but this program reads only version 1: upgrade it")]
     Newer(u8),
-    /// The first bytes were changed.
-    #[error("the head of the file is damaged")]
+    #[error("the file header is corrupt")]
     Head,
     /// A key file was given for a file with a passphrase, or the other way round.
     #[error("the file is encrypted with {found}, but {given} was given")]
     OtherSecret {
-        /// What the file was encrypted with.
         found: &'static str,
-        /// What was given.
         given: &'static str,
     },
-    /// The secret is wrong.
     #[error("wrong {0}")]
     WrongSecret(&'static str),
-    /// The passphrase is too easily guessed.
     #[error(
         "the passphrase is too short: at least {PASSPHRASE_CHARACTERS_MIN} characters are needed, or use a backup key file"
     )]
     Weak,
     /// The last chunk is missing.
-    #[error("the file ends too early: it was cut off")]
+    #[error("the file is truncated")]
     Truncated,
     /// The last chunk does not verify, whatever the reason.
-    #[error("the end of the file is damaged, or it was cut off")]
+    #[error("the end of the file is corrupt or truncated")]
     End,
-    /// A chunk was changed, or is not in its place.
-    #[error("the file is damaged in chunk {0}")]
+    /// A chunk was modified or reordered.
+    #[error("chunk {0} of the file is corrupt")]
     Damaged(u64),
-    /// argon2id could not be computed.
     #[error("argon2id failed: {0}")]
     Argon2(argon2::Error),
-    /// No random bytes.
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
 }
@@ -140,7 +127,6 @@ fn io_error(action: &'static str) -> impl Fn(io::Error) -> ContainerError {
     move |source| ContainerError::Io { action, source }
 }
 
-/// The first bytes of a file, parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Head {
     source: u8,
@@ -207,7 +193,7 @@ impl Head {
     }
 }
 
-/// The keys of one file.
+/// The keys derived for one file.
 struct Keys {
     head: Zeroizing<[u8; 32]>,
     data: Aes256Gcm,
@@ -221,7 +207,7 @@ impl BackupSecret {
         }
     }
 
-    /// Whether it is strong enough for a file that contains the cluster key.
+    /// Returns whether the secret is strong enough for a file that contains the cluster key.
     #[must_use]
     pub const fn is_random(&self) -> bool {
         matches!(self, Self::Key(_))
@@ -272,10 +258,7 @@ impl<W> std::fmt::Debug for Sealer<W> {
 }
 
 impl<W: Write> Sealer<W> {
-    /// Writes the head of a new file.
-    ///
-    /// # Errors
-    /// When the passphrase is too short, or `out` cannot be written.
+    /// Writes the header of a new file. Fails if the passphrase is too short.
     pub fn begin(mut out: W, secret: &BackupSecret) -> Result<Self, ContainerError> {
         if let BackupSecret::Passphrase(passphrase) = secret
             && passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN
@@ -302,9 +285,6 @@ impl<W: Write> Sealer<W> {
     }
 
     /// Writes the last chunk and returns the output.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn finish(mut self) -> Result<W, ContainerError> {
         self.write_chunk(true).and_then(|()| self.out.flush()).map_err(io_error("write"))?;
         Ok(self.out)
@@ -315,7 +295,7 @@ impl<W: Write> Write for Sealer<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let limit = usize::try_from(CHUNK).unwrap_or(usize::MAX);
         if self.chunk.len() >= limit {
-            // Something follows, so it is not the last one.
+            // More data follows, so this is not the last chunk.
             self.write_chunk(false)?;
         }
         let room = limit.saturating_sub(self.chunk.len());
@@ -330,11 +310,11 @@ impl<W: Write> Write for Sealer<W> {
     }
 }
 
-/// Decrypts a file. Data is handed out only once its chunk is verified, and the end only after the last chunk.
+/// Decrypts a file. Returns data only after its chunk is verified, and EOF only after the last chunk.
 pub struct Opener<R> {
     input: R,
     cipher: Aes256Gcm,
-    /// Bytes of a chunk in the file.
+    /// Size of an encrypted chunk, including the tag.
     stored: usize,
     /// Read ahead, to know whether a chunk is the last one.
     next: Vec<u8>,
@@ -351,10 +331,7 @@ impl<R> std::fmt::Debug for Opener<R> {
 }
 
 impl<R: Read> Opener<R> {
-    /// Reads the head and checks the secret.
-    ///
-    /// # Errors
-    /// When this is no backup, the head is damaged, or the secret is wrong.
+    /// Reads the header and checks the secret.
     pub fn begin(mut input: R, secret: &BackupSecret) -> Result<Self, ContainerError> {
         let mut bytes = [0; HEAD];
         let mut tag = [0; 32];
@@ -370,7 +347,7 @@ impl<R: Read> Opener<R> {
         if let BackupSecret::Passphrase(passphrase) = secret
             && !fits(&keys)
         {
-            // Version 0.1.0 took a byte order mark in the file, left by an editor, for part of the passphrase.
+            // Version 0.1.0 treated a byte order mark in the passphrase file as part of the passphrase.
             let marked = SecretText::new(format!("\u{feff}{}", passphrase.expose()));
             keys = BackupSecret::Passphrase(marked).keys(&head, &bytes)?;
         }
@@ -400,11 +377,11 @@ impl<R: Read> Opener<R> {
         };
         self.chunk = match opened(last) {
             Ok(chunk) => chunk,
-            // It is missing, or valid but not the last one.
+            // The chunk is missing, or is valid but not marked as the last one.
             Err(_) if last && (current.len() < TAG || opened(false).is_ok()) => {
                 return Err(ContainerError::Truncated);
             }
-            // Neither a truncated nor a changed chunk can be verified.
+            // A truncated chunk cannot be distinguished from a modified one.
             Err(_) if last => return Err(ContainerError::End),
             Err(error) => return Err(error),
         };

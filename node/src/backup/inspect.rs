@@ -1,4 +1,4 @@
-//! Inspects a backup: its header, its content, and whether the given keys open all of it.
+//! Inspects a backup: its header, its content, and whether the given keys decrypt every secret.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,10 +10,9 @@ use tessera_raft::archive::{ArchiveHeader, ArchiveKey};
 use super::{BackupError, BackupSecret, archive_error, open};
 use crate::keys::ClusterKeys;
 
-/// What a backup contains. Everything in it was read and verified.
+/// Summary of a backup that has been fully read and verified.
 #[derive(Clone, Debug)]
 pub struct Content {
-    /// Its header.
     pub header: ArchiveHeader,
     /// Number of records by kind.
     pub counts: BTreeMap<&'static str, u64>,
@@ -24,21 +23,21 @@ pub struct Content {
 }
 
 impl Content {
-    /// Whether everything in the backup can be used with the keys that were given or are included.
+    /// Checks that the given or included keys decrypt every secret in the backup.
     ///
     /// # Errors
-    /// [`BackupError::WrongKeys`], naming the key that is missing or fails to open something.
+    /// [`BackupError::WrongKeys`] names the key that is missing or fails to decrypt a secret.
     pub fn require_keys(&self) -> Result<(), BackupError> {
         for key in self.keys.iter().filter(|key| key.sealed > 0) {
             if !key.held {
                 return Err(BackupError::WrongKeys(format!(
-                    "the cluster key file lacks key {}, under which secrets in the backup are sealed",
+                    "the cluster key file lacks key {}, which is needed to decrypt secrets in the backup",
                     key.id.0
                 )));
             }
             if key.unreadable > 0 {
                 return Err(BackupError::WrongKeys(format!(
-                    "{} secrets in the backup do not open under key {}",
+                    "failed to decrypt {} secrets in the backup with key {}",
                     key.unreadable, key.id.0
                 )));
             }
@@ -50,24 +49,23 @@ impl Content {
 /// A key the content of a backup needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyReport {
-    /// Its id.
     pub id: KeyId,
-    /// Number of secrets sealed under it.
+    /// Number of secrets encrypted with this key.
     pub sealed: u64,
-    /// Number of PIN hashes made under it.
+    /// Number of PIN hashes that use this key.
     pub pins: u64,
     /// Its check value in hexadecimal digits, as `tessera key status` and `tessera key show` print it.
     pub check: String,
     /// Whether it is among the given or the included keys.
     pub held: bool,
-    /// Secrets that do not open although it is held; they are damaged.
+    /// Number of corrupt secrets, which fail to decrypt although the key is available.
     pub unreadable: u64,
 }
 
-/// Reads a whole backup. With `keys`, or those in the file, every secret in it is opened.
+/// Reads a whole backup. Decrypts every secret if `keys` is given or the file includes keys.
 ///
 /// # Errors
-/// When the secret is wrong, the file is damaged or cut off, or `keys` are those of another cluster.
+/// Fails if the secret is wrong, the file is corrupt or truncated, or `keys` belong to another cluster.
 pub fn inspect(
     path: &Path,
     secret: &BackupSecret,
@@ -102,13 +100,13 @@ pub fn inspect(
     Ok(Content { keys: header.keys.iter().map(report).collect(), header, counts, included_keys })
 }
 
-/// Refuses keys other than those the archive was written under. Missing ones are accepted here.
+/// Rejects keys that differ from those the archive was written with. Missing keys are allowed here.
 fn check_keys(header: &ArchiveHeader, ring: &Keyring) -> Result<(), BackupError> {
     for key in &header.keys {
         let held = ring.check_value(KeyId(key.id));
         if held.is_some_and(|held| !key.check.is_empty() && held.as_slice() != key.check.as_slice()) {
             return Err(BackupError::WrongKeys(format!(
-                "key {} of the cluster key file is not the one of the backup: its check value is {}, expected {}",
+                "key {} of the cluster key file does not match the backup: its check value is {}, expected {}",
                 key.id,
                 hex(held.as_ref().map_or(&[], <[u8; 8]>::as_slice)),
                 hex(&key.check)
@@ -128,7 +126,7 @@ fn count_unreadable(key: &Key, record: &Record, ring: &Keyring, unreadable: &mut
     });
 }
 
-/// The kind of a record, in the plural.
+/// Returns the plural label for a record's type.
 const fn kind(key: &Key) -> &'static str {
     match key {
         Key::Token(_) => "tokens",
@@ -159,7 +157,7 @@ const fn kind(key: &Key) -> &'static str {
     }
 }
 
-/// Lower-case hexadecimal digits.
+/// Encodes bytes as lowercase hex.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

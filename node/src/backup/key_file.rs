@@ -16,25 +16,20 @@ const FIRST_LINE: &str = "tessera-backup-key 1";
 /// Larger files are rejected.
 const FILE_BYTES_MAX: u64 = 4096;
 
-/// Why a backup key file cannot be used or written. Never contains any of its content.
+/// A backup key file cannot be used or written. Never includes the file's content.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupKeyError {
-    /// The file cannot be read or written, or is accessible to others than its owner.
+    /// The file cannot be read or written, or other users can access it.
     #[error(transparent)]
     File(#[from] FileError),
-    /// It is no backup key file.
-    #[error("{0} is no backup key file: expected 'tessera-backup-key 1' and a line of 64 hexadecimal digits")]
+    #[error("{0} is not a backup key file: expected 'tessera-backup-key 1' and a line of 64 hexadecimal digits")]
     Content(String),
-    /// No random bytes for a new key.
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
 }
 
 impl BackupKey {
     /// Reads a backup key file, which must be accessible only to its owner.
-    ///
-    /// # Errors
-    /// [`BackupKeyError`].
     pub fn load(path: &Path) -> Result<Self, BackupKeyError> {
         let content = file::read_secret(path, FILE_BYTES_MAX)?;
         let key = std::str::from_utf8(&content).ok().and_then(|text| {
@@ -47,13 +42,10 @@ impl BackupKey {
     }
 
     /// Writes a file with a new random key and mode 0600; an existing file is never overwritten.
-    ///
-    /// # Errors
-    /// When the file exists or cannot be written.
     pub fn create(path: &Path) -> Result<(), BackupKeyError> {
         let key: Zeroizing<[u8; 32]> = Zeroizing::new(entropy::bytes()?);
         let mut text = Zeroizing::new(String::with_capacity(256));
-        text.push_str("# Opens the backups that were made with it. Keep it apart from them.\n");
+        text.push_str("# Decrypts the backups that were made with it. Store it separately from them.\n");
         text.push_str(FIRST_LINE);
         text.push('\n');
         for byte in key.iter() {

@@ -1,4 +1,4 @@
-//! A new cluster from a backup: the data directory of its first node.
+//! Restores a backup into the data directory of a new cluster's first node.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,21 +21,17 @@ use crate::entropy;
 use crate::file;
 use crate::keys::{ClusterKeys, is_missing};
 
-/// What the operator may choose.
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
-    /// The clock.
     pub now: UnixMillis,
     /// How many OTPs of each token to skip, besides all time steps up to now; `None` leaves all counters alone.
     pub advance: Option<u64>,
 }
 
-/// What was done.
 #[derive(Clone, Debug)]
 pub struct RestoreReport {
-    /// The backup's header.
     pub header: ArchiveHeader,
-    /// What was changed in the state.
+    /// The changes made to the restored state.
     pub restored: Restored,
     /// Whether the cluster key file was written from the backup.
     pub wrote_key_file: bool,
@@ -45,7 +41,7 @@ pub struct RestoreReport {
 /// is written before all of it has been verified.
 ///
 /// # Errors
-/// When the backup or the keys are faulty, the directory is not empty, or the cluster id is the old one.
+/// Fails if the backup or the keys are invalid, the directory is not empty, or the cluster ID is unchanged.
 pub fn restore(
     path: &Path,
     secret: &BackupSecret,
@@ -66,7 +62,7 @@ pub fn restore(
     if wrote_key_file {
         keys.create(key_file)?;
     }
-    // If it cannot be created, the restore says why.
+    // If this fails, the restore below reports the error.
     let _ = file::create_private_dir(&config.node.data_dir);
     let mut restored = Restored::default();
     let archive = open(path, secret)?.archive;
@@ -109,6 +105,6 @@ fn adapt(
     match decide(state, Arc::new(Configuration::load(state)), facts, &request) {
         Step::Done(decision) => Ok((decision.reply.map_err(|refusal| refusal.to_string())?, decision.txn)),
         Step::Defect(defect) => Err(defect.to_string()),
-        Step::Ask(_) => Err("the restore asks a question".to_owned()),
+        Step::Ask(_) => Err("the restore unexpectedly needs an external lookup".to_owned()),
     }
 }

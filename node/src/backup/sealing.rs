@@ -1,4 +1,4 @@
-//! Encrypts a backup on its way to somebody who cannot do it, such as a browser.
+//! Encrypts a backup on the node, for clients that cannot do it themselves, such as browsers.
 
 use std::io::{self, Read, Write};
 
@@ -7,7 +7,7 @@ use tessera_raft::archive::ArchiveReader;
 use super::container::Sealer;
 use super::{BackupSecret, BackupStream};
 
-/// The pieces of an archive for whoever reads them, while a copy is encrypted.
+/// Reads an archive stream and encrypts a copy of everything it reads.
 struct Passing<W> {
     stream: BackupStream,
     piece: Vec<u8>,
@@ -30,14 +30,10 @@ impl<W: Write> Read for Passing<W> {
     }
 }
 
-/// Writes the backup file that `tessera backup create` would make of these pieces, without a cluster key in it. Blocks, so it
-/// needs a thread for that.
+/// Writes the same file as `tessera backup create`, without the cluster key. Must run on a blocking thread.
 ///
-/// The archive is read to its end on the way. Without the last part, which is written only if everything is there and correct,
-/// nobody can take the file for a backup.
-///
-/// # Errors
-/// When the passphrase is too short, the archive is not complete, or `out` cannot be written.
+/// The archive is verified as it streams. The last chunk is written only if the archive is complete and valid, so a
+/// partial file cannot be mistaken for a backup.
 pub fn seal(stream: BackupStream, secret: &BackupSecret, out: impl Write) -> io::Result<()> {
     let mut sealer = Sealer::begin(out, secret)?;
     // The length of the cluster key file, which is not included.

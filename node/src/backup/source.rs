@@ -1,4 +1,4 @@
-//! The node's part in a backup: a pinned state, sent piece by piece.
+//! The node's side of a backup: streams a pinned state in chunks.
 
 use std::io::{self, Write};
 use std::time::Duration;
@@ -16,36 +16,28 @@ use tokio::task::spawn_blocking;
 use crate::node::Node;
 use crate::run::RunError;
 
-/// Bytes of a piece.
 const PIECE_BYTES: usize = 64 * 1024;
-/// Pieces that wait for the receiver. With the one being filled they are all the memory a backup needs.
+/// Chunks buffered for the receiver. Together with the chunk being filled, this bounds a backup's memory use.
 const PIECES: usize = 4;
-/// A receiver that takes nothing for this long is dropped to free the pinned state.
+/// A receiver that stalls for this long is dropped, to release the pinned state.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The pieces of an archive. A stream that ends with an error or without a trailer is incomplete; the archive's reader
-/// notices.
+/// The chunks of an archive. The archive reader detects a stream that ends with an error or without a trailer.
 pub type BackupStream = mpsc::Receiver<io::Result<Vec<u8>>>;
 
-/// Why there is no stream.
 #[derive(Debug, thiserror::Error)]
 pub enum NoBackup {
-    /// It is refused.
     #[error(transparent)]
     Refused(Refusal),
-    /// The node could not do it.
     #[error(transparent)]
     Run(#[from] RunError),
 }
 
 impl Node {
     /// Starts sending the whole state, with everything committed before this call. Only one backup is sent at a time.
-    ///
-    /// # Errors
-    /// When another backup is being sent, or the cluster is not available.
     pub async fn backup(&self, caller: Caller) -> Result<BackupStream, NoBackup> {
         let Ok(turn) = self.backup_turns().try_acquire_owned() else {
-            let text = "a backup is being taken from this node already: wait until it is finished";
+            let text = "a backup of this node is already in progress: wait until it has finished";
             return Err(NoBackup::Refused(Refusal::Other(text.to_owned())));
         };
         self.run(TakeBackup, caller).await?.map_err(NoBackup::Refused)?;
@@ -59,7 +51,7 @@ impl Node {
             let written = archive::write(&state, &header, &mut pieces);
             match &written {
                 Ok(()) => tracing::info!(revision = header.revision, records = header.records, "backup sent"),
-                Err(error) => tracing::warn!(error = %error, "backup not sent completely"),
+                Err(error) => tracing::warn!(error = %error, "failed to send the complete backup"),
             }
             drop(turn);
         }));
@@ -67,7 +59,7 @@ impl Node {
     }
 }
 
-/// The keys a state needs, with the check values of those this node holds.
+/// Lists the keys that a state needs, with check values for those that this node has.
 fn keys_of(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
     let found = KeyUse::of(state);
     let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pins.keys()).copied().collect();
@@ -82,7 +74,7 @@ fn keys_of(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
     ids.into_iter().map(key).collect()
 }
 
-/// Splits the output into pieces.
+/// Splits the output into chunks.
 struct Pieces {
     sender: mpsc::Sender<io::Result<Vec<u8>>>,
     piece: Vec<u8>,

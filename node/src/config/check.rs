@@ -1,4 +1,4 @@
-//! Checks of a configuration that read the files it names.
+//! Validates the files that a configuration refers to.
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ const PASSWORD_BYTES_MAX: u64 = 4096;
 /// Larger node id files are rejected.
 const NODE_ID_BYTES_MAX: u64 = 64;
 
-/// The password in a file that only its owner may access, without a trailing line break.
+/// Reads a password from an owner-only file, stripping the trailing line break.
 pub(super) fn password(path: &Path) -> Result<SecretText, String> {
     let content = file::read_secret(path, PASSWORD_BYTES_MAX).map_err(|error| error_chain(&error))?;
     let text = std::str::from_utf8(&content).map_err(|_| "is not UTF-8 text".to_owned())?;
@@ -25,7 +25,7 @@ pub(super) fn password(path: &Path) -> Result<SecretText, String> {
     }
 }
 
-/// The node id in a file that contains nothing else.
+/// Reads a file that contains only the node ID.
 pub(super) fn node_id(path: &Path) -> Result<u64, String> {
     let content = file::read(path, NODE_ID_BYTES_MAX).map_err(|error| {
         let missing = error.kind() == std::io::ErrorKind::NotFound;
@@ -33,7 +33,7 @@ pub(super) fn node_id(path: &Path) -> Result<u64, String> {
         format!("{}{hint}", error_chain(&error))
     })?;
     let text = std::str::from_utf8(&content).unwrap_or_default();
-    text.trim().parse().map_err(|_| format!("{} does not hold the number of a node", path.display()))
+    text.trim().parse().map_err(|_| format!("{} does not contain a node id", path.display()))
 }
 
 fn error_chain(error: &dyn std::error::Error) -> String {
@@ -47,8 +47,7 @@ fn error_chain(error: &dyn std::error::Error) -> String {
 }
 
 impl NodeConfig {
-    /// Checks the files that a valid configuration names; returns one sentence per problem that would keep the node
-    /// from starting.
+    /// Checks the referenced files. Returns one message for each problem that would prevent the node from starting.
     #[must_use]
     pub fn check_files(&self) -> Vec<String> {
         let mut problems = Vec::new();

@@ -1,4 +1,4 @@
-//! `[radius]`: where the node takes RADIUS. Nowhere by default, because FreeRADIUS may run on the same machine.
+//! The `[radius]` section. RADIUS is off by default, because FreeRADIUS may run on the same machine.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -9,9 +9,9 @@ use super::reader::Reader;
 /// `[radius]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RadiusSection {
-    /// The address for UDP.
+    /// The UDP listen address.
     pub listen: Option<SocketAddr>,
-    /// The address for TLS, and the file with the authorities of the gateways' certificates.
+    /// The TLS listen address, and the CA file for RADIUS client certificates.
     pub tls: Option<(SocketAddr, PathBuf)>,
 }
 
@@ -25,7 +25,7 @@ impl RadiusSection {
         Self { listen: address(reader, "radius.listen"), tls: tls.zip(authorities) }
     }
 
-    /// The addresses with their transport, for people.
+    /// Formats the listen addresses and their transports for display.
     #[must_use]
     pub fn places(&self) -> Vec<String> {
         let udp = self.listen.map(|address| format!("{address} (UDP)"));
@@ -33,7 +33,7 @@ impl RadiusSection {
     }
 }
 
-/// `:1812` stands for all addresses of the machine.
+/// Reads a listen address. A bare port such as `:1812` means all interfaces.
 fn address(reader: &mut Reader<'_>, key: &str) -> Option<SocketAddr> {
     let text: String = reader.take(key)?;
     let address = match text.strip_prefix(':') {

@@ -1,4 +1,4 @@
-//! Reads a TOML text and the environment into located values, and collects everything that is wrong with them.
+//! Parses TOML and environment variables into values with source locations, collecting all errors.
 //!
 //! Problems name the key, and the line or environment variable it was given in; they never contain a value or a part of
 //! a line, because that may be a password.
@@ -12,37 +12,36 @@ use tessera_core::secret::SecretText;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// How a key's value is written in the environment, where everything is text.
+/// The type used to parse a key's environment variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Text,
     Number,
     Switch,
-    /// Parts separated by commas.
+    /// Comma-separated values.
     List,
     /// A TOML value.
     Toml,
 }
 
-/// Where a value was given.
+/// The source of a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Origin {
-    /// In the file, at this line (from 1).
+    /// A 1-based line in the file.
     Line(usize),
-    /// In this environment variable.
+    /// An environment variable.
     Environment(String),
-    /// Nowhere.
+    /// The value was not set.
     Absent,
 }
 
-/// One thing that is wrong with a configuration.
+/// A single configuration error.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Problem {
-    /// Where.
     pub origin: Origin,
     /// The key's path, such as `http.listen`.
     pub key: String,
-    /// What is wrong and what would be right.
+    /// Describes the error and the expected value.
     pub problem: String,
 }
 
@@ -79,13 +78,13 @@ pub(super) struct Located {
 
 /// A type a configuration value can have.
 pub(super) trait FromValue: Sized {
-    /// What is expected, for error texts.
+    /// Describes the expected value in error messages.
     const EXPECTED: &'static str;
     fn from_value(value: &Value) -> Option<Self>;
 }
 
 impl FromValue for String {
-    const EXPECTED: &'static str = "a text that is not empty";
+    const EXPECTED: &'static str = "a non-empty string";
     fn from_value(value: &Value) -> Option<Self> {
         let Value::Text(text) = value else { return None };
         let text = text.trim();
@@ -94,7 +93,7 @@ impl FromValue for String {
 }
 
 impl FromValue for SecretText {
-    const EXPECTED: &'static str = "a text that is not empty";
+    const EXPECTED: &'static str = "a non-empty string";
     fn from_value(value: &Value) -> Option<Self> {
         let Value::Text(text) = value else { return None };
         (!text.is_empty()).then(|| Self::new(text.clone()))
@@ -110,7 +109,7 @@ impl FromValue for bool {
 }
 
 impl FromValue for u64 {
-    const EXPECTED: &'static str = "a number that is not negative";
+    const EXPECTED: &'static str = "a non-negative number";
     fn from_value(value: &Value) -> Option<Self> {
         let Value::Number(number) = value else { return None };
         Self::try_from(*number).ok()
@@ -132,14 +131,14 @@ impl FromValue for SocketAddr {
 }
 
 impl FromValue for Vec<String> {
-    const EXPECTED: &'static str = "a list of texts";
+    const EXPECTED: &'static str = "a list of strings";
     fn from_value(value: &Value) -> Option<Self> {
         let Value::List(items) = value else { return None };
         items.iter().map(|item| String::from_value(&item.value)).collect()
     }
 }
 
-/// A host and a port, as another node would connect to.
+/// A host and port that other nodes can connect to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct HostPort(pub(super) String);
 
@@ -194,7 +193,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Reads a text; relative paths in it are relative to `folder`.
+    /// Parses TOML. Relative paths are resolved against the given directory.
     pub(super) fn new(text: &str, folder: &'a Path) -> Self {
         let mut reader =
             Self { folder, entries: BTreeMap::new(), origins: BTreeMap::new(), problems: Vec::new() };
@@ -226,8 +225,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Overrides the file with environment variables. The variable of a key is `TESSERA_` and its path in capital
-    /// letters with `_` for the dot. Other variables are ignored.
+    /// Overrides the file with environment variables, e.g. `TESSERA_HTTP_LISTEN` for `http.listen`. Unknown variables
+    /// are ignored.
     pub(super) fn overlay(
         &mut self,
         keys: &[(&str, Kind)],
@@ -243,23 +242,22 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Notes a problem.
     pub(super) fn report(&mut self, origin: Origin, key: &str, problem: String) {
         self.problems.push(Problem { origin, key: key.to_owned(), problem });
     }
 
-    /// Notes a problem with the value of a key that was read before.
+    /// Reports a problem with a key that has already been read.
     pub(super) fn reject(&mut self, key: &str, problem: impl Into<String>) {
         let origin = self.origins.get(key).cloned().unwrap_or(Origin::Absent);
         self.report(origin, key, problem.into());
     }
 
-    /// Whether a key was given and has not been read yet.
+    /// Returns whether a key was given and has not been read yet.
     pub(super) fn is_given(&self, key: &str) -> bool {
         self.entries.contains_key(key)
     }
 
-    /// The value of a key, if it was given and is usable.
+    /// Takes a key's value if it is set and valid.
     pub(super) fn take<T: FromValue>(&mut self, key: &str) -> Option<T> {
         let entry = self.take_raw(key)?;
         let value = T::from_value(&entry.value);
@@ -269,7 +267,7 @@ impl<'a> Reader<'a> {
         value
     }
 
-    /// The value of a key as it is.
+    /// Takes a key's value without converting it.
     pub(super) fn take_raw(&mut self, key: &str) -> Option<Located> {
         let entry = self.entries.remove(key)?;
         self.origins.insert(key.to_owned(), entry.origin.clone());
@@ -298,7 +296,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The value of a required key; reports a problem if it is missing.
+    /// Takes a required value, and reports a problem if it is missing.
     pub(super) fn require<T: FromValue>(&mut self, key: &str) -> Option<T> {
         if !self.entries.contains_key(key) {
             self.report(Origin::Absent, key, format!("is missing: expected {}", T::EXPECTED));
@@ -306,7 +304,7 @@ impl<'a> Reader<'a> {
         self.take(key)
     }
 
-    /// A path; a relative one is relative to the configuration file's folder.
+    /// Takes a path, resolving it relative to the configuration file's directory.
     pub(super) fn take_path(&mut self, key: &str) -> Option<PathBuf> {
         self.take::<String>(key).map(|path| self.folder.join(path))
     }
@@ -316,7 +314,7 @@ impl<'a> Reader<'a> {
         self.require::<String>(key).map(|path| self.folder.join(path)).unwrap_or_default()
     }
 
-    /// All problems, in the order of the file. Keys that nothing has read are unknown.
+    /// Returns all problems in file order. Keys that were never read are reported as unknown.
     pub(super) fn finish(mut self) -> Vec<Problem> {
         for (key, entry) in std::mem::take(&mut self.entries) {
             self.report(entry.origin, &key, "unknown key".to_owned());
@@ -326,7 +324,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The environment variable of a key.
+/// Returns the name of the environment variable for a key.
 #[must_use]
 pub fn environment_name(key: &str) -> String {
     format!("TESSERA_{}", key.replace('.', "_").to_ascii_uppercase())
@@ -349,7 +347,7 @@ fn from_environment(kind: Kind, text: String, origin: &Origin) -> Value {
     }
 }
 
-/// Replaces line numbers, which mean nothing in a variable, with the variable.
+/// Sets the origin of nested values to the environment variable, where line numbers are meaningless.
 fn relocated(value: Value, origin: &Origin) -> Value {
     let moved = |inner: Located| Located { value: relocated(inner.value, origin), origin: origin.clone() };
     match value {

@@ -12,15 +12,15 @@ use crate::tls::TlsFiles;
 /// `[node]`.
 #[derive(Clone, Debug)]
 pub struct NodeSection {
-    /// The node's id, unique in the cluster for ever, from 1.
+    /// Starts at 1 and is never reused within a cluster.
     pub id: u64,
-    /// The file with the id, if it is given in one.
+    /// The file that the ID is read from, if any.
     pub id_file: Option<PathBuf>,
-    /// Name in the audit trail; the host name unless given.
+    /// The node's name in the audit log. Defaults to the host name.
     pub name: String,
-    /// Folder of the write-ahead log, snapshots and history.
+    /// Directory for the write-ahead log, snapshots and history.
     pub data_dir: PathBuf,
-    /// Folder of the templates that e-mail providers name as `file://…`, which needs this to be set.
+    /// Directory for e-mail templates. Required for providers that use `file://…`.
     pub mail_template_dir: Option<PathBuf>,
 }
 
@@ -29,27 +29,24 @@ pub struct NodeSection {
 pub struct ClusterSection {
     /// The cluster's id; nodes of other clusters are refused.
     pub id: String,
-    /// Where this node listens for the others.
+    /// Listen address for cluster traffic.
     pub listen: SocketAddr,
-    /// Where the other nodes reach this one.
+    /// The address that other nodes connect to.
     pub advertise: String,
     /// Whether this node creates the cluster if there is none yet. True on exactly one node.
     pub bootstrap: bool,
-    /// Nodes of the cluster to look for at the first start, besides `members`.
+    /// Peers to contact on the first start, in addition to `members`.
     pub join: Vec<String>,
-    /// The token to join with.
     pub join_token: Option<JoinToken>,
-    /// The cluster key file.
     pub key_file: PathBuf,
     /// CA, certificate and private key.
     pub tls: TlsFiles,
-    /// Heartbeats and elections.
     pub timing: TimingProfile,
     /// How long a request waits for the cluster.
     pub commit_timeout: Duration,
-    /// A snapshot is made after this many transactions, …
+    /// Number of transactions that triggers a snapshot.
     pub snapshot_transactions: u64,
-    /// … or this many bytes of log.
+    /// Log size in bytes that triggers a snapshot.
     pub snapshot_log_bytes: u64,
     /// Threads of the replication runtime.
     pub threads: usize,
@@ -60,17 +57,12 @@ pub struct ClusterSection {
 /// A token for joining the cluster, needed once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JoinToken {
-    /// The token itself.
     Text(SecretText),
     /// A file that only its owner may access. It is read when needed and may be deleted afterwards.
     File(PathBuf),
 }
 
 impl JoinToken {
-    /// The token.
-    ///
-    /// # Errors
-    /// What is wrong with the file.
     pub fn read(&self) -> Result<SecretText, String> {
         match self {
             Self::Text(text) => Ok(text.clone()),
@@ -81,7 +73,7 @@ impl JoinToken {
     }
 }
 
-/// A set of times for heartbeats and elections.
+/// Presets for heartbeat and election timeouts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimingProfile {
     /// One data centre.
@@ -93,34 +85,34 @@ pub enum TimingProfile {
 /// `[http]`.
 #[derive(Clone, Debug)]
 pub struct HttpSection {
-    /// Where this node listens for clients.
+    /// Listen address for clients.
     pub listen: SocketAddr,
     /// The URL at which clients reach this node.
     pub url: String,
     /// Certificate chain and private key for HTTPS; plain HTTP without them.
     pub tls: Option<HttpTls>,
-    /// Proxies whose `X-Forwarded-For` is believed: addresses and networks.
+    /// Proxies whose `X-Forwarded-For` is trusted: addresses and networks.
     pub trusted_proxies: Vec<String>,
     /// Whether connections of these proxies begin with a PROXY protocol header.
     pub proxy_protocol: bool,
     /// Threads of the HTTP runtime; 0 for one per processor.
     pub threads: usize,
-    /// How long the node sends its clients elsewhere after SIGTERM before it stops accepting.
+    /// How long the node drains after SIGTERM before it stops accepting connections.
     pub drain: Duration,
     /// Parts of the web interface that are not served, by the first segment of their paths.
     pub disabled_controllers: Vec<String>,
-    /// Further ways in, for clients made for other servers: `getsession`, `privacyidea`.
+    /// Compatibility endpoints for clients written for other servers: `getsession`, `privacyidea`.
     pub compatibility: Vec<String>,
-    /// The folder with LinOTP's self-service application, to be served instead of the portal.
+    /// The directory with LinOTP's self-service application, to be served instead of the portal.
     pub selfservice_dir: Option<PathBuf>,
     /// Addresses and networks that may read `/metrics` without an API key.
     pub metrics_clients: Vec<String>,
 }
 
-/// Who may read `/metrics` unless the configuration says otherwise: this machine and private networks.
+/// The default clients for `/metrics`: loopback and private networks.
 ///
-/// Private networks are those not reachable from the Internet (RFC 1918, 6598, 4193, 3927 and 4291, 2.5.6); a
-/// Prometheus next to the cluster has its address there.
+/// These networks are not reachable from the Internet (RFC 1918, 6598, 4193, 3927 and 4291, 2.5.6), and are where a
+/// Prometheus server next to the cluster would be.
 pub(super) const PRIVATE_NETWORKS: [&str; 9] = [
     "127.0.0.0/8",
     "::1",
@@ -136,9 +128,7 @@ pub(super) const PRIVATE_NETWORKS: [&str; 9] = [
 /// The files for HTTPS.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpTls {
-    /// The certificate chain.
     pub certificate: PathBuf,
-    /// The private key.
     pub private_key: PathBuf,
 }
 
@@ -149,7 +139,7 @@ pub struct SessionSection {
     pub lifetime_seconds: u64,
     /// How long after the sign-in a session ends, however often it is renewed.
     pub max_lifetime_seconds: u64,
-    /// When less than this is left, a new one is sent; 0 means never (`JWT_ACCESS_TOKEN_REFRESH`).
+    /// A token is refreshed when it has less than this left; 0 means never (`JWT_ACCESS_TOKEN_REFRESH`).
     pub refresh_seconds: u64,
     /// Whether browsers may send the cookies over HTTPS only (`SESSION_COOKIE_SECURE`).
     pub cookie_secure: bool,
@@ -166,12 +156,12 @@ impl Default for SessionSection {
     }
 }
 
-/// `[limits]`: clients and users refused too often have to wait.
+/// `[limits]`: rate limits for failed logins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LimitsSection {
-    /// Refused logins a minute from one client address; 0 for no limit.
+    /// Failed logins per minute from one client address; 0 for no limit.
     pub client_refusals: u64,
-    /// Refused logins a minute of one user; 0 for no limit.
+    /// Failed logins per minute for one user; 0 for no limit.
     pub user_refusals: u64,
     /// Addresses and networks of clients without any limit.
     pub trusted_clients: Vec<String>,
@@ -196,7 +186,6 @@ pub struct AdminSection {
 pub struct LogSection {
     /// A level, or a list of `target=level`.
     pub level: String,
-    /// How lines look.
     pub format: LogFormat,
 }
 
@@ -207,10 +196,9 @@ impl Default for LogSection {
     }
 }
 
-/// How log lines look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable.
     Text,
     /// One JSON object per line.
     Json,
@@ -219,10 +207,9 @@ pub enum LogFormat {
 /// `[[members]]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberConfig {
-    /// The node's id.
     pub id: u64,
-    /// Where the other nodes reach it.
+    /// The address for cluster traffic.
     pub cluster: String,
-    /// Where clients reach it.
+    /// The URL for clients.
     pub http: String,
 }

@@ -26,7 +26,7 @@ fn parse(text: &str, environment: &[(&str, &str)]) -> Result<NodeConfig, Vec<Str
         .map_err(|problems| problems.iter().map(ToString::to_string).collect())
 }
 
-/// The example with every commented-out key switched on.
+/// Returns the example with every commented-out key switched on.
 fn whole_example() -> String {
     let uncommented = |line: &str| {
         let shown = line
@@ -71,7 +71,7 @@ fn clients_of_both_families_are_listened_to() {
     let both = Path::new("/proc/net/if_inet6").exists();
     for address in [cluster.ip(), http.ip()] {
         assert_eq!(address.to_string(), if both { "::" } else { "0.0.0.0" });
-        // As the server listens.
+        // Bind the same way as the server.
         let listener = TcpListener::bind((address, 0)).unwrap();
         let port = listener.local_addr().unwrap().port();
         std::net::TcpStream::connect(("127.0.0.1", port)).unwrap();
@@ -82,7 +82,7 @@ fn clients_of_both_families_are_listened_to() {
     assert_eq!(config.cluster.listen, "0.0.0.0:2".parse().unwrap());
 }
 
-/// As on a machine that is not a node, where the files it names are missing.
+/// Simulates a machine that is not a node, where the referenced files are missing.
 #[test]
 fn the_addresses_are_found_in_any_configuration() {
     let folder = tempfile::tempdir().unwrap();
@@ -111,7 +111,7 @@ fn the_id_may_be_in_a_file() {
     assert_eq!(parse(&text, &[]).unwrap().node.id, 7);
     assert_eq!(parse(&text, &[("TESSERA_NODE_ID", "8")]).unwrap().node.id, 8);
     std::fs::write(&file, "seven").unwrap();
-    assert!(parse(&text, &[]).unwrap_err()[0].contains("does not hold the number of a node"));
+    assert!(parse(&text, &[]).unwrap_err()[0].contains("does not contain a node id"));
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn all_problems_are_reported_at_once_with_their_lines() {
     let problems = parse(text, &[]).unwrap_err();
     for expected in [
         "line 2: node.id: must be at least 1",
-        "line 3: node.name: expected a text that is not empty",
+        "line 3: node.name: expected a non-empty string",
         "line 4: node.data-dir: unknown key",
         "line 7: http.listen: expected an IP address and a port",
         "line 8: http.plain: expected true or false",
@@ -171,7 +171,7 @@ fn problems_in_the_environment_name_the_variable() {
     let problems =
         parse(MINIMAL, &[("TESSERA_NODE_ID", "one"), ("TESSERA_MEMBERS", "[{id = 1}]")]).unwrap_err();
     for expected in [
-        "environment variable TESSERA_NODE_ID: node.id: expected a number",
+        "environment variable TESSERA_NODE_ID: node.id: expected a non-negative number",
         "environment variable TESSERA_MEMBERS: members[0].cluster: is missing",
         "environment variable TESSERA_MEMBERS: members[0].http: is missing",
     ] {
@@ -239,7 +239,7 @@ fn a_node_may_be_told_where_to_join_and_with_what() {
     let config = parse(MINIMAL, &[file]).unwrap();
     assert_eq!(config.cluster.join_token, Some(JoinToken::File("/etc/tessera/gone".into())));
     let problems = parse(MINIMAL, &[join[1], file]).unwrap_err();
-    assert!(problems.iter().any(|problem| problem.contains("join_token is given as well")), "{problems:?}");
+    assert!(problems.iter().any(|problem| problem.contains("conflicts with cluster.join_token")), "{problems:?}");
     let problems = parse(MINIMAL, &[("TESSERA_CLUSTER_JOIN", "otp1")]).unwrap_err();
     assert!(problems.iter().any(|problem| problem.contains("cluster.join: expected a list of host names")));
 }

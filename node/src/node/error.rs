@@ -1,46 +1,43 @@
-//! Why a node does not start, must stop, or is not ready.
+//! Startup, fatal and readiness errors.
 
 use tessera_raft::cluster::OpenError;
 
 use crate::keys::KeyFileError;
 use crate::tls::TlsError;
 
-/// Why a node does not start. The texts are for operators and contain no secret.
+/// A node failed to start. The messages are for operators and contain no secrets.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The cluster key file.
-    #[error("the cluster key file cannot be used")]
+    #[error("failed to load the cluster key file")]
     Keys(#[from] KeyFileError),
-    /// The TLS files of the node.
-    #[error("the TLS files of the node cannot be used")]
+    #[error("failed to load the node's TLS files")]
     Tls(#[from] TlsError),
-    /// The data folder, or the address for other nodes.
-    #[error("the store cannot be opened")]
+    /// The data directory or the cluster listen address is unusable.
+    #[error("failed to open the store")]
     Open(#[source] OpenError),
-    /// The key file is not that of this cluster.
+    /// The key file belongs to another cluster.
     #[error(transparent)]
     WrongKeys(#[from] Fatal),
     /// Two metrics have the same name.
-    #[error("the metrics cannot be set up")]
+    #[error("failed to set up metrics")]
     Metrics(#[from] prometheus::Error),
 }
 
-/// Why a running node must stop.
+/// An error that forces a running node to stop.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fatal {
-    /// The secrets of the cluster do not open with this node's keys.
-    #[error("the cluster key file is not that of this cluster: use the file of the other nodes")]
+    /// This node's keys cannot decrypt the cluster's secrets.
+    #[error("the cluster key file does not belong to this cluster: copy it from another node")]
     WrongKeys,
-    /// Secrets of the cluster are sealed under a key that this node does not hold.
+    /// Some secrets are encrypted with a key that this node does not have.
     #[error(
-        "the cluster key file lacks a key that secrets of the cluster are still sealed under: use the file of the \
-         other nodes"
+        "the cluster key file lacks a key that is still needed to decrypt secrets: copy the file from another node"
     )]
     MissingKeys,
     /// Replication has stopped for good: the disk failed, or an invariant is broken.
-    #[error("replication has stopped for good: see the errors above, most often the disk")]
+    #[error("replication has stopped permanently, usually because of a disk failure: see the errors above")]
     ReplicationStopped,
-    /// The cluster does not admit this data directory; the text says why and what to do.
+    /// The cluster rejected this data directory. The message gives the reason and the remedy.
     #[error("this node cannot take part in the cluster: {0}")]
     NotAdmitted(String),
     /// The node was removed from the cluster, as requested.
@@ -48,37 +45,34 @@ pub enum Fatal {
     Removed,
 }
 
-/// Why a node cannot serve requests now.
+/// The reason a node cannot serve requests at the moment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotReady {
-    /// It is being stopped.
     #[error("the node is stopping")]
     Stopping,
-    /// It is about to be removed from the cluster.
+    /// The node is draining before its removal.
     #[error("the node is leaving the cluster")]
     Leaving,
-    /// It is not a member of a cluster yet.
     #[error("the node is not a member of a cluster yet")]
     NoCluster,
-    /// It has not caught up yet, and does not vote.
-    #[error("the node is catching up with the cluster and has no vote yet")]
+    /// The node is still a learner.
+    #[error("the node is catching up with the cluster and is not a voter yet")]
     NoVote,
-    /// No leader is known or about to be elected, or the leader has lost its majority.
-    #[error("no leader with a majority is known")]
+    /// No leader is known or about to be elected, or the leader has lost its quorum.
+    #[error("no leader with a quorum is known")]
     NoLeader,
-    /// A write to its log does not finish.
-    #[error("a write to the node's disk does not finish")]
+    #[error("a write to the node's disk has stalled")]
     DiskStalled,
-    /// Its state is too far behind the leader's.
+    /// The node's state is too far behind the leader's.
     #[error("the node is catching up with the leader")]
     Behind,
-    /// It has just started, or the clocks of the nodes contradict each other at a cold start.
+    /// The node has just started, or the nodes' clocks disagree after a cold start.
     #[error("the cluster's time is not known yet")]
     NoTime,
-    /// The first start of the cluster is not complete, or the node has not caught up with it.
-    #[error("the first start of the cluster is not complete on this node")]
+    /// The cluster is not bootstrapped yet, or this node has not applied the bootstrap.
+    #[error("cluster bootstrap is not complete on this node")]
     FirstStart,
-    /// It cannot serve any more and is about to stop.
+    /// The node has failed and is about to stop.
     #[error(transparent)]
     Failed(#[from] Fatal),
 }

@@ -1,13 +1,13 @@
-//! A request as the loop sees it, without its type.
+//! A type-erased request.
 //!
-//! There are more than a hundred types of requests. A loop for each would be megabytes of code and minutes of compiling, and
-//! every caller's future would hold all of the loop's.
+//! There are over a hundred request types. Monomorphizing the loop for each would add megabytes of code and minutes of
+//! compile time, and every caller's future would embed the loop's.
 
 use tessera_core::context::Request;
 use tessera_core::decide::{Rules, Terms};
 use tessera_core::user::TransactionId;
 
-/// What the loop needs of a request. The reply stays with whoever made this.
+/// The parts of a request that the loop needs. The typed reply stays with the caller.
 pub(super) struct Job<'a> {
     pub(super) rules: &'a mut Rules<'a>,
     pub(super) terms: Terms,
@@ -15,7 +15,7 @@ pub(super) struct Job<'a> {
     pub(super) lists: bool,
     pub(super) slow: bool,
     pub(super) questions_max: usize,
-    /// Filled with the challenges whose messages nobody took.
+    /// Collects the challenges whose messages could not be delivered.
     pub(super) undelivered: Vec<TransactionId>,
 }
 

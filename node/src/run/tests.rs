@@ -15,7 +15,7 @@ use tokio::sync::Barrier;
 
 use super::*;
 
-/// A state of one record, whose revision is given.
+/// A state with a single record at the given revision.
 struct OneRecord(u64);
 
 impl StateRead for OneRecord {
@@ -41,7 +41,7 @@ impl StateRead for OneRecord {
     }
 }
 
-/// A store that answers commits from a list and counts what it is asked.
+/// A store that returns scripted commit outcomes and records its calls.
 #[derive(Default)]
 struct Script {
     outcomes: Mutex<VecDeque<Result<Outcome, RunError>>>,
@@ -95,11 +95,11 @@ impl Replica for Script {
 struct Oracle {
     asked: AtomicUsize,
     silent: bool,
-    /// Answers only once so many questions wait for an answer.
+    /// If set, answers are held back until this many questions are pending.
     together: Option<Barrier>,
 }
 
-/// Who logs in at a server that never answers.
+/// The login name for which the server never responds.
 const DOWN: &str = "down";
 
 impl Outside for Oracle {
@@ -189,7 +189,7 @@ fn committed() -> Result<Outcome, RunError> {
 async fn an_overtaken_decision_is_made_again_on_newer_state_with_fresh_entropy() {
     let runner = runner(Script::new([conflict(7), conflict(8), committed()]));
     let (revision, entropy) = runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
-    assert_eq!(revision, 8, "the reply must rest on the state behind the last conflict");
+    assert_eq!(revision, 8, "the reply must be based on the state after the last conflict");
     let sent = runner.store.committed.lock().unwrap().clone();
     let seen: Vec<u64> = sent.iter().map(|txn| txn.expects[0].revision.0).collect();
     assert_eq!(seen, [0, 7, 8]);
@@ -245,7 +245,7 @@ async fn a_commit_has_the_time_of_its_request_and_a_little_more() {
     assert!(started.elapsed() >= runner.patience + COMMIT_GRACE);
 }
 
-/// Lists, and computes for a while to do so.
+/// A listing that takes the given time to compute.
 struct Search(Duration);
 
 impl Request for Search {
@@ -269,7 +269,7 @@ async fn the_time_it_takes_to_find_a_list_is_not_taken_from_its_commit() {
     assert!(started.elapsed() >= search.0 + runner.patience + COMMIT_GRACE);
 }
 
-/// A cluster without a majority answers no commit and no barrier.
+/// Without a quorum, neither commits nor barriers complete.
 #[tokio::test(start_paused = true)]
 async fn what_only_reads_is_answered_without_the_cluster() {
     let runner = runner(Script::new([]));
@@ -279,7 +279,7 @@ async fn what_only_reads_is_answered_without_the_cluster() {
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 0);
 }
 
-/// Also where the question has less time than it may take: who is refused, and why, is always in the audit trail.
+/// The reason must reach the audit log even if the request's deadline cuts the question short.
 #[tokio::test(start_paused = true)]
 async fn a_user_store_that_does_not_answer_is_unavailable_and_not_wrong() {
     let (short, long) = (Duration::from_millis(30), Duration::from_secs(4));
@@ -295,7 +295,7 @@ async fn a_user_store_that_does_not_answer_is_unavailable_and_not_wrong() {
     }
 }
 
-/// Needs the answer of one of two servers, of which the first is down.
+/// Needs an answer from either of two servers. The first one is down.
 struct Either;
 
 impl Request for Either {
@@ -374,7 +374,7 @@ async fn the_configuration_is_compiled_once_per_revision() {
     assert!(Arc::ptr_eq(&first, &runner.configuration_of(&OneRecord(4))));
     let newer = runner.configuration_of(&OneRecord(5));
     assert_eq!(newer.revision, Revision(5));
-    // An older pinned state gets its own configuration and does not push out the newer one.
+    // An older pinned state gets its own configuration and does not evict the newer one.
     assert_eq!(runner.configuration_of(&OneRecord(4)).revision, Revision(4));
     assert!(Arc::ptr_eq(&newer, &runner.configuration_of(&OneRecord(5))));
 }

@@ -1,7 +1,7 @@
-//! Names the request in the lines of the log that belong to it.
+//! Attaches the current request to log lines.
 //!
-//! Few requests write a line, and a span for each would cost a login a twentieth of its time. So a task only knows which
-//! request it serves, and the span is made when a line is written.
+//! Few requests log anything, and a span per request would add 5 % to a login. So the request is kept in a task-local,
+//! and the span is created only when a line is written.
 
 use std::fmt;
 
@@ -15,23 +15,22 @@ tokio::task_local! {
     static SERVED: Served;
 }
 
-/// A request as the log names it.
+/// Identifies a request in the log.
 #[derive(Debug)]
 pub struct Served {
-    /// Its id.
     pub id: String,
-    /// The path of its route.
+    /// The route path.
     pub endpoint: &'static str,
 }
 
 impl Served {
-    /// Does work for this request.
+    /// Runs `work` with this as the current request.
     pub fn by<F: Future>(self, work: F) -> TaskLocalFuture<Self, F> {
         SERVED.scope(self, work)
     }
 }
 
-/// The span of the request that this task works for. Tasks that it starts have to be instrumented with it.
+/// Returns the current request's span. Tasks spawned for the request must be instrumented with it.
 #[must_use]
 pub fn request_span() -> Span {
     let current = Span::current();
@@ -39,12 +38,12 @@ pub fn request_span() -> Span {
 }
 
 fn new_span() -> Span {
-    // At the highest level, so that every line carries it.
+    // Use the error level, so that no filter disables the span.
     let span = |Served { id, endpoint }: &Served| tracing::error_span!(target: "tessera_api::call", "request", request.id = %id, endpoint);
     SERVED.try_with(span).unwrap_or_else(|_| Span::none())
 }
 
-/// A format of lines that writes them in the span of their request.
+/// An event formatter that writes each line inside its request's span.
 pub(super) struct WithRequest<F>(pub(super) F);
 
 impl<S, N, F> FormatEvent<S, N> for WithRequest<F>

@@ -1,4 +1,4 @@
-//! Restoring: the frozen backup of each format level, and what is refused.
+//! Restores the golden backup of each format level, and checks the cases that must be rejected.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt as _;
@@ -19,10 +19,10 @@ use tessera_node::{Node, NodeConfig};
 
 use crate::start::{ready, start};
 
-/// A backup that was written once by the version of its format level and never again.
+/// A backup written by the version that introduced its format level. Never regenerate these files.
 ///
-/// Each has an HOTP token (seed of RFC 4226, PIN 1234, the OTP at counter 0 used) and a TOTP token with the same seed; the
-/// cluster key is inside.
+/// Each has an HOTP token (seed of RFC 4226, PIN 1234, the OTP at counter 0 used) and a TOTP token with the same seed;
+/// the cluster key is inside.
 struct Frozen {
     level: u32,
     revision: u64,
@@ -105,7 +105,7 @@ fn secret_of(folder: &Path, backup: &Frozen) -> BackupSecret {
     BackupSecret::Key(BackupKey::load(&path).unwrap())
 }
 
-/// A new cluster's first node without a key file.
+/// Returns the configuration of a first node without a key file.
 fn without_key(folder: &Path) -> NodeConfig {
     let config = single(folder).unwrap();
     std::fs::remove_file(&config.cluster.key_file).unwrap();
@@ -152,7 +152,7 @@ async fn a_backup_of_format_level_1_is_restored_by_this_version() {
     let (node, _folder) = opens_whole(&LEVEL_1).await;
     let restore_row = node.store().history().range(1, 1, 1).unwrap();
     let text = String::from_utf8_lossy(&restore_row[0].bytes).into_owned();
-    assert!(text.contains("4c687883-7865-426f-827e-fdb6437b1555"), "the origin in the audit trail: {text}");
+    assert!(text.contains("4c687883-7865-426f-827e-fdb6437b1555"), "the audit log should name the original cluster: {text}");
     node.shutdown().await;
 }
 
@@ -178,7 +178,7 @@ fn nothing_is_written_when_the_keys_do_not_fit() {
     let config = single(folder.path()).unwrap();
     let error = restored(&config, folder.path()).unwrap_err();
     assert!(
-        matches!(&error, BackupError::WrongKeys(text) if text.contains("not the one of the backup")),
+        matches!(&error, BackupError::WrongKeys(text) if text.contains("does not match the backup")),
         "{error}"
     );
     assert!(!config.node.data_dir.exists());
@@ -206,11 +206,11 @@ fn the_old_cluster_id_and_a_used_directory_are_refused() {
     let error = restored(&config, folder.path()).unwrap_err();
     assert!(error.to_string().contains("is not empty"), "{error}");
     std::fs::remove_file(&left).unwrap();
-    assert!(!config.cluster.key_file.exists(), "the key file is written only when all else is right");
+    assert!(!config.cluster.key_file.exists(), "the key file must not be written before all checks pass");
     restored(&config, folder.path()).unwrap();
 }
 
-/// What a browser downloads is the file that the command makes.
+/// A browser download has the same format as a file created by the CLI.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_that_the_node_encrypts_is_complete() {
     let folder = tempfile::tempdir().unwrap();
@@ -224,7 +224,7 @@ async fn a_backup_that_the_node_encrypts_is_complete() {
     let content = inspect(&path, &secret(), None).unwrap();
     assert_eq!((content.counts["administrators"], content.included_keys), (1, None));
 
-    // One that was cut off is never completed.
+    // A truncated stream must never produce a valid file.
     let mut stream = node.backup(Caller::default()).await.unwrap();
     let first = stream.recv().await.unwrap().unwrap();
     let (sender, cut) = tokio::sync::mpsc::channel(1);

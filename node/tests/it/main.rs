@@ -1,6 +1,6 @@
 //! A node with real keys, certificates, disk and replication.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "the helpers of the tests may fail like the tests")]
+#![expect(clippy::unwrap_used, clippy::panic, reason = "test helpers may panic, like tests")]
 
 mod backup;
 mod start;

@@ -15,7 +15,7 @@ use tessera_node::testing::{configuration, single};
 
 use crate::start::{HANG_GUARD, ready, start};
 
-/// The data folder and the key of one node, written by version 0.1.0 and never again. The realms `office`, the default, and
+/// Golden data directory and key of one node, written by version 0.1.0. The realms `office` (the default) and
 /// `branch` have the same users; each token is named after what was done with it:
 ///
 /// | token | made by | realms |
@@ -54,7 +54,7 @@ fn tokens(node: &Node) -> BTreeMap<String, Arc<TokenV1>> {
     tokens
 }
 
-/// What is stored about the login server: the token's information and the policy's action.
+/// Returns the two stored values that contain the remote URL: the token's info and the policy's action.
 fn urls(node: &Node) -> [String; 2] {
     let state = node.store().view();
     let Some(Record::Policy(policy)) = state.record(&Key::Policy("elsewhere".into())).map(|slot| slot.record)

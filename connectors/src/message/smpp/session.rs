@@ -1,7 +1,7 @@
-//! Sessions with SMS centres (SMPP 3.4, sections 2 and 3).
+//! Sessions with an SMS centre, or SMSC (SMPP 3.4, sections 2 and 3).
 //!
-//! Operators allow an account few sessions at a time, often one. So all messages of a node go through one, which is given up
-//! soon after the last of them, and after some seconds in any case: other nodes may wait for it.
+//! Operators allow few concurrent sessions per account, often just one. So a node sends all messages over one session.
+//! It closes the session when idle, and after a few seconds in any case, because other nodes may be waiting.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,7 +17,7 @@ use super::super::Problem;
 use super::super::settings::Settings;
 use super::{put, refused};
 
-/// Names of requests; the answer to one has the highest bit set as well.
+/// Command IDs. A response has the request's ID with the highest bit set.
 const BIND_TRANSMITTER: u32 = 0x02;
 const BIND_TRANSCEIVER: u32 = 0x09;
 pub(super) const SUBMIT_SM: u32 = 0x04;
@@ -25,52 +25,48 @@ const DELIVER_SM: u32 = 0x05;
 const UNBIND: u32 = 0x06;
 pub(super) const ENQUIRE_LINK: u32 = 0x15;
 const ANSWER: u32 = 0x8000_0000;
-/// The answer to what was not understood.
+/// The response to an invalid PDU.
 const GENERIC_NACK: u32 = 0x8000_0000;
 
 /// SMPP 3.4.
 const VERSION: u8 = 0x34;
-/// Length, name, status and number.
+/// Length, command ID, status and sequence number.
 const HEAD: usize = 16;
-/// The largest message of a centre that is read.
+/// Maximum size of an incoming PDU.
 const PDU_MAX: u32 = 16 * 1024;
 
-/// Statuses of a centre that takes no login or no message only at the moment: the account has its sessions already (also as
-/// "bind failed"), the queue is full, the rate is exceeded.
+/// Transient errors: already bound (sometimes reported as "bind failed"), queue full, and throttled.
 const BUSY: [u32; 4] = [0x05, BIND_FAILED, 0x14, 0x58];
-/// Some centres say so, too, if an account may not log in this way.
+/// Some SMSCs also return this if the account may not use the requested bind type.
 const BIND_FAILED: u32 = 0x0d;
-/// How long after the time before a busy centre is asked again.
+/// Delay before retrying a busy SMSC.
 const PAUSE: Duration = Duration::from_millis(500);
-/// What has to be left of a provider's time for another attempt.
+/// Minimum time before the deadline for another attempt.
 const ATTEMPT: Duration = Duration::from_secs(1);
 
-/// Messages on their way at the same time. Centres allow ten or more.
+/// Maximum number of messages in flight. SMSCs allow ten or more.
 const WINDOW: usize = 10;
-/// How long a session is kept that nobody uses. Less than other nodes wait for one.
+/// Shorter than the time that other nodes wait for a session.
 const IDLE: Duration = Duration::from_secs(2);
-/// How long a session is kept that is in use all the time, and how long this node then leaves the account to others. They look
-/// more often than that.
+/// Lifetime of a busy session. The node then stays unbound for `COOLDOWN`, which exceeds the other nodes' retry delay.
 const AGE: Duration = Duration::from_secs(3);
 const REST: Duration = Duration::from_secs(1);
-/// How often a session looks whether it is still needed.
+/// Interval between idle checks.
 const TICK: Duration = Duration::from_millis(500);
-/// How long a message may take to be read or written once it has begun, and how long a centre may say nothing at all while
-/// somebody waits in vain.
+/// Timeout for reading or writing one PDU. A session also ends if a request times out after this much silence.
 const SILENCE: Duration = Duration::from_secs(3);
-/// Accounts remembered; beyond it those without a session are forgotten.
+/// Limit on tracked accounts. Above it, accounts without a session are evicted.
 const ACCOUNTS_MAX: usize = 100;
 
 /// The sessions of a node, one for each account.
 #[derive(Default)]
 pub(crate) struct Sessions(Mutex<Vec<(Arc<Account>, Place)>>);
 
-/// Where the session of an account is.
 type Place = Arc<tokio::sync::Mutex<Line>>;
 
 struct Line {
     session: Option<Session>,
-    /// How the account has logged in last.
+    /// The bind type that this account used last.
     bind: u32,
 }
 
@@ -81,7 +77,7 @@ impl Default for Line {
 }
 
 impl Line {
-    /// The session, unless it has ended.
+    /// Returns the session if it is still open.
     fn open(&self) -> Option<&Session> {
         self.session.as_ref().filter(|session| !session.0.is_closed())
     }
@@ -93,7 +89,7 @@ impl std::fmt::Debug for Sessions {
     }
 }
 
-/// Whom to connect with, and what to say to be let in.
+/// The SMSC's address and the body of the bind request.
 #[derive(PartialEq, Eq)]
 struct Account {
     host: String,
@@ -107,7 +103,7 @@ impl Account {
         put(&mut login, settings.required("system_id")?)?;
         put(&mut login, settings.text("password").unwrap_or_default())?;
         put(&mut login, settings.text("system_type").unwrap_or_default())?;
-        // Any kind of numbers, and no range of them.
+        // Unspecified TON and NPI, and no address range.
         login.extend([VERSION, 0, 0, 0]);
         let host = settings.required("server")?.to_owned();
         Ok(Self { host, port: settings.port_or_default("port"), login })
@@ -115,7 +111,7 @@ impl Account {
 }
 
 impl Sessions {
-    /// Sends a request and waits for the answer, which has to be a yes.
+    /// Sends a request and waits for a successful response.
     pub(super) async fn ask(
         &self,
         settings: &Settings,
@@ -128,19 +124,19 @@ impl Sessions {
             match session.ask(name, body).await {
                 Fate::Answered(0) => return Ok(()),
                 Fate::Answered(status) if BUSY.contains(&status) => {
-                    let problem = || format!("it takes no more messages at the moment (status {status:#x})");
+                    let problem = || format!("the SMSC is not accepting messages at the moment (status {status:#x})");
                     pause(settings, || Problem::Busy(problem())).await?;
                 }
                 Fate::Answered(status) => {
-                    return Err(refused(format!("it does not take the message (status {status:#x})")));
+                    return Err(refused(format!("the SMSC rejected the message (status {status:#x})")));
                 }
-                Fate::Lost if is_new => return Err(refused("the connection broke")),
+                Fate::Lost if is_new => return Err(refused("connection lost")),
                 Fate::Unsent if is_new => {
-                    pause(settings, || Problem::Unavailable("it ends each session at once".to_owned()))
+                    pause(settings, || Problem::Unavailable("the SMSC closes every session immediately".to_owned()))
                         .await?;
                 }
-                // The session was there before and may have ended unnoticed. A message that was lost with it may arrive
-                // twice now, which is better than not at all.
+                // The reused session may have been stale. Retrying may deliver the message twice, which is better
+                // than losing it.
                 Fate::Lost | Fate::Unsent => {}
             }
         }
@@ -160,7 +156,7 @@ impl Sessions {
     }
 }
 
-/// Waits before a busy centre is asked again, unless this provider's time is nearly over.
+/// Waits before retrying a busy SMSC, or fails if the deadline is too close.
 async fn pause(settings: &Settings, problem: impl FnOnce() -> Problem) -> Result<(), Problem> {
     if Instant::now() + PAUSE + ATTEMPT > settings.end {
         return Err(problem());
@@ -169,15 +165,15 @@ async fn pause(settings: &Settings, problem: impl FnOnce() -> Problem) -> Result
     Ok(())
 }
 
-/// The session of an account, and whether it was begun for this.
+/// Returns the account's session, and whether it was newly opened.
 async fn session_of(
     settings: &Settings,
     account: &Account,
     place: &Place,
 ) -> Result<(Session, bool), Problem> {
-    // Who is first logs in for all.
+    // The first caller binds on behalf of all others.
     let Ok(mut line) = timeout_at(settings.end - ATTEMPT, place.lock()).await else {
-        return Err(Problem::Busy("others wait for a session, too".to_owned()));
+        return Err(Problem::Busy("timed out waiting for a session".to_owned()));
     };
     if let Some(session) = line.open() {
         return Ok((session.clone(), false));
@@ -187,42 +183,41 @@ async fn session_of(
     Ok((session, true))
 }
 
-/// What became of a request.
 enum Fate {
-    /// The centre's status.
+    /// The status returned by the SMSC.
     Answered(u32),
-    /// The session has ended and the centre may have it.
+    /// The session ended, and the SMSC may or may not have received the request.
     Lost,
-    /// The session has ended before it was sent.
+    /// The session ended before the request was sent.
     Unsent,
 }
 
-/// A request, and where its answer goes: nowhere if it is not sent.
+/// A queued request. Its response channel is dropped if the request is never sent.
 struct Request {
     name: u32,
     body: Zeroizing<Vec<u8>>,
     answer: oneshot::Sender<Fate>,
 }
 
-/// A session whose connection belongs to a task of its own, so that nobody who gives up leaves half a message in it.
+/// A session handle. A dedicated task owns the connection, so a cancelled caller cannot leave a partial PDU on it.
 #[derive(Clone)]
 struct Session(mpsc::Sender<Request>);
 
 impl Session {
-    /// Connects and logs in. A centre that has too many sessions already may have room in a moment. One that does not let the
-    /// account send may let it send and receive.
+    /// Connects and binds. Retries if the SMSC has too many sessions, and falls back to a transceiver bind if a
+    /// transmitter bind is rejected.
     async fn begin(settings: &Settings, account: &Account, bind: &mut u32) -> Result<Self, Problem> {
         let mut refusal = None;
         loop {
             let connecting = TcpStream::connect((account.host.as_str(), account.port));
             let mut stream = timeout(settings.connect, connecting)
                 .await
-                .map_err(|_| Problem::Unavailable("no connection in time".to_owned()))?
+                .map_err(|_| Problem::Unavailable("connection timed out".to_owned()))?
                 .map_err(|error| Problem::Unavailable(error.to_string()))?;
-            // No message has been sent yet: another provider may have it.
+            // Nothing has been sent yet, so another provider can safely be tried.
             let status = log_in(&mut stream, *bind, &account.login)
                 .await
-                .map_err(|error| Problem::Unavailable(format!("the connection broke: {error}")))?;
+                .map_err(|error| Problem::Unavailable(format!("connection lost: {error}")))?;
             if status == 0 {
                 let (session, requests) = mpsc::channel(WINDOW);
                 tokio::spawn(serve(stream, requests));
@@ -230,10 +225,10 @@ impl Session {
             }
             let is_busy = BUSY.contains(&status);
             if is_busy {
-                let problem = || format!("it does not accept the login at the moment (status {status:#x})");
+                let problem = || format!("the SMSC is not accepting binds at the moment (status {status:#x})");
                 pause(settings, || Problem::Busy(problem())).await?;
             } else if let Some(first) = refusal.replace(status) {
-                return Err(refused(format!("it does not accept the login (status {first:#x})")));
+                return Err(refused(format!("the SMSC rejected the credentials (status {first:#x})")));
             }
             if !is_busy || (status == BIND_FAILED && refusal.is_none()) {
                 *bind = if *bind == BIND_TRANSMITTER { BIND_TRANSCEIVER } else { BIND_TRANSMITTER };
@@ -250,7 +245,7 @@ impl Session {
     }
 }
 
-/// What a centre sends: name, status and number.
+/// Command ID, status and sequence number.
 type Heard = (u32, u32, u32);
 
 async fn log_in(stream: &mut TcpStream, bind: u32, login: &[u8]) -> std::io::Result<u32> {
@@ -263,7 +258,7 @@ async fn log_in(stream: &mut TcpStream, bind: u32, login: &[u8]) -> std::io::Res
     }
 }
 
-/// Keeps a session until its time is over or it breaks. What is queued then goes over the next one.
+/// Runs a session until it expires or fails. Requests that are still queued move to the next session.
 async fn serve(mut stream: TcpStream, mut requests: mpsc::Receiver<Request>) {
     let mut waiting = BTreeMap::new();
     let rest = talk(&mut stream, &mut requests, &mut waiting).await;
@@ -274,7 +269,7 @@ async fn serve(mut stream: TcpStream, mut requests: mpsc::Receiver<Request>) {
     sleep(rest).await;
 }
 
-/// Passes requests and answers on. Returns how long the account is to be left to others.
+/// Relays requests and responses. Returns how long to stay unbound so that other nodes can use the account.
 async fn talk(
     stream: &mut TcpStream,
     requests: &mut mpsc::Receiver<Request>,
@@ -321,17 +316,17 @@ async fn talk(
             }
         }
     };
-    // All messages are taken; whatever the centre makes of the goodbye, nobody waits for it.
+    // No messages are outstanding, so there is no need to wait for the unbind response.
     write(stream, &pdu(UNBIND, number + 1, &[])).await;
     rest
 }
 
-/// Answers a request of the centre; whether the session goes on.
+/// Responds to a request from the SMSC. Returns false if the session has ended.
 async fn reply(stream: &mut TcpStream, (name, _, number): Heard) -> bool {
     match name {
         ENQUIRE_LINK => write(stream, &pdu(ENQUIRE_LINK | ANSWER, number, &[])).await,
-        // A receipt, or an SMS to the account: nobody here waits for it, and the centre would send it again and again. The
-        // answer has an empty id.
+        // A delivery receipt or an inbound SMS. Acknowledge it with an empty message ID, or the SMSC keeps resending
+        // it.
         DELIVER_SM => write(stream, &pdu(DELIVER_SM | ANSWER, number, &[0])).await,
         UNBIND => {
             write(stream, &pdu(UNBIND | ANSWER, number, &[])).await;
@@ -341,7 +336,7 @@ async fn reply(stream: &mut TcpStream, (name, _, number): Heard) -> bool {
     }
 }
 
-/// The number of the request that is answered, and the status.
+/// Returns the sequence number and status if the PDU is a response.
 fn answer_of((name, status, number): Heard) -> Option<(u32, u32)> {
     let is_odd = name == GENERIC_NACK && status == 0;
     (name & ANSWER != 0).then_some((number, if is_odd { u32::MAX } else { status }))
@@ -356,7 +351,7 @@ async fn read(stream: &mut TcpStream) -> std::io::Result<Heard> {
     let head = (stream.read_u32().await?, stream.read_u32().await?, stream.read_u32().await?);
     let rest = usize::try_from(length.min(PDU_MAX)).unwrap_or(HEAD).checked_sub(HEAD);
     let (Some(rest), true) = (rest, length <= PDU_MAX) else {
-        return Err(std::io::Error::other("it does not speak SMPP"));
+        return Err(std::io::Error::other("the server does not speak SMPP"));
     };
     stream.read_exact(&mut vec![0; rest]).await?;
     Ok(head)

@@ -3,9 +3,8 @@
 use tessera_core::time::UnixMillis;
 use tessera_core::user::AccountStatus;
 
-/// The attribute with the flags of an account.
 pub(super) const FLAGS: &str = "userAccountControl";
-/// The attribute with the end of an account, in units of 100 ns since 1601.
+/// The account's expiry time, in units of 100 ns since 1601.
 pub(super) const EXPIRES: &str = "accountExpires";
 
 /// `ADS_UF_ACCOUNTDISABLE`.
@@ -15,10 +14,10 @@ const NEVER: [i64; 3] = [0, -1, i64::MAX];
 const UNITS_PER_MILLISECOND: u64 = 10_000;
 const MILLISECONDS_FROM_1601_TO_1970: u64 = 11_644_473_600_000;
 
-/// The status that the values of the two attributes describe.
+/// Derives the account status from the two attributes.
 ///
-/// An absent attribute restricts nothing, because proxies and the global catalog omit some. A value that is not a number counts
-/// against the account.
+/// A missing attribute imposes no restriction, because proxies and the global catalog omit some. A non-numeric value
+/// fails closed.
 pub(super) fn status(flags: Option<&str>, expires: Option<&str>) -> AccountStatus {
     let number = |text: &str| text.trim().parse::<i64>().ok();
     let is_disabled = flags.is_some_and(|flags| number(flags).is_none_or(|flags| flags & DISABLED != 0));

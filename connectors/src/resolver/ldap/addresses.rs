@@ -1,8 +1,8 @@
-//! The addresses of a server's name, some of which may be down.
+//! Connects to a host name with several addresses, some of which may be down.
 //!
-//! The name of an Active Directory domain leads to all its domain controllers, even those behind a firewall. Connections are
-//! made as in RFC 8305, section 5: the next address is tried as soon as one refuses or has not accepted within a moment;
-//! earlier ones may still accept.
+//! An Active Directory domain name resolves to all domain controllers, even those behind a firewall. As in RFC 8305,
+//! section 5, the next address is tried as soon as one refuses the connection or after a short delay. Earlier attempts
+//! keep running.
 
 use std::collections::VecDeque;
 use std::io;
@@ -19,14 +19,13 @@ use tokio::time::timeout;
 use super::silence::Waiting;
 use crate::resolver::cause::io_failure;
 
-/// How long an address has to accept a connection before the next one is tried, too, and the minimum if there are many.
+/// Delay before the next address is also tried. With many addresses, it shrinks down to the minimum.
 const PATIENCE: Duration = Duration::from_millis(250);
 const PATIENCE_MIN: Duration = Duration::from_millis(10);
 
-/// An address being connected with.
 type Connecting = BoxFuture<'static, (String, io::Result<TcpStream>)>;
 
-/// The addresses of one name, and the connections with them under way.
+/// The addresses of one host name and the connection attempts in progress.
 pub(super) struct Addresses<'a> {
     left: VecDeque<(String, SocketAddr)>,
     under_way: FuturesUnordered<Connecting>,
@@ -37,7 +36,7 @@ pub(super) struct Addresses<'a> {
 }
 
 impl<'a> Addresses<'a> {
-    /// Addresses in the order in which to try them. All are tried in half of the time, which leaves the last one the rest.
+    /// Takes the addresses in the order to try them. All attempts start within half of `time`.
     pub(super) fn new(
         addresses: Vec<(String, SocketAddr)>,
         time: Duration,
@@ -53,8 +52,7 @@ impl<'a> Addresses<'a> {
         }
     }
 
-    /// The next connection that is accepted; `None` if there are no more. The caller reports the outcome to
-    /// [`Waiting::end`].
+    /// Returns the next established connection, if any. The caller reports the outcome to `PendingAttempts::end`.
     pub(super) async fn next(&mut self) -> Option<(String, TcpStream)> {
         loop {
             let patience = if self.left.is_empty() { Duration::MAX } else { self.patience };
@@ -74,7 +72,6 @@ impl<'a> Addresses<'a> {
         }
     }
 
-    /// The error of the addresses that failed.
     pub(super) fn into_problem(self) -> Option<ResolverFailure> {
         self.problem.as_ref().map(io_failure)
     }

@@ -10,20 +10,20 @@ use super::server::{Blame, Connection};
 use super::{LdapResolver, PAGE_MAX};
 use crate::resolver::in_turn::in_turn;
 
-/// How long a search waits on a recently used connection before it is also made on a new one. It must leave time for that:
-/// another server may do better.
+/// Delay before a search on a recently used connection is repeated on a new one. Must leave enough time for the retry,
+/// which may reach a healthier server.
 const PATIENCE: Duration = Duration::from_millis(1800);
-/// The same for a connection that may have ended unnoticed.
+/// The delay for a connection that may be stale.
 const DOUBTFUL_PATIENCE: Duration = Duration::from_millis(1200);
-/// A server that had less time for a search is not blamed, unless the administrator allows it no more.
+/// A timeout counts against the server only if it had this much time, or the configured timeout if that is shorter.
 const FAIR_TIME: Duration = Duration::from_millis(900);
 
 impl LdapResolver {
-    /// The first entry that matches, or `all` entries, if the answer arrives in time.
+    /// Returns the first matching entry, or every match if `all` is set.
     ///
-    /// A broken connection is replaced once; if an answer is late, a new connection is tried at the same time. A search for
-    /// all entries, a user's groups, follows another search and has only the time that is left: if that was too little, the
-    /// server is not to blame.
+    /// A broken connection is replaced once. If a response is slow, a new connection is tried in parallel. A search
+    /// with `all` (for a user's groups) follows another search and gets only the remaining time, so its timeout does
+    /// not count against the server.
     pub(super) async fn ask(
         &self,
         query: &Query<'_>,
@@ -37,7 +37,7 @@ impl LdapResolver {
             (false, true) => DOUBTFUL_PATIENCE,
             (false, false) => PATIENCE,
         };
-        // The directory's answer, or why there is none.
+        // The outer error triggers a retry; the inner result is final.
         let attempt = async |anew: bool| -> Result<Result<FoundEntries, DirectoryError>, DirectoryError> {
             let mut connection = kept.clone();
             if anew {
@@ -64,7 +64,7 @@ impl LdapResolver {
                     (true, true) => Blame::Server,
                 };
                 self.servers.give_up(&connection, blame, begun).await;
-                // Another search for all entries would be just as late.
+                // Retrying a search for all entries would time out again.
                 return if silent && all { Ok(Err(lost)) } else { Err(lost) };
             }
             self.servers.heard(&connection);
@@ -76,7 +76,7 @@ impl LdapResolver {
         }
     }
 
-    /// A connection in place of one on which an answer is late; if it broke, it has been given up already.
+    /// Replaces a slow connection. A broken one has already been discarded.
     async fn another(
         &self,
         kept: &Connection,

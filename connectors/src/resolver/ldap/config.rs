@@ -23,7 +23,7 @@ const SECRETS: [&str; 6] =
 /// The permanent id of a directory user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum UidType {
-    /// Its distinguished name.
+    /// The distinguished name.
     Dn,
     /// The binary `objectGUID` of Active Directory, as 32 hex digits.
     ObjectGuid,
@@ -31,16 +31,14 @@ pub(super) enum UidType {
     Attribute(String),
 }
 
-/// An LDAP resolver's definition, read and checked. Its `Debug` form shows no password.
+/// A parsed and validated LDAP resolver definition. `Debug` omits the password.
 #[derive(Clone, Debug)]
 pub(super) struct LdapConfig {
-    /// Name of the resolver.
     pub(super) name: String,
     /// The servers, in the order they are tried.
     pub(super) uris: Vec<String>,
-    /// Where searches begin.
     pub(super) base: String,
-    /// The service account for look-ups; empty for anonymous.
+    /// The service account for lookups; empty for anonymous.
     pub(super) bind_dn: String,
     pub(super) bind_password: SecretText,
     /// The attribute that holds the login.
@@ -48,26 +46,23 @@ pub(super) struct LdapConfig {
     pub(super) filters: Filters,
     /// LinOTP's field names and the attributes they are taken from.
     pub(super) attributes: BTreeMap<String, String>,
-    /// Attributes that policies use by the directory's own names.
+    /// Attributes that policies refer to by their LDAP names.
     pub(super) looked_at: Vec<String>,
     /// The names by which policies refer to users' groups.
     pub(super) groups: Vec<String>,
     pub(super) uid: UidType,
     /// Whether accounts can be disabled or expire, as in Active Directory.
     pub(super) has_account_status: bool,
-    /// An AD proxy, which does not know `<guid=…>`.
+    /// Whether the server is an AD proxy, which does not support `<guid=…>`.
     pub(super) proxy: bool,
     /// Whether connections to `ldap://` servers are upgraded to TLS.
     pub(super) start_tls: bool,
-    /// Whether certificates are checked.
     pub(super) verifies: bool,
-    /// The only certificate authorities that are accepted, in PEM; empty for those of the machine.
+    /// The trusted CAs in PEM format. If empty, the system trust store is used.
     pub(super) ca: String,
-    /// How long a server may take to be connected with.
     pub(super) connect_timeout: Duration,
-    /// How long a server may take to answer.
     pub(super) response_timeout: Duration,
-    /// Entries asked for when the resolver is tested; 0 for no limit.
+    /// Number of entries requested by the resolver test; 0 for no limit.
     pub(super) size_limit: i32,
 }
 
@@ -111,24 +106,24 @@ impl LdapConfig {
         Ok(config)
     }
 
-    /// Whether any server is reached over TLS.
+    /// Returns whether any server is reached over TLS.
     pub(super) fn uses_tls(&self) -> bool {
         self.start_tls || self.uris.iter().any(|uri| uri.starts_with("ldaps://"))
     }
 
-    /// Whether this is Active Directory, which can resolve nested groups.
+    /// Returns whether this is Active Directory, which can resolve nested groups.
     pub(super) fn is_active_directory(&self) -> bool {
         self.filters.active_directory || self.uid == UidType::ObjectGuid
     }
 
-    /// The attributes requested when a user is looked up for a decision.
+    /// Returns the attributes requested when a user is looked up for a decision.
     pub(super) fn wanted(&self) -> Vec<String> {
         let mut wanted = self.shown();
         wanted.extend(self.looked_at.iter().cloned());
         wanted
     }
 
-    /// The attributes requested in every search.
+    /// Returns the attributes requested in every search.
     pub(super) fn shown(&self) -> Vec<String> {
         let mut wanted: Vec<String> = self.attributes.values().cloned().collect();
         wanted.push(self.login_attribute.clone());
@@ -155,7 +150,7 @@ fn uris(text: &str) -> Result<Vec<String>, DefinitionError> {
         if host.is_none_or(str::is_empty) || uri.contains(['@', '?', ' ']) {
             let shown = masked(uri).unwrap_or_else(|| uri.clone());
             let problem =
-                format!("'{shown}' is no LDAP server: ldap://host:port or ldaps://host:port is needed");
+                format!("'{shown}' is not an LDAP URI; expected ldap://host:port or ldaps://host:port");
             return Err(DefinitionError::invalid("LDAPURI", problem));
         }
     }
@@ -167,7 +162,7 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
     let list = without_blanks(definition.required("LDAPSEARCHFILTER")?);
     if !user.contains(LOGIN_PLACEHOLDER) {
         // Every login would find the same user.
-        let problem = format!("the place of the login, {LOGIN_PLACEHOLDER}, is missing");
+        let problem = format!("the login placeholder {LOGIN_PLACEHOLDER} is missing");
         return Err(DefinitionError::invalid("LDAPFILTER", problem));
     }
     let active_directory = [login_attribute, &user, &list].iter().any(|text| text.contains("sAMAccountName"));
@@ -182,18 +177,18 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
 }
 
 fn attributes(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
-    let example = "a JSON object such as {\"username\": \"uid\", \"email\": \"mail\"} is needed";
+    let example = "expected a JSON object such as {\"username\": \"uid\", \"email\": \"mail\"}";
     let mut map: BTreeMap<String, String> =
         serde_json::from_str(text).map_err(|_| DefinitionError::invalid("USERINFO", example))?;
     map.retain(|field, attribute| !field.is_empty() && !attribute.trim().is_empty());
     if !map.values().all(|name| is_attribute(name)) {
-        return Err(DefinitionError::invalid("USERINFO", "an attribute has a name that LDAP does not know"));
+        return Err(DefinitionError::invalid("USERINFO", "invalid LDAP attribute name"));
     }
     Ok(map)
 }
 
-/// The attributes that policies use beyond the known fields, and their names for the groups. A condition may name a field or
-/// a directory attribute, but not a password.
+/// Returns the extra attributes that policies use, and the names they use for groups. A policy condition may refer to
+/// a field or an LDAP attribute, but never to a password.
 fn looked_at(names: &[Box<str>], fields: &BTreeMap<String, String>) -> (Vec<String>, Vec<String>) {
     let is_readable =
         |name: &str| is_attribute(name) && !SECRETS.iter().any(|secret| name.eq_ignore_ascii_case(secret));
@@ -207,7 +202,7 @@ fn is_attribute(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.;_".contains(&b))
 }
 
-/// `net` or `net;response` in seconds. What is not above 0 means "as long as allowed".
+/// Parses `net` or `net;response`, in seconds. Zero or less means the maximum.
 fn timeouts(text: &str) -> Result<(Duration, Duration), DefinitionError> {
     let one = |part: &str| match part.trim() {
         "" => Some(TIMEOUT_MAX),
@@ -219,7 +214,7 @@ fn timeouts(text: &str) -> Result<(Duration, Duration), DefinitionError> {
     };
     let (connect, response) = text.split_once(';').unwrap_or((text, ""));
     one(connect).zip(one(response)).ok_or_else(|| {
-        DefinitionError::invalid("TIMEOUT", format!("'{text}': seconds such as 5 or 5;10 are needed"))
+        DefinitionError::invalid("TIMEOUT", format!("'{text}': expected seconds, such as 5 or 5;10"))
     })
 }
 

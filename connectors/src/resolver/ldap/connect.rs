@@ -1,6 +1,6 @@
 //! Connecting to a directory server and binding.
 //!
-//! The library would spend all its time on the first address of a name, so connections are made here.
+//! Connections are opened here because the library would spend the whole timeout on a host's first address.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv6Addr, SocketAddr};
@@ -24,38 +24,37 @@ use crate::resolver::cause::io_failure;
 use crate::resolver::in_turn::in_turn;
 use crate::tls::{self, Trust, TrustError};
 
-/// The least time a server has to answer a user's bind. A caller may give up earlier, but then the server is not blamed.
+/// Minimum timeout for a user's bind. If the caller gives up earlier, that does not count against the server.
 const BIND_TIME_MIN: Duration = Duration::from_secs(1);
-/// Addresses of a name that are tried.
+/// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 32;
-/// Replaces IPv6 addresses in URLs for the library, which takes the brackets for part of the server's name.
+/// Replaces IPv6 addresses in URLs, because the library treats the brackets as part of the server name.
 const NO_NAME: &str = "address.invalid";
 
 /// Result codes of a bind that concern the account and not the server (RFC 4511, appendix A).
 ///
-/// Besides `invalidCredentials` these are the codes for locked, expired or impossible accounts. If they counted as server
-/// failures, one odd account could block everybody.
+/// Besides `invalidCredentials`, these are the codes for locked, expired or invalid accounts. If they counted as server
+/// failures, one bad account could lock out all users.
 const ACCOUNT_CODES: [u32; 9] = [8, 13, 19, 32, 34, 48, 49, 50, 53];
 
-/// A connection, and what the server said to the bind.
+/// A connection and the result of its bind.
 pub(super) struct Bound {
     pub(super) ldap: Ldap,
     pub(super) result: LdapResult,
     pub(super) endpoint: Endpoint,
 }
 
-/// Where a server was reached.
+/// The address at which a server was reached.
 #[derive(Debug)]
 pub(super) struct Endpoint {
     address: String,
-    /// All addresses of its name.
+    /// All addresses that the host name resolves to.
     all: Vec<String>,
 }
 
-/// Why a user's bind has no answer.
 #[derive(Debug)]
 pub(super) enum Unbound {
-    /// There was no connection, and nobody has seen the password.
+    /// The connection failed, so the password was never sent.
     Unreachable(ResolverFailure),
     /// The password was sent.
     Unanswered {
@@ -72,24 +71,22 @@ pub(super) struct Login<'a> {
     pub(super) password: &'a SecretText,
 }
 
-/// What connections are made with.
 #[derive(Debug)]
 pub(super) struct Connector {
     start_tls: bool,
     verifies: bool,
     tls: Option<Arc<ClientConfig>>,
-    /// The same for servers that are named by an address of IPv6.
+    /// TLS configurations for servers that are specified by IPv6 address.
     tls_by_address: BTreeMap<Ipv6Addr, Arc<ClientConfig>>,
-    /// Addresses and servers without an answer.
     silence: Silence,
 }
 
-/// A server as its URI names it.
+/// A parsed server URI.
 struct Server {
     host: String,
     port: u16,
     address: Option<Ipv6Addr>,
-    /// For the library.
+    /// The URL passed to the LDAP library.
     url: String,
 }
 
@@ -99,7 +96,7 @@ impl Server {
         let port = url.port().unwrap_or(if url.scheme() == "ldaps" { 636 } else { 389 });
         let host = url
             .host_str()
-            .ok_or_else(|| ResolverFailure::other("it has no name"))?
+            .ok_or_else(|| ResolverFailure::other("the URI has no host"))?
             .trim_matches(['[', ']'])
             .to_owned();
         let address = host.parse().ok();
@@ -109,7 +106,7 @@ impl Server {
 }
 
 impl Connector {
-    /// Prepares TLS; connects with nobody.
+    /// Prepares TLS without connecting.
     pub(super) fn new(config: &LdapConfig) -> Result<Self, TrustError> {
         let trust = match (config.verifies, config.ca.as_str()) {
             (false, _) => Trust::Anybody,
@@ -127,11 +124,7 @@ impl Connector {
         Ok(Self { start_tls, verifies, tls, tls_by_address, silence: Silence::default() })
     }
 
-    /// Binds as the service account within a time limit, also trying another address of the server if one is slow. A refused
-    /// account is an answer.
-    ///
-    /// # Errors
-    /// What is wrong with the server, for administrators.
+    /// Binds as the service account, also trying other addresses if one is slow. A rejected bind is returned as `Ok`.
     pub(super) async fn bind(
         &self,
         uri: &str,
@@ -144,9 +137,9 @@ impl Connector {
         Ok(Bound { ldap, result, endpoint })
     }
 
-    /// Binds as a user. The password is sent to one server only: if it is wrong, one typing error would count as two.
+    /// Binds as a user. The password is sent to only one server, so that one typo does not count as two failed logins.
     ///
-    /// So the answer may take all the remaining time, while connecting has a limit.
+    /// `limit` therefore applies only to connecting. The response may take all the remaining time.
     pub(super) async fn bind_once(
         &self,
         uri: &str,
@@ -170,13 +163,13 @@ impl Connector {
         Err(Unbound::Unanswered { problem, has_others: self.was_late(uri, &endpoint, asked) })
     }
 
-    /// Servers in the order in which to ask them: those that were late recently come last.
+    /// Sorts servers so that those with recent timeouts come last.
     pub(super) fn in_order<'u>(&self, uris: Vec<&'u str>) -> Vec<&'u str> {
         let named = uris.into_iter().map(|uri| (uri.to_owned(), uri)).collect();
         self.silence.in_order(named, Instant::now()).into_iter().map(|(_, uri)| uri).collect()
     }
 
-    /// Records a late answer at one of the server's addresses. Returns whether it has others, which may work better.
+    /// Records a timeout at one address. Returns true if the server has other addresses worth trying.
     pub(super) fn was_late(&self, uri: &str, endpoint: &Endpoint, asked: Instant) -> bool {
         let now = Instant::now();
         self.silence.silent(&endpoint.address, asked, now);
@@ -187,7 +180,7 @@ impl Connector {
         has_others
     }
 
-    /// The result of the first successful attempt over the addresses of a server.
+    /// Resolves the server's name and returns the first successful attempt on its addresses.
     async fn first<T, F>(
         &self,
         server: &Server,
@@ -208,10 +201,10 @@ impl Connector {
         self.first_of(addresses, left, attempt).await.map_err(|problem| problem.unwrap_or_else(late))
     }
 
-    /// As [`Self::first`], for given addresses. If one accepts the connection and is then slow, the next one is tried, too.
+    /// Returns the first successful attempt. If an address connects but then stalls, the next one is also tried.
     ///
-    /// That happens after half of the time. If none succeeds, returns the most telling error: that of the first address that
-    /// answered anything, or else why one could not be reached.
+    /// That happens after half the time. If all fail, returns the most informative error: the first one from an
+    /// address that responded, otherwise a connection error.
     async fn first_of<T, F>(
         &self,
         addresses: Vec<SocketAddr>,
@@ -261,7 +254,7 @@ impl Connector {
         if is_answer(&result) { Ok((ldap, result)) } else { Err(ResolverFailure::other(reason(&result))) }
     }
 
-    /// A connection ready for a bind, with TLS if configured.
+    /// Sets up an LDAP connection, with TLS if configured.
     async fn secured(&self, stream: TcpStream, server: &Server) -> Result<Ldap, ResolverFailure> {
         let stream = stream.into_std().map_err(|error| io_failure(&error))?;
         let mut settings = LdapConnSettings::new()
@@ -276,14 +269,14 @@ impl Connector {
         let (connection, ldap) = securing.await.map_err(|error| explain(&error))?;
         tokio::spawn(async move {
             if let Err(error) = connection.drive().await {
-                tracing::debug!(error = %error, "connection with a directory server ended");
+                tracing::debug!(error = %error, "directory server connection closed");
             }
         });
         Ok(ldap)
     }
 }
 
-/// Whether a server has decided about an account, rather than said that it cannot.
+/// Returns true if the result is about the account rather than a server failure.
 fn is_answer(result: &LdapResult) -> bool {
     result.rc == 0 || ACCOUNT_CODES.contains(&result.rc)
 }

@@ -3,14 +3,13 @@
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use ldap3::asn1::{PL, StructureTag, parse_tag};
 
-/// An entry: its name and its attributes.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Entry {
     pub(super) dn: String,
     attributes: Vec<(String, Vec<Vec<u8>>)>,
 }
 
-/// Attributes with two names (RFC 4519, RFC 4524). A server may answer with the other name than the one requested.
+/// Attribute aliases (RFC 4519, RFC 4524). A server may respond with either name.
 const ALIASES: [[&str; 2]; 17] = [
     ["c", "countryName"],
     ["cn", "commonName"],
@@ -58,7 +57,8 @@ impl Entry {
         Some(Self { dn, attributes })
     }
 
-    /// The values of an attribute, ignoring the case of its name. If it has two names, the requested one is preferred.
+    /// Returns the values of an attribute, ignoring the case of its name. If it has two names, the requested one is
+    /// preferred.
     ///
     /// In Active Directory `street` and `streetAddress` are two attributes.
     fn values(&self, attribute: &str) -> &[Vec<u8>] {
@@ -71,7 +71,7 @@ impl Entry {
         found.map_or(&[], |(_, values)| values)
     }
 
-    /// Whether the directory has more values of an attribute than it has sent.
+    /// Returns true if the server sent only some of the attribute's values.
     pub(super) fn is_cut(&self, attribute: &str) -> bool {
         self.attributes.iter().any(|(name, _)| {
             name.split_once(RANGE)
@@ -79,13 +79,12 @@ impl Entry {
         })
     }
 
-    /// The value of an attribute that has one, as text; as hex digits if it is binary, and always for `objectGUID`.
+    /// Returns the attribute's first value. Binary values, and always `objectGUID`, are hex-encoded.
     pub(super) fn text(&self, attribute: &str) -> Option<String> {
         self.values(attribute).first().map(|value| text_of(attribute, value))
     }
 
-    /// All values of an attribute as text: first those in the entry's own name, then alphabetically. Directories may change the
-    /// order in which they send them.
+    /// Returns all values in a stable order, which servers do not guarantee: RDN values first, then alphabetically.
     pub(super) fn texts(&self, attribute: &str) -> Vec<String> {
         let mut texts: Vec<String> =
             self.values(attribute).iter().map(|value| text_of(attribute, value)).collect();
@@ -106,7 +105,7 @@ fn text_of(attribute: &str, value: &[u8]) -> String {
     text.map_or_else(|| HEXLOWER.encode(value), str::to_owned)
 }
 
-/// The values in the first part of a distinguished name (RFC 4514), in lower case: `bob` of `uid=bob,dc=example`.
+/// Returns the lowercased values of the first RDN (RFC 4514), e.g. `bob` for `uid=bob,dc=example`.
 fn own_name(dn: &str) -> Vec<String> {
     let mut values = Vec::new();
     let mut value: Option<Vec<u8>> = None;
@@ -131,7 +130,7 @@ fn own_name(dn: &str) -> Vec<String> {
     values.into_iter().map(|value| String::from_utf8_lossy(&value).trim().to_lowercase()).collect()
 }
 
-/// The cookie of a paged answer (RFC 2696); empty after the last page, `None` if the value makes no sense.
+/// Returns the paging cookie (RFC 2696), which is empty after the last page, or `None` if the value is malformed.
 pub(super) fn page_cookie(value: &[u8]) -> Option<Vec<u8>> {
     let (_, tag) = parse_tag(value).ok()?;
     match tag.payload {
@@ -144,7 +143,7 @@ pub(super) fn page_cookie(value: &[u8]) -> Option<Vec<u8>> {
 mod tests {
     use super::*;
 
-    /// A `SearchResultEntry` written by hand after RFC 4511: `cn=a`, `uid: x, y`, `objectGUID: 00 ff`, `none:`.
+    /// A `SearchResultEntry` encoded as in RFC 4511: `cn=a`, `uid: x, y`, `objectGUID: 00 ff`, `none:`.
     const ENTRY: &[u8] = b"\x64\x2d\x04\x04cn=a\x30\x25\x30\x0d\x04\x03uid\x31\x06\x04\x01x\x04\x01y\
         \x30\x0c\x04\x04GUID\x31\x04\x04\x02\x00\xff\x30\x06\x04\x02no\x31\x00";
 
@@ -178,7 +177,6 @@ mod tests {
         );
     }
 
-    /// Whatever order a directory sends its values in.
     #[test]
     fn values_have_an_order_of_their_own() {
         for (dn, values, expected) in [
@@ -211,7 +209,7 @@ mod tests {
         }
     }
 
-    /// Every entry with one byte changed or cut off is either read or refused.
+    /// Changes or truncates the entry at every byte.
     #[test]
     fn damaged_entries_do_no_harm() {
         for position in 0..ENTRY.len() {

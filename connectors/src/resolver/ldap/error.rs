@@ -1,4 +1,4 @@
-//! What directory servers say when something is wrong, in the words of administrators.
+//! LDAP errors, worded for administrators.
 
 use ldap3::{LdapError, LdapResult};
 use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
@@ -10,10 +10,10 @@ pub(super) const NO_SUCH_OBJECT: u32 = 32;
 /// `invalidDNSyntax`.
 pub(super) const INVALID_DN: u32 = 34;
 
-/// Why the directory gave no answer. The texts are for administrators and contain no password.
+/// A failed directory operation. The messages are for administrators and never contain a password.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(super) enum DirectoryError {
-    /// No server could be used; says why for each.
+    /// All servers failed. Contains the reason for each.
     #[error("no directory server can be used: {0}")]
     NoServer(ResolverFailure),
     /// The service account, or the anonymous bind, was refused.
@@ -24,24 +24,20 @@ pub(super) enum DirectoryError {
     Result {
         /// The result code (RFC 4511, appendix A).
         code: u32,
-        /// The same in words.
         text: String,
     },
-    /// The connection broke.
+    /// The connection failed or timed out.
     #[error("{failure}")]
     Lost {
-        /// Whether it is only that no answer came in time.
         silent: bool,
-        /// What is known.
         failure: ResolverFailure,
     },
-    /// What came is not LDAP, or too much of it.
+    /// The response is malformed or too large.
     #[error("the directory sent {0}")]
     Nonsense(&'static str),
 }
 
 impl DirectoryError {
-    /// What a failed operation says about the server.
     pub(super) fn of(error: LdapError) -> Self {
         if let LdapError::LdapResult { result } = error {
             return Self::Result { code: result.rc, text: reason(&result) };
@@ -49,9 +45,8 @@ impl DirectoryError {
         Self::Lost { silent: matches!(error, LdapError::Timeout { .. }), failure: explain(&error) }
     }
 
-    /// No answer came in time.
     pub(super) fn silence() -> Self {
-        Self::Lost { silent: true, failure: ResolverFailure::no_response("no answer in time") }
+        Self::Lost { silent: true, failure: ResolverFailure::no_response("request timed out") }
     }
 
     pub(super) fn failure_cause(&self) -> FailureCause {
@@ -65,20 +60,20 @@ impl DirectoryError {
     }
 }
 
-/// A result in words, without the names that directories add.
+/// Describes a result, omitting the DNs that servers append.
 pub(super) fn reason(result: &LdapResult) -> String {
     let text = result.to_string();
     let named = text.split_once(", dn:").map_or(text.as_str(), |(code, _)| code).to_owned();
     if result.text.is_empty() { named } else { format!("{named}, \"{}\"", result.text) }
 }
 
-/// Why a bind is refused: as [`reason`], with what is known of the account before it.
+/// Describes a rejected bind: the account problem, if known, followed by [`reason`].
 pub(super) fn refusal(result: &LdapResult) -> String {
     let reason = reason(result);
     account_problem(&result.text).map_or_else(|| reason.clone(), |problem| format!("{problem} ({reason})"))
 }
 
-/// What is wrong with a connection, for administrators.
+/// Describes and classifies a connection error.
 pub(super) fn explain(error: &LdapError) -> ResolverFailure {
     if let LdapError::Io { source } = error {
         return io_failure(source);
@@ -94,7 +89,7 @@ pub(super) fn explain(error: &LdapError) -> ResolverFailure {
         return ResolverFailure::new(FailureCause::TlsFailed, message);
     }
     if matches!(error, LdapError::Timeout { .. }) {
-        return ResolverFailure::no_response("no answer in time");
+        return ResolverFailure::no_response("request timed out");
     }
     if let LdapError::Rustls { source } = error {
         return ResolverFailure::new(tls_cause(source), error.to_string());
@@ -102,18 +97,18 @@ pub(super) fn explain(error: &LdapError) -> ResolverFailure {
     ResolverFailure::other(error.to_string())
 }
 
-/// What is wrong with an account that Active Directory refuses as if the password were wrong (`invalidCredentials`): it says so
-/// only by a number in the text, that of a Windows error ([MS-ERREF] 2.2).
+/// Explains an `invalidCredentials` result from Active Directory, which gives the real reason only as a Windows error
+/// code in the message ([MS-ERREF] 2.2).
 pub(super) fn account_problem(text: &str) -> Option<&'static str> {
     let (_, number) = text.split_once(", data ")?;
     Some(match number.split(',').next()?.trim() {
-        "530" => "it may not log in at this time",
-        "531" => "it may not log in from here",
-        "532" => "its password has expired",
-        "533" => "it is disabled",
-        "701" => "it has expired",
-        "773" => "its password has to be changed",
-        "775" => "it is locked",
+        "530" => "the account may not log in at this time",
+        "531" => "the account may not log in from this host",
+        "532" => "the password has expired",
+        "533" => "the account is disabled",
+        "701" => "the account has expired",
+        "773" => "the password must be changed",
+        "775" => "the account is locked",
         _ => return None,
     })
 }
@@ -129,7 +124,7 @@ mod tests {
                 "80090308: LdapErr: DSID-0C09042A, comment: AcceptSecurityContext error, data {data}, v4563"
             )
         };
-        assert_eq!(account_problem(&text("532")), Some("its password has expired"));
+        assert_eq!(account_problem(&text("532")), Some("the password has expired"));
         assert_eq!(account_problem(&text("52e")), None, "the password is wrong");
         assert_eq!(account_problem("data"), None);
     }

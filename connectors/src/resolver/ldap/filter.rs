@@ -9,35 +9,33 @@ use tessera_core::facts::SearchTerm;
 
 use super::super::ANY_FIELD;
 
-/// Stands for the login in the user filter.
 pub(super) const LOGIN_PLACEHOLDER: &str = "%s";
-/// Stands for the time, to find out whether an account has expired.
+/// Placeholder for the current time, used to filter out expired accounts.
 const NOW_PLACEHOLDER: &str = "%(now)s";
-/// 1970 on the clock of Active Directory, which counts 100 nanoseconds from 1601.
+/// The Unix epoch in Active Directory time, which counts 100 ns units since 1601.
 const AD_EPOCH: u64 = 116_444_736_000_000_000;
 
-/// Bytes of the shortest binary ids: UUIDs (RFC 4122).
+/// Minimum length of a binary ID in bytes, that of a UUID (RFC 4122).
 const BINARY_ID_MIN: usize = 16;
 
-/// The filters of a definition.
 #[derive(Clone, Debug)]
 pub(super) struct Filters {
     /// `LDAPFILTER`: finds one user.
     pub(super) user: String,
     /// `LDAPSEARCHFILTER`: conditions that all users meet, without the `(&…)` around them.
     pub(super) list: String,
-    /// Whether time is written as Active Directory does.
+    /// Whether times use the Active Directory format.
     pub(super) active_directory: bool,
 }
 
 impl Filters {
-    /// Finds the user with this login.
+    /// Builds the filter for the user with this login.
     pub(super) fn of_login(&self, login: &str) -> String {
-        // The time comes first, so that its placeholder is not replaced inside a login.
+        // Substitute the time first, so that its placeholder is not replaced inside a login.
         self.timed(&self.user).replace(LOGIN_PLACEHOLDER, &ldap_escape(login))
     }
 
-    /// Finds the users that also meet further conditions.
+    /// Builds the listing filter with additional conditions.
     pub(super) fn of_list(&self, conditions: &str) -> String {
         format!("(&{}{conditions})", self.timed(&self.list))
     }
@@ -57,13 +55,12 @@ impl Filters {
     }
 }
 
-/// An attribute equals a value.
+/// Builds an equality filter.
 pub(super) fn equals(attribute: &str, value: &str) -> String {
     format!("({attribute}={})", ldap_escape(value))
 }
 
-/// An attribute equals an id in the form in which it is shown: binary ids appear as hex digits. Anything shorter than a
-/// binary id is a number or a word.
+/// Builds an equality filter for a user ID. Long hex strings also match the binary value that they encode.
 pub(super) fn of_id(attribute: &str, id: &str) -> String {
     match HEXLOWER.decode(id.as_bytes()) {
         Ok(bytes) if bytes.len() >= BINARY_ID_MIN && std::str::from_utf8(&bytes).is_err() => {
@@ -73,7 +70,7 @@ pub(super) fn of_id(attribute: &str, id: &str) -> String {
     }
 }
 
-/// Removes the blanks around a filter's conditions, which other programs allow.
+/// Removes whitespace between a filter's conditions, which other LDAP clients tolerate.
 pub(super) fn without_blanks(filter: &str) -> String {
     let mut compact = String::with_capacity(filter.len());
     let mut rest = filter.trim();
@@ -91,19 +88,19 @@ pub(super) fn without_blanks(filter: &str) -> String {
     compact
 }
 
-/// An attribute names an entry, directly or through nested groups: Active Directory's rule `LDAP_MATCHING_RULE_IN_CHAIN`
+/// Builds a filter that matches `dn` directly or through nested groups, using `LDAP_MATCHING_RULE_IN_CHAIN`
 /// ([MS-ADTS] 3.1.1.3.4.4.3).
 pub(super) fn leads_to(attribute: &str, dn: &str) -> String {
     format!("({attribute}:1.2.840.113556.1.4.1941:={})", ldap_escape(dn))
 }
 
-/// An attribute equals these bytes.
+/// Builds an equality filter for a binary value.
 pub(super) fn equals_bytes(attribute: &str, value: &[u8]) -> String {
     let escaped: String = value.iter().map(|byte| format!("\\{byte:02x}")).collect();
     format!("({attribute}={escaped})")
 }
 
-/// The conditions of a search. `*` matches anything anywhere; unknown fields are ignored.
+/// Builds the conditions of a search. `*` is a wildcard, and unknown fields are ignored.
 pub(super) fn conditions(terms: &[SearchTerm], attributes: &BTreeMap<String, String>) -> String {
     let mut all = String::new();
     for term in terms {
@@ -120,13 +117,13 @@ pub(super) fn conditions(terms: &[SearchTerm], attributes: &BTreeMap<String, Str
         } else if let Some(attribute) = attributes.get(&term.field) {
             all.push_str(&format!("({attribute}={pattern})"));
         } else {
-            tracing::debug!(field = %term.field, "search field that the LDAP resolver does not know");
+            tracing::debug!(field = %term.field, "LDAP resolver is ignoring an unknown search field");
         }
     }
     all
 }
 
-/// Everything but `*` is literal; several stars in a row count as one.
+/// Escapes everything except `*`, and collapses consecutive wildcards.
 fn pattern(text: &str) -> String {
     let mut pattern = String::new();
     for (count, part) in text.split('*').enumerate() {
@@ -159,7 +156,7 @@ mod tests {
             let filter = filters().of_login(login);
             assert!(parse_filter(&filter).is_ok(), "{filter}");
             let brackets = |text: &str| text.matches('(').count();
-            // The placeholder of the time has a bracket of its own, which is escaped as well.
+            // The time placeholder contains a parenthesis, which is escaped too.
             assert_eq!(brackets(&filter), brackets(&filters().of_login("x")), "{filter}");
         }
     }
@@ -186,7 +183,7 @@ mod tests {
             ("1098", "(nr=1098)"),
             ("00ff", "(nr=00ff)"),
             ("6ccd780c-baba-1026-9564-5b8c656024db", "(nr=6ccd780c-baba-1026-9564-5b8c656024db)"),
-            // Letters.
+            // Decodes to valid text.
             ("61616161616161616161616161616161", "(nr=61616161616161616161616161616161)"),
             (
                 "00ff102030405060708090a0b0c0d0e0",
@@ -198,7 +195,7 @@ mod tests {
         }
     }
 
-    /// libldap takes them (RFC 4515 does not have them).
+    /// libldap accepts this whitespace, although RFC 4515 does not.
     #[test]
     fn blanks_between_conditions_do_not_matter() {
         for (filter, compact) in [

@@ -1,4 +1,4 @@
-//! Searches, one by one and paged.
+//! Simple and paged searches.
 
 use std::time::Duration;
 
@@ -8,47 +8,45 @@ use ldap3::{Ldap, LdapResult, Scope, SearchOptions};
 use super::entry::{Entry, page_cookie};
 use super::error::DirectoryError;
 
-/// Entries read from an answer that should have one: a server that ignores the limit is cut off.
+/// Limit on entries in a single-user lookup, in case the server ignores the size limit.
 const FEW_MAX: usize = 16;
-/// Referrals read from an answer. Active Directory sends one for each domain and partition below the base.
+/// Limit on referrals per response. Active Directory sends one for each domain and partition below the base.
 const REFERENCES_MAX: usize = 10_000;
-/// Entries of a list. Their users take some tens of megabytes.
+/// Limit on entries in a listing. This many users take tens of megabytes.
 pub(super) const MANY_MAX: usize = 200_000;
-/// Object identifier of the control for paged answers (RFC 2696).
+/// OID of the paged results control (RFC 2696).
 const PAGED: &str = "1.2.840.113556.1.4.319";
 
 const SUCCESS: u32 = 0;
 const SIZE_LIMIT_EXCEEDED: u32 = 4;
 const REFERRAL: u32 = 10;
 
-/// What is looked for.
 #[derive(Clone, Debug)]
 pub(super) struct Query<'a> {
     pub(super) base: &'a str,
     pub(super) scope: Scope,
     pub(super) filter: String,
     pub(super) attributes: Vec<String>,
-    /// Time for each part of the answer.
+    /// Applies to each message of the response.
     pub(super) patience: Duration,
 }
 
-/// Entries that were found.
 #[derive(Debug, Default)]
 pub(super) struct FoundEntries {
     pub(super) entries: Vec<Entry>,
-    /// Whether the server has more than it was allowed to send.
+    /// Whether the size limit was exceeded.
     pub(super) cut: bool,
 }
 
-/// The first matching entry, and whether there are more. An answer of only referrals means "none": they are not followed,
-/// because the account's password would go to any server they name.
+/// Returns the first matching entry, and whether there are more. Referrals are ignored: following them would send the
+/// account's password to an arbitrary server.
 pub(super) async fn first(ldap: &mut Ldap, query: &Query<'_>) -> Result<FoundEntries, DirectoryError> {
     ldap.with_search_options(SearchOptions::new().sizelimit(2));
     let (found, _) = run(ldap, query, FEW_MAX).await?;
     Ok(found)
 }
 
-/// The entries that match, at most `limit` of them (0 for no limit but [`MANY_MAX`]), in one answer.
+/// Returns up to `limit` matching entries without paging. With 0, only `LIST_ENTRIES_MAX` applies.
 pub(super) async fn some(
     ldap: &mut Ldap,
     query: &Query<'_>,
@@ -59,7 +57,7 @@ pub(super) async fn some(
     Ok(found)
 }
 
-/// All entries that match, page by page. A server without pages sends them at once.
+/// Returns all matching entries, using paging if the server supports it.
 pub(super) async fn all(
     ldap: &mut Ldap,
     query: &Query<'_>,
@@ -75,14 +73,14 @@ pub(super) async fn all(
         all.cut = found.cut;
         let control = result.ctrls.iter().find(|control| control.1.ctype == PAGED);
         let Some(value) = control.and_then(|control| control.1.val.as_deref()) else { return Ok(all) };
-        cookie = page_cookie(value).ok_or(DirectoryError::Nonsense("a page without a sensible end"))?;
+        cookie = page_cookie(value).ok_or(DirectoryError::Nonsense("a malformed paging control"))?;
         if cookie.is_empty() || all.cut {
             return Ok(all);
         }
     }
 }
 
-/// Reads one answer, up to `limit` entries.
+/// Reads one response, up to `limit` entries.
 async fn run(
     ldap: &mut Ldap,
     query: &Query<'_>,
@@ -96,7 +94,7 @@ async fn run(
         if item.is_ref() || item.is_intermediate() {
             others += 1;
         } else {
-            match Entry::parse(item.0).ok_or(DirectoryError::Nonsense("an entry that cannot be read"))? {
+            match Entry::parse(item.0).ok_or(DirectoryError::Nonsense("a malformed entry"))? {
                 // Active Directory sends referrals as entries without a name, too.
                 entry if entry.dn.is_empty() => others += 1,
                 entry => entries.push(entry),
@@ -105,9 +103,9 @@ async fn run(
         if entries.len() > limit || others > REFERENCES_MAX {
             let id = stream.ldap_handle().last_id();
             stream.finish().await;
-            // Nobody reads the answer any longer, whether or not the server stops.
+            // The rest of the response is ignored, whether or not the server stops sending.
             let _ = ldap.abandon(id).await;
-            return Err(DirectoryError::Nonsense("more entries than can be taken; narrow the search"));
+            return Err(DirectoryError::Nonsense("too many entries; narrow the search"));
         }
     }
     let result = stream.finish().await;

@@ -1,9 +1,8 @@
 //! Connections to the directory servers of a resolver.
 //!
-//! Look-ups share one connection bound as the service account, which is replaced when it breaks. Requests that need a new
-//! one at the same time wait for a single attempt. It runs in its own task, so that it completes and its failure counts even
-//! if nobody waits any longer. A server that failed is blocked for a while ([`Backoff`]). When it is tried again, requests
-//! wait less for it than for a healthy server.
+//! Lookups share one connection, bound as the service account and replaced when it breaks. Concurrent requests wait for
+//! a single connection attempt. It runs in its own task, so it completes and records its failure even if all callers
+//! have given up. A failed server is temporarily blocked ([`Backoff`]), and then retried with a shorter timeout.
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
@@ -21,27 +20,27 @@ use super::error::{DirectoryError, account_problem, refusal};
 use crate::backoff::Backoff;
 use crate::tls::TrustError;
 
-/// Time to connect, over all servers; leaves time for the search within the node's limit for an answer.
+/// Connect timeout across all servers. Leaves time for the search within the node's request timeout.
 const CONNECT_TIME: Duration = Duration::from_millis(2400);
-/// How long a request waits for a server that had failed and is tried again.
+/// Timeout when retrying a server that failed earlier.
 const PROBE_PATIENCE: Duration = Duration::from_millis(300);
-/// After this many unanswered searches in a row the server counts as hanging.
+/// Consecutive search timeouts after which the server is considered hung.
 const SILENT_SEARCHES_MAX: u32 = 3;
-/// Connections without an answer for this time are no longer used: a firewall may have dropped them.
+/// Connections idle for this long are not reused, because a firewall may have dropped them.
 const IDLE_MAX: Duration = Duration::from_secs(60);
-/// After this time a connection may no longer exist.
+/// A connection idle for this long may be stale.
 const SURE_FOR: Duration = Duration::from_secs(2);
-/// How long a refused service account is not retried, so that the directory does not lock it.
+/// Delay before retrying a rejected service account, so that the directory does not lock it.
 const REFUSED_PAUSE: Duration = Duration::from_secs(10);
 
-/// Who is to blame for a late answer.
+/// The component that a timeout is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Blame {
-    /// Nobody: the connection broke, or there was too little time.
+    /// The connection broke, or too little time was left.
     Nobody,
     /// The connection, or its address: the next connection uses another address, if there is one.
     Connection,
-    /// The server, which had time enough on a new connection.
+    /// The server timed out on a new connection despite having enough time.
     Server,
 }
 
@@ -62,9 +61,7 @@ pub(super) struct Servers {
     connector: Connector,
     backoff: Arc<Backoff>,
     service: Arc<Mutex<Service>>,
-    /// Searches without an answer since the last one that had one.
     silent: AtomicU32,
-    /// Connections made so far.
     made: AtomicU64,
 }
 
@@ -85,13 +82,10 @@ enum Service {
 #[derive(Clone)]
 pub(super) struct Connection {
     pub(super) ldap: Ldap,
-    /// The server.
     uri: String,
-    /// Where it was reached.
     endpoint: Arc<Endpoint>,
-    /// Tells it from the one before.
+    /// Distinguishes this connection from earlier ones.
     number: u64,
-    /// When the server was last heard on it.
     heard: Arc<std::sync::Mutex<Instant>>,
 }
 
@@ -100,7 +94,6 @@ impl Connection {
         self.heard.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }
 
-    /// Whether it may have ended without anybody noticing.
     pub(super) fn is_doubtful(&self) -> bool {
         self.silent_for() >= SURE_FOR
     }
@@ -121,7 +114,7 @@ impl Servers {
     pub(super) fn new(config: LdapConfig, backoff: Arc<Backoff>) -> Result<Self, TrustError> {
         let connector = Connector::new(&config)?;
         if !config.uses_tls() {
-            tracing::warn!(resolver.name = %config.name, "passwords of users go to the directory unencrypted");
+            tracing::warn!(resolver.name = %config.name, "user passwords are sent to the directory unencrypted");
         }
         Ok(Self {
             config,
@@ -133,7 +126,7 @@ impl Servers {
         })
     }
 
-    /// The shared connection, if there is one in time.
+    /// Returns the shared connection, opening it if necessary.
     pub(super) async fn service(self: &Arc<Self>, end: Instant) -> Result<Connection, DirectoryError> {
         let usable = self.usable()?;
         let patience = if usable.iter().all(|uri| self.backoff.has_failed(uri)) {
@@ -179,7 +172,7 @@ impl Servers {
         connected
     }
 
-    /// The servers that are not blocked, in the order in which to ask them.
+    /// Returns the servers that are not blocked, in the order to try them.
     fn usable(&self) -> Result<Vec<&str>, DirectoryError> {
         let now = Instant::now();
         let (mut usable, mut blocked) = (Vec::new(), Vec::new());
@@ -187,7 +180,7 @@ impl Servers {
             match self.backoff.blocked(uri, now) {
                 None => usable.push(uri.as_str()),
                 Some(left) => {
-                    blocked.push(format!("{uri} failed and is tried again in {} s", left.as_secs() + 1));
+                    blocked.push(format!("{uri} failed and will be retried in {} s", left.as_secs() + 1));
                 }
             }
         }
@@ -198,13 +191,13 @@ impl Servers {
         }
     }
 
-    /// A new connection to the first server that works, bound as the service account.
+    /// Connects to the first working server and binds as the service account.
     pub(super) async fn connect(&self) -> Result<Connection, DirectoryError> {
         let uris = self.usable()?;
         self.connect_one_of(&uris).await
     }
 
-    /// As [`Self::connect`], including blocked servers.
+    /// Like [`Self::connect`], including blocked servers.
     pub(super) async fn connect_now(&self) -> Result<Connection, DirectoryError> {
         let uris: Vec<&str> = self.config.uris.iter().map(String::as_str).collect();
         self.connect_one_of(&uris).await
@@ -249,7 +242,6 @@ impl Servers {
         Err(if refused { DirectoryError::Refused(failure) } else { DirectoryError::NoServer(failure) })
     }
 
-    /// Time for one of several servers.
     fn share(&self, servers: usize) -> Duration {
         let share = CONNECT_TIME / u32::try_from(servers.max(1)).unwrap_or(u32::MAX);
         share.min(self.config.connect_timeout)
@@ -263,13 +255,13 @@ impl Servers {
             server = uri,
             error = %problem,
             pause_s = pause.as_secs(),
-            "directory server failed and is left alone for a while"
+            "directory server failed, backing off"
         );
     }
 
-    /// Whether the directory accepts this password for an entry. The first server that can be reached decides.
+    /// Checks a password by binding to the first reachable server.
     ///
-    /// If it stays silent, the password is not sent to another server, where a wrong one would count again.
+    /// After a timeout the password is not sent to another server, where a wrong one would count a second time.
     pub(super) async fn bind_as(
         &self,
         dn: &str,
@@ -299,7 +291,7 @@ impl Servers {
         Err(DirectoryError::NoServer(ResolverFailure::combine(&problems)))
     }
 
-    /// What the answer to a user's bind means. Wrong passwords are not logged.
+    /// Interprets the result of a user's bind. Wrong passwords are not logged.
     fn judged(&self, uri: &str, dn: &str, result: &LdapResult) -> Bind {
         if result.rc == 0 {
             return Bind::Accepted;
@@ -310,7 +302,7 @@ impl Servers {
                 server = uri,
                 user.dn = dn,
                 reason = %refusal(result),
-                "the directory refuses the bind of a user"
+                "directory rejected a user's bind"
             );
         }
         Bind::Refused
@@ -322,10 +314,10 @@ impl Servers {
         self.silent.store(0, Ordering::Relaxed);
     }
 
-    /// Gives up the shared connection because it broke or a search on it was late.
+    /// Discards the shared connection after it broke or a search timed out.
     ///
-    /// Searches waiting on the same connection count as one. After a few of them, a server that accepts connections but
-    /// answers no searches at any of its addresses is blocked.
+    /// Concurrent searches on one connection count as one timeout. After several, a server that accepts connections
+    /// but does not respond to searches on any address is blocked.
     pub(super) async fn give_up(&self, connection: &Connection, blame: Blame, asked: Instant) {
         let mut place = self.service.lock().await;
         if !matches!(&*place, Service::Open(current) if current.number == connection.number) {
@@ -338,7 +330,7 @@ impl Servers {
         }
         if blame == Blame::Server && self.silent.fetch_add(1, Ordering::Relaxed) + 1 >= SILENT_SEARCHES_MAX {
             self.silent.store(0, Ordering::Relaxed);
-            self.failed(&connection.uri, "it answers no searches");
+            self.failed(&connection.uri, "searches keep timing out");
         }
     }
 }
@@ -353,7 +345,7 @@ mod tests {
     use crate::test_servers::slapd::{Slapd, parameters};
     use crate::test_servers::support::{keyring, resolver};
 
-    /// A firewall may have dropped it, and then the first logins of the morning would wait.
+    /// A firewall may have dropped the connection, which would delay the first logins of the day.
     #[tokio::test]
     #[ignore = "servers: needs slapd"]
     async fn a_connection_that_was_unused_for_a_minute_is_replaced() {

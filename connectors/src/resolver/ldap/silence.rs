@@ -1,17 +1,16 @@
-//! Directory servers, and addresses of their names, that were silent recently. They are asked last.
+//! Tracks directory servers and addresses that timed out recently, so that they are tried last.
 //!
-//! None is left out: if all others are gone, a server that has come back is needed.
+//! They are never skipped: a server may have recovered while all others are down.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How long a silence counts.
+/// How long a timeout is remembered.
 const PAUSE: Duration = Duration::from_secs(20);
-/// Servers remembered; above this, those whose silence no longer counts are forgotten.
+/// Limit on tracked servers. Above it, expired records are evicted.
 const SERVERS_MAX: usize = 1000;
 
-/// The servers that did not answer the last time they were asked.
 #[derive(Debug, Default)]
 pub(super) struct Silence {
     known: Mutex<HashMap<String, Quiet>>,
@@ -23,8 +22,7 @@ struct Quiet {
     times: u32,
 }
 
-/// Servers that were asked and have not answered yet. Those whose time is up when this is dropped count as silent, even if
-/// the whole request was given up.
+/// Attempts in progress. On drop, overdue attempts are recorded as timeouts, even if the request was cancelled.
 #[derive(Debug)]
 pub(super) struct Waiting<'a> {
     silence: &'a Silence,
@@ -36,7 +34,7 @@ impl<'a> Waiting<'a> {
         Self { silence, asked: Mutex::default() }
     }
 
-    /// Records that a server is asked now, and how long it has.
+    /// Records the start and time limit of an attempt.
     pub(super) fn begin(&self, server: &str, patience: Duration) {
         let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
         asked.insert(server.to_owned(), (Instant::now(), patience));
@@ -69,7 +67,7 @@ impl Silence {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// All servers, the silent ones last.
+    /// Sorts the unresponsive servers last.
     pub(super) fn in_order<S>(&self, servers: Vec<(String, S)>, now: Instant) -> Vec<(String, S)> {
         let known = self.known();
         let mut all = servers;
@@ -77,17 +75,15 @@ impl Silence {
         all
     }
 
-    /// Whether a server was silent recently.
     pub(super) fn is_silent(&self, server: &str, now: Instant) -> bool {
         times(&self.known(), server, now) > 0
     }
 
-    /// Records that a server has answered.
     fn heard(&self, server: &str) {
         self.known().remove(server);
     }
 
-    /// Records that a server has not answered a request made at `asked`. Concurrent requests count as one.
+    /// Records that a request sent at `sent_at` timed out. Concurrent requests count as one.
     pub(super) fn silent(&self, server: &str, asked: Instant, now: Instant) {
         let mut known = self.known();
         if known.len() >= SERVERS_MAX {
@@ -98,17 +94,16 @@ impl Silence {
             return;
         }
         let times = before.map_or(0, |quiet| quiet.times).saturating_add(1);
-        // Not for administrators: another server stands in for it.
+        // Debug level only, because another server takes over.
         tracing::debug!(
             server,
             times,
-            "a server or address of a directory does not answer and is asked last"
+            "directory server or address is unresponsive and will be tried last"
         );
         known.insert(server.to_owned(), Quiet { since: now, times });
     }
 }
 
-/// How often in a row a server was silent.
 fn times(known: &HashMap<String, Quiet>, name: &str, now: Instant) -> u32 {
     known.get(name).filter(|quiet| now < quiet.since + PAUSE).map_or(0, |quiet| quiet.times)
 }

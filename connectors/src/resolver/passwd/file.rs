@@ -19,38 +19,31 @@ pub const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 /// A file changed this recently is read once more at the next check.
 ///
-/// It may change again without a new time stamp, because the kernel's stamps have the granularity of its timer tick (10 ms
-/// at most).
+/// It may change again without a new time stamp, because the kernel's stamps have the granularity of its timer tick (10
+/// ms at most).
 const SETTLING_TIME_NS: i128 = 50_000_000;
 
-/// Why a password file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// The file is missing or cannot be read.
     #[error("cannot read password file {path}")]
     Unreadable {
-        /// The configured path.
         path: PathBuf,
-        /// The answer of the operating system.
         #[source]
         source: io::Error,
     },
-    /// The path leads to a directory, a device or the like.
+    /// The path is a directory, a device or similar.
     #[error("password file {path} is not a regular file")]
     NotAFile {
-        /// The configured path.
         path: PathBuf,
     },
     /// The file exceeds [`FILE_BYTES_MAX`].
     #[error("password file {path} is larger than {FILE_BYTES_MAX} bytes")]
     TooLarge {
-        /// The configured path.
         path: PathBuf,
     },
-    /// The file holds no line that can be understood.
     #[error("password file {path} has no usable line")]
     NoUsableLine {
-        /// The configured path.
         path: PathBuf,
     },
 }
@@ -61,7 +54,6 @@ pub enum LoadError {
 pub(super) struct SharedLoadError(Arc<LoadError>);
 
 impl SharedLoadError {
-    /// The same error as users of the resolver see it.
     pub(super) fn in_resolver(&self, resolver: &str) -> ResolverError {
         let resolver = resolver.to_owned();
         let source: Arc<dyn Error + Send + Sync> = Arc::<LoadError>::clone(&self.0);
@@ -80,7 +72,7 @@ impl SharedLoadError {
     }
 }
 
-/// Tells two states of a file apart without reading it.
+/// Metadata that reveals whether a file has changed without reading it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Stamp {
     device: u64,
@@ -112,22 +104,21 @@ fn nanoseconds(seconds: i64, fraction: i64) -> i128 {
     i128::from(seconds) * 1_000_000_000 + i128::from(fraction)
 }
 
-/// What one reading of the file gave.
+/// The result of loading the file once.
 #[derive(Debug)]
 pub(super) struct Snapshot {
-    /// State of the file when it was opened; `None` when it has to be read again in any case.
+    /// The file's metadata when it was opened. `None` forces a reload.
     stamp: Option<Stamp>,
-    /// The users, or why there are none.
     pub(super) content: Result<Arc<Table>, SharedLoadError>,
 }
 
 impl Snapshot {
-    /// The users of a text that did not come from a file.
+    /// Parses content that does not come from a file.
     pub(super) fn of(bytes: &[u8], place: &Path, name: &str) -> Self {
         Self { stamp: None, content: users(bytes, place, name) }
     }
 
-    /// Tells whether the file still is what was read. Costs one system call.
+    /// Returns true if the file is unchanged. Costs one system call.
     pub(super) fn is_current(&self, path: &Path) -> bool {
         match (&self.stamp, fs::metadata(path)) {
             (Some(stamp), Ok(metadata)) => *stamp == Stamp::of(&metadata),
@@ -156,10 +147,10 @@ fn users(bytes: &[u8], place: &Path, name: &str) -> Result<Arc<Table>, SharedLoa
     Err(SharedLoadError(Arc::new(LoadError::NoUsableLine { path: place.to_owned() })))
 }
 
-/// The bytes of the file and its metadata from before they were read, so that a change in between is noticed.
+/// Returns the file's metadata and content. The metadata is read first, so that a concurrent change is detected.
 fn read(path: &Path) -> Result<(Metadata, Vec<u8>), LoadError> {
     let unreadable = |source| LoadError::Unreadable { path: path.to_owned(), source };
-    // Asked before opening as well: opening a FIFO would wait for a writer.
+    // Also check before opening, because opening a FIFO would block until there is a writer.
     if !fs::metadata(path).map_err(unreadable)?.is_file() {
         return Err(LoadError::NotAFile { path: path.to_owned() });
     }

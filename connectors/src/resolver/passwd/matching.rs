@@ -1,7 +1,7 @@
 //! Search patterns of the passwd resolver.
 
-/// A text pattern, ignoring case. `*` at the start, the end or both matches anything; elsewhere it is an ordinary character,
-/// as are `%` and `_`.
+/// A text pattern, ignoring case. `*` at the start, the end or both matches anything; elsewhere it is an ordinary
+/// character, as are `%` and `_`.
 #[derive(Debug)]
 pub(super) struct TextPattern {
     /// Lower-case text between the wildcards.
@@ -48,7 +48,7 @@ pub(super) enum NumberPattern {
 }
 
 impl NumberPattern {
-    /// Reads a pattern; `None` if it is not a condition on a number. It then matches nobody.
+    /// Parses a pattern. Returns `None` if it is not a numeric condition, in which case no user matches.
     pub(super) fn parse(pattern: &str) -> Option<Self> {
         let pattern = pattern.trim();
         if pattern == "*" {
@@ -90,7 +90,7 @@ impl NumberPattern {
     }
 }
 
-/// Makes a condition of its operand.
+/// Constructs a condition from its operand.
 type Condition = fn(i64) -> NumberPattern;
 
 fn number(text: &str) -> Option<i64> {
@@ -121,7 +121,7 @@ mod tests {
             // In the middle the star is a character like any other.
             ("a*e", "alice", false),
             ("a*e", "a*e", true),
-            // Wildcards of SQL mean nothing here.
+            // SQL wildcards are literal.
             ("a%", "alice", false),
             ("a_ice", "alice", false),
             ("al.ce", "alice", false),
@@ -135,7 +135,7 @@ mod tests {
         for (pattern, value, expected) in [
             (">=1000", "1000", true),
             (">=1000", "999", false),
-            // The original treats this as `<`.
+            // LinOTP treats this as `<`.
             ("<=1000", "1000", true),
             ("<=1000", "1001", false),
             (">1000", "1001", true),
@@ -145,7 +145,7 @@ mod tests {
             ("=1000", "1000", true),
             ("=1000", "1001", false),
             ("= 1000 ", "1000", true),
-            // The original fails on a bare number.
+            // LinOTP fails on a bare number.
             ("1000", "1000", true),
             ("1000", "10000", false),
             ("between 1000,1002", "1000", true),

@@ -1,4 +1,4 @@
-//! The users of one password file: lines, look-up tables and search.
+//! The users of one password file: lines, lookup tables and search.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -17,7 +17,7 @@ use super::matching::{NumberPattern, TextPattern};
 
 /// A line is split into at most this many parts, as LinOTP does; the home directory and what follows are not used.
 const FIELDS_MAX: usize = 8;
-/// Unusable lines that are logged one by one; the rest is only counted.
+/// Number of invalid lines that are logged individually. The rest are only counted.
 const LOGGED_LINES_MAX: usize = 10;
 
 /// One line of the file. Its `Debug` form leaves the password hash out.
@@ -38,7 +38,6 @@ impl fmt::Debug for PasswdLine<'_> {
     }
 }
 
-/// Why a line is skipped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum LineError {
     #[error("fewer than five fields")]
@@ -65,7 +64,7 @@ pub(super) fn parse_line(line: &str) -> Result<PasswdLine<'_>, LineError> {
     Ok(PasswdLine { login, cryptpass, uid, gecos })
 }
 
-/// The parts of the GECOS field; what is missing is empty.
+/// The parts of the GECOS field. Missing parts are empty.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Gecos<'a> {
     givenname: &'a str,
@@ -76,8 +75,8 @@ pub(super) struct Gecos<'a> {
 }
 
 impl<'a> Gecos<'a> {
-    /// `full name,…,mobile,phone,…`: the phone numbers count only when all four parts are there, and the last of
-    /// the further parts that looks like an e-mail address is the address.
+    /// Parses `full name,…,mobile,phone,…`. Phone numbers are used only if all four parts are present. The e-mail
+    /// address is the last remaining part that looks like one.
     pub(super) fn parse(gecos: &'a str) -> Self {
         let mut parts = gecos.split(',');
         let full_name = parts.next().unwrap_or_default();
@@ -91,7 +90,7 @@ impl<'a> Gecos<'a> {
     }
 }
 
-/// `.+@.+\..+`: something, an at sign, something, a dot, something.
+/// Matches `.+@.+\..+`.
 fn is_email(text: &str) -> bool {
     let mut after_first = text.chars();
     after_first.next();
@@ -103,7 +102,7 @@ fn is_email(text: &str) -> bool {
     after_first.as_str().split_once('.').is_some_and(|(_, rest)| !rest.is_empty())
 }
 
-/// One user; the record others see is built when it is first asked for.
+/// A user, whose `UserEntry` is built lazily.
 struct User {
     login: Box<str>,
     uid: Box<str>,
@@ -146,12 +145,12 @@ impl User {
 
 /// All users of a file.
 ///
-/// A user id is one user: of several lines with the same id the last one counts, and all their logins lead to it. A login
-/// shared by different ids belongs to nobody, so that nobody gets another user's tokens. It is still recorded, or else a
-/// user of another store would seem to be the only one who has it.
+/// Users are identified by ID. If several lines share an ID, the last one wins and all their logins map to it. A login
+/// shared by different IDs is ambiguous and authenticates no one, so that no user gets another's tokens. It is still
+/// recorded, because otherwise the same login in another resolver would appear to be unique.
 ///
-/// Logins and names are normalised to Unicode form NFC, both in the file and in searches. Ids are left as they are, since
-/// tokens are stored with them.
+/// Logins and names are normalised to Unicode form NFC, both in the file and in searches. Ids are left as they are,
+/// since tokens are stored with them.
 pub(super) struct Table {
     /// Ordered by the first appearance of their ids.
     users: Vec<User>,
@@ -163,11 +162,10 @@ pub(super) struct Table {
     skipped: Skipped,
 }
 
-/// Lines that cannot be used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Skipped {
     pub(super) count: usize,
-    /// The first of them, and what is wrong with it.
+    /// Line number and error of the first skipped line.
     pub(super) first: Option<(usize, LineError)>,
 }
 
@@ -207,7 +205,7 @@ impl Table {
                         tracing::warn!(
                             resolver.name = resolver,
                             line,
-                            "somebody else has the login of this line, so nobody is found by it"
+                            "duplicate login in password file, so it matches no user"
                         );
                     }
                 }
@@ -216,14 +214,14 @@ impl Table {
                     table.skipped.first.get_or_insert((index + 1, error));
                     if table.skipped.count <= LOGGED_LINES_MAX {
                         let line = index + 1;
-                        tracing::warn!(resolver.name = resolver, line, reason = %error, "line of password file skipped");
+                        tracing::warn!(resolver.name = resolver, line, reason = %error, "skipping invalid line in password file");
                     }
                 }
             }
         }
         let skipped = table.skipped.count;
         if skipped > LOGGED_LINES_MAX {
-            tracing::warn!(resolver.name = resolver, skipped, "many lines of password file skipped");
+            tracing::warn!(resolver.name = resolver, skipped, "skipped many invalid lines in password file");
         }
         table
     }
@@ -255,7 +253,7 @@ impl Table {
         self.skipped
     }
 
-    /// The number of logins that several users have.
+    /// Returns the number of logins that several users have.
     pub(super) fn shared_logins(&self) -> usize {
         self.shared.len()
     }
@@ -268,7 +266,6 @@ impl Table {
         self.content_hash
     }
 
-    /// The users with this login.
     pub(super) fn find_by_login(&self, login: &str) -> Vec<Arc<UserEntry>> {
         let login = composed(login);
         let one = || self.by_login.get(&*login).map(std::slice::from_ref);
@@ -280,14 +277,13 @@ impl Table {
         self.by_uid.get(uid).and_then(|&index| self.users.get(index)).map(User::entry)
     }
 
-    /// The stored hash of a user, for the password check only.
+    /// Returns the stored hash of a user, for the password check only.
     pub(super) fn password_hash(&self, uid: &str) -> Option<Zeroizing<String>> {
         let user = self.by_uid.get(uid).and_then(|&index| self.users.get(index))?;
         Some(Zeroizing::new(user.cryptpass.to_string()))
     }
 
-    /// The users that match. Their records are built for the answer and not kept, so listing a large file does not fill the
-    /// memory permanently.
+    /// Returns the matching users. Their entries are not cached, so listing a large file does not keep using memory.
     pub(super) fn search(&self, terms: &[SearchTerm]) -> Vec<Arc<UserEntry>> {
         let conditions: Vec<Vec<Criterion>> = terms.iter().map(Criterion::alternatives).collect();
         self.users
@@ -315,9 +311,9 @@ fn plain(bytes: &[u8]) -> Cow<'_, [u8]> {
 #[derive(Debug)]
 enum Criterion {
     Login(TextPattern),
-    /// On the raw GECOS field: `description` and, as in LinOTP, `email`.
+    /// Matches the raw GECOS field: `description` and, as in LinOTP, `email`.
     Gecos(TextPattern),
-    /// On a part of it.
+    /// Matches one part of the GECOS field.
     Part(for<'a> fn(&Gecos<'a>) -> &'a str, TextPattern),
     Uid(NumberPattern),
     /// A user id pattern that is not a number.
@@ -340,7 +336,7 @@ impl Criterion {
         }
     }
 
-    /// The criteria of which one must match.
+    /// Returns the criteria for a term. At least one of them must match.
     fn alternatives(term: &SearchTerm) -> Vec<Self> {
         let fields: &[&str] = match term.field.as_str() {
             // `email` searches the same text as `description`.
@@ -382,11 +378,11 @@ mod tests {
         gecos("Alice Berg,Room 5,0171,0301", ["Alice", "Berg", "0171", "0301", ""]);
         gecos("Alice Berg,,,,a@b.example", ["Alice", "Berg", "", "", "a@b.example"]);
         gecos("Alice Berg,,1,2,a@b.example,x,c@d.example,y", ["Alice", "Berg", "1", "2", "c@d.example"]);
-        // An address in one of the first four parts is not looked at.
+        // An address in one of the first four parts is ignored.
         gecos("Alice Berg,a@b.example,1,2", ["Alice", "Berg", "1", "2", ""]);
     }
 
-    /// As Windows and old Macs save it; of Latin-1 the line is told.
+    /// Covers files saved on Windows and classic Mac OS. Latin-1 lines are reported as invalid.
     #[test]
     fn a_file_is_the_same_however_it_was_saved() {
         let text = "alice:x:1:1:Alice:/:/\nj\u{f6}rg:x:2:2:J\u{f6}rg:/:/\n";
@@ -449,7 +445,7 @@ mod tests {
         };
         assert_eq!((ids("alice"), ids("carol")), (vec!["1".to_owned(), "3".to_owned()], vec![]));
         assert_eq!(table.shared_logins(), 1);
-        assert_eq!(table.find_by_uid("3").unwrap().login, "alice", "his tokens still have an owner");
+        assert_eq!(table.find_by_uid("3").unwrap().login, "alice", "the user's tokens should still have an owner");
         assert_eq!(ids("bob"), ["2"], "one user in two lines");
     }
 
@@ -459,7 +455,7 @@ mod tests {
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
         for stored in [one, two] {
             let table = Table::parse(format!("{stored}:x:{two}:1:{stored}").as_bytes(), "files");
-            assert_eq!(table.find_by_uid(two).unwrap().user_id, two.into(), "an id is no text");
+            assert_eq!(table.find_by_uid(two).unwrap().user_id, two.into(), "IDs must not be normalized");
             for typed in [one, two] {
                 assert_eq!(table.find_by_login(typed)[0].login, one);
                 let term = SearchTerm { field: "username".to_owned(), pattern: format!("{typed}*") };

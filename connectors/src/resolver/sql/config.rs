@@ -21,37 +21,35 @@ pub(super) const SECRET_FIELDS: [&str; 3] = [PASSWORD, "salt", "cryptpass"];
 /// How strictly TLS is required, weakest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Encryption {
-    /// None.
     Off,
-    /// If the server has it, with any certificate.
+    /// Use TLS if the server supports it, without verifying the certificate.
     Preferred,
-    /// Always, with any certificate.
+    /// Require TLS, without verifying the certificate.
     Required,
-    /// With a certificate of a trusted authority, for any name.
+    /// Require a certificate from a trusted CA.
     Authority,
-    /// With a certificate of a trusted authority for the server's name.
+    /// Require a certificate from a trusted CA that matches the host name.
     Name,
 }
 
-/// The certificate authorities trusted in addition to the machine's.
+/// CAs that are trusted in addition to the system trust store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Authorities {
-    /// There are none.
     None,
-    /// In PEM.
+    /// Inline PEM.
     Text(String),
-    /// In a file on every node.
+    /// A file that exists on every node.
     File(PathBuf),
 }
 
-/// The database and the way to it.
+/// Database connection parameters.
 #[derive(Clone, Debug)]
 pub(super) struct Server {
     pub(super) dialect: Dialect,
-    /// Its name or address; a path for a socket of this machine.
+    /// Host name, IP address or Unix socket path.
     pub(super) host: String,
     pub(super) port: u16,
-    /// The database; for SQLite its file.
+    /// The database name, or the file path for SQLite.
     pub(super) database: String,
     pub(super) user: String,
     pub(super) password: SecretText,
@@ -59,19 +57,18 @@ pub(super) struct Server {
     pub(super) authorities: Authorities,
 }
 
-/// An SQL resolver's definition, read and checked. Its `Debug` form shows no password.
+/// A parsed and validated SQL resolver definition. `Debug` omits the password.
 #[derive(Clone, Debug)]
 pub(super) struct SqlConfig {
-    /// Name of the resolver.
     pub(super) name: String,
     pub(super) server: Server,
-    /// The table or view, perhaps with its schema.
+    /// The table or view, optionally qualified with a schema.
     pub(super) table: String,
     /// LinOTP's field names and the columns they are taken from.
     pub(super) map: BTreeMap<String, String>,
-    /// An SQL condition that all users meet; empty if everybody in the table counts.
+    /// An SQL condition that users must meet. If empty, all rows are users.
     pub(super) condition: String,
-    /// Users a search returns; 0 for no limit.
+    /// Maximum number of search results; 0 for no limit.
     pub(super) limit: i32,
 }
 
@@ -110,7 +107,7 @@ impl Server {
             text => text.parse().map_err(|_| {
                 DefinitionError::invalid(
                     "Port",
-                    format!("'{text}' is no port: a number up to 65535 is needed"),
+                    format!("'{text}' is not a valid port; expected a number up to 65535"),
                 )
             })?,
         };
@@ -148,7 +145,7 @@ impl Server {
                 "sslrootcert" | "ssl-ca" => self.authorities = Authorities::File(file_path(root_dir, &value)),
                 "unix-socket" => self.host = value,
                 other => {
-                    tracing::debug!(option = other, "option of a database connection that is not needed");
+                    tracing::debug!(option = other, "ignoring database connection option");
                 }
             }
         }
@@ -159,7 +156,7 @@ impl Server {
         Ok(self)
     }
 
-    /// The server for messages, without user and password.
+    /// Describes the server for messages, without credentials.
     pub(super) fn address(&self) -> String {
         let Self { dialect, host, port, database, .. } = self;
         match dialect {
@@ -172,7 +169,7 @@ impl Server {
     }
 }
 
-/// What a URL in `Connect` says; the rest comes from the other parameters.
+/// The parts of the `Connect` URL. Missing parts come from the other parameters.
 #[derive(Debug, Default)]
 struct Parts {
     driver: String,
@@ -186,12 +183,12 @@ struct Parts {
 impl Parts {
     fn of_url(text: &str) -> Result<Self, DefinitionError> {
         let url = Url::parse(text).map_err(|_| {
-            let problem = "a URL such as postgresql://user@db.example/staff is needed";
+            let problem = "expected a URL such as postgresql://user@db.example/staff";
             DefinitionError::invalid("Connect", problem)
         })?;
         if url.password().is_some() {
-            // It would be stored and shown as it is.
-            let problem = "the password belongs into the parameter Password, where it is kept secret";
+            // The URL is stored and displayed in plaintext.
+            let problem = "put the password in the parameter Password, where it is kept secret";
             return Err(DefinitionError::invalid("Connect", problem));
         }
         Ok(Self {
@@ -210,7 +207,7 @@ fn decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), std::borrow::Cow::into_owned)
 }
 
-/// Server and port, if they are in one text: `db.example:5433` or `[2001:db8::1]:5433`.
+/// Splits `db.example:5433` or `[2001:db8::1]:5433` into host and port.
 fn split_port(text: &str) -> (&str, &str) {
     match text.rsplit_once(':') {
         Some((host, port)) if !host.contains(':') || host.ends_with(']') => (host, port),
@@ -218,7 +215,7 @@ fn split_port(text: &str) -> (&str, &str) {
     }
 }
 
-/// The database behind a driver of SQLAlchemy, such as `mysql+mysqldb`.
+/// Maps an SQLAlchemy driver name, such as `mysql+mysqldb`, to its dialect.
 fn driver(text: &str) -> Result<Dialect, DefinitionError> {
     let database = text.split(['+', ':']).next().unwrap_or_default().to_ascii_lowercase();
     match database.as_str() {
@@ -226,13 +223,13 @@ fn driver(text: &str) -> Result<Dialect, DefinitionError> {
         "mysql" | "mariadb" if !text.contains("odbc") => Ok(Dialect::MySql),
         "sqlite" => Ok(Dialect::Sqlite),
         _ => {
-            let problem = format!("'{text}' is not supported: postgresql, mysql or sqlite is needed");
+            let problem = format!("'{text}' is not supported; expected postgresql, mysql or sqlite");
             Err(DefinitionError::invalid("Driver", problem))
         }
     }
 }
 
-/// The words of PostgreSQL and of MySQL.
+/// Parses a PostgreSQL or MySQL SSL mode.
 fn encryption_of(text: &str) -> Result<Encryption, DefinitionError> {
     Ok(match text.to_ascii_lowercase().replace('_', "-").as_str() {
         "disable" | "disabled" => Encryption::Off,
@@ -242,21 +239,21 @@ fn encryption_of(text: &str) -> Result<Encryption, DefinitionError> {
         "verify-full" | "verify-identity" => Encryption::Name,
         _ => {
             let problem =
-                format!("sslmode={text}: disable, prefer, require, verify-ca or verify-full is needed");
+                format!("sslmode={text}: expected disable, prefer, require, verify-ca or verify-full");
             return Err(DefinitionError::invalid("conParams", problem));
         }
     })
 }
 
 fn map(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
-    let example = "a JSON object such as {\"userid\": \"id\", \"username\": \"login\"} is needed";
+    let example = "expected a JSON object such as {\"userid\": \"id\", \"username\": \"login\"}";
     let text = text.trim_matches(['\'', '"']);
     let mut map: BTreeMap<String, String> =
         serde_json::from_str(text).map_err(|_| DefinitionError::invalid("Map", example))?;
     map.retain(|field, column| !field.is_empty() && !column.trim().is_empty());
     for needed in [USER_ID, USERNAME] {
         if !map.contains_key(needed) {
-            return Err(DefinitionError::invalid("Map", format!("the column of '{needed}' is missing")));
+            return Err(DefinitionError::invalid("Map", format!("no column is mapped to '{needed}'")));
         }
     }
     Ok(map)

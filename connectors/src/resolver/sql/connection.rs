@@ -1,4 +1,4 @@
-//! One connection with a database of any kind.
+//! A connection to any supported database.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -17,15 +17,14 @@ use super::dialect::Dialect;
 use super::error::explain;
 use super::table::{Row, Statement};
 
-/// How long to wait for a database file that others have locked.
+/// How long to wait for a locked database file.
 const LOCK_PATIENCE: Duration = Duration::from_secs(2);
 
-/// How to connect. There is no `Debug` form because the drivers' ones show the password.
+/// Connection options. Does not implement `Debug`, because the drivers' implementations print the password.
 pub(super) struct Options {
     driver: Driver,
-    /// The same without encryption, where that is only preferred.
+    /// Options without TLS, if TLS is only preferred.
     open: Option<Driver>,
-    /// Whether it was logged that encryption fails.
     has_told: AtomicBool,
 }
 
@@ -35,7 +34,6 @@ enum Driver {
     Sqlite(Box<SqliteConnectOptions>),
 }
 
-/// An open connection.
 #[derive(Debug)]
 pub(super) enum Connection {
     Postgres(PgConnection),
@@ -50,10 +48,11 @@ impl Options {
         Self { driver: Driver::new(server, server.encryption), open, has_told: AtomicBool::new(false) }
     }
 
-    /// Connects. If encryption is only preferred and the TLS handshake fails, connects without, as `PostgreSQL`'s tools do.
+    /// Connects. If encryption is only preferred and the TLS handshake fails, connects without, as `PostgreSQL`'s tools
+    /// do.
     ///
-    /// Old servers have no cipher suites that are still accepted. If that fails, too, the handshake error is returned: the
-    /// server may simply refuse unencrypted connections.
+    /// Old servers support only obsolete cipher suites. If the fallback also fails, the handshake error is returned,
+    /// because the server may simply refuse unencrypted connections.
     pub(super) async fn connect(&self, resolver: &str) -> Result<Connection, sqlx::Error> {
         let problem = match (self.driver.connect().await, &self.open) {
             (Err(problem), Some(_)) if is_about_tls(&problem) => problem,
@@ -71,15 +70,15 @@ impl Options {
             tracing::warn!(
                 resolver.name = resolver,
                 error = %explain(&problem),
-                "the database is asked without encryption, which fails; sslmode=require forbids that"
+                "TLS failed, connecting to the database without encryption; set sslmode=require to prevent this"
             );
         }
         Ok(connection)
     }
 }
 
-/// Whether TLS itself failed and not the connection, which anybody may cut. The drivers report handshake errors as errors of
-/// the socket.
+/// Returns true if TLS itself failed, rather than the connection, which an attacker could cut. The drivers report
+/// handshake errors as I/O errors.
 fn is_about_tls(error: &sqlx::Error) -> bool {
     if let sqlx::Error::Io(error) = error {
         return error.get_ref().is_some_and(|inner| inner.is::<rustls::Error>());
@@ -169,7 +168,7 @@ fn mysql(server: &Server, encryption: Encryption) -> MySqlConnectOptions {
 }
 
 impl Connection {
-    /// The names and types of the columns a statement returns.
+    /// Returns the names and types of the columns a statement returns.
     pub(super) async fn columns(&mut self, sql: &str) -> Result<Vec<(String, String)>, sqlx::Error> {
         match self {
             Self::Postgres(connection) => columns(connection, sql).await,
@@ -178,7 +177,7 @@ impl Connection {
         }
     }
 
-    /// The rows of a statement, whose columns must all be text.
+    /// Returns the rows of a statement, whose columns must all be text.
     pub(super) async fn rows(&mut self, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
         match self {
             Self::Postgres(connection) => pooled_rows(connection, statement).await,
@@ -197,10 +196,10 @@ impl Connection {
     }
 }
 
-/// As [`rows`], but safe with `PgBouncer`, which may run every transaction on another connection to the server.
+/// Like [`rows`], but safe with `PgBouncer`, which may run every transaction on another connection to the server.
 ///
-/// So a statement must not be prepared in one transaction and used in the next: another client's statement may have the same
-/// name there.
+/// So a statement must not be prepared in one transaction and used in the next: another client's statement may have the
+/// same name there.
 async fn pooled_rows(connection: &mut PgConnection, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
     let mut transaction = connection.begin().await?;
     let found = rows(&mut *transaction, statement).await;

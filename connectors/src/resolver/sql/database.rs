@@ -1,9 +1,8 @@
-//! Connections to the database of a resolver.
+//! Connection pool of an SQL resolver.
 //!
-//! A few are kept open for look-ups. This is not sqlx's own pool, which keeps trying a server that refuses connections until
-//! the request has no time left, and then can only report a timeout. Each connection is made in its own task, so that the
-//! attempt completes and its failure counts even if nobody waits any longer. A server that failed is blocked for a while
-//! ([`Backoff`]).
+//! sqlx's pool is not used, because it keeps retrying a server that refuses connections and then reports only a
+//! timeout. Each connection attempt runs in its own task, so it completes and records its failure even if the caller
+//! has given up. A failed server is temporarily blocked ([`Backoff`]).
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -22,46 +21,44 @@ use super::table::{Row, Statement, Table, descriptions};
 use crate::backoff::Backoff;
 use crate::resolver::in_turn::in_turn;
 
-/// Concurrent look-ups, each with a connection, and with a second one while the first hangs; further ones wait.
+/// Limit on concurrent lookups. Each uses one connection, or two while the first one hangs.
 const LOOK_UPS_MAX: usize = 10;
-/// Concurrent lists and tests. They have their own connections, so that look-ups do not wait behind them.
+/// Limit on concurrent listings and tests. They use separate connections, so that they do not block lookups.
 const LISTS_MAX: usize = 2;
-/// Time to make a connection.
 const CONNECT_TIME: Duration = Duration::from_millis(2400);
-/// Time for a whole look-up; less than the node waits for an answer.
+/// Timeout for a whole lookup. Shorter than the node's request timeout.
 const LOOK_UP_TIME: Duration = Duration::from_millis(3600);
-/// How long a look-up waits on a kept connection before it is also made on a new one.
+/// Delay before a lookup on a pooled connection is repeated on a new one.
 ///
-/// A virtual address may lead to another server by now, or a firewall may have dropped the connection.
+/// A virtual IP may have moved to another server, or a firewall may have dropped the connection.
 const KEPT_PATIENCE: Duration = Duration::from_millis(1200);
-/// The least time that remains for the answer, unless the look-up had to wait for others.
+/// Minimum time left for the query, unless the lookup was queued.
 const ANSWER_TIME: Duration = LOOK_UP_TIME.saturating_sub(CONNECT_TIME);
-/// How long a request waits to connect to a server that had failed and is tried again.
+/// Connect timeout when retrying a server that failed earlier.
 const PROBE_PATIENCE: Duration = Duration::from_millis(300);
-/// Time for a list or a test.
+/// Timeout for a listing or test.
 const LIST_TIME: Duration = Duration::from_secs(30);
-/// Connections unused for this time are closed: the server has only so many, and a firewall may drop them.
+/// Idle connections are closed after this long, because the server limits them and a firewall may drop them.
 const IDLE_MAX: Duration = Duration::from_secs(60);
-/// After this many unanswered look-ups in a row the server counts as hanging.
+/// Consecutive lookup timeouts after which the server is considered hung.
 const SILENT_MAX: u32 = 3;
-/// How long a refused account is not retried, so that the server does not lock it.
+/// Delay before retrying rejected credentials, so that the server does not lock the account.
 const REFUSED_PAUSE: Duration = Duration::from_secs(10);
 
-/// What a statement returns, and the table it is from.
+/// A table description and the rows that a statement returned.
 type Rows = (Arc<Table>, Vec<Row>);
 
 /// The database of one resolver.
 pub(super) struct Database {
     pub(super) config: SqlConfig,
     options: Options,
-    /// The server for messages, and what [`Backoff`] knows it by.
+    /// Identifies the server in messages and in [`Backoff`].
     address: String,
     backoff: Arc<Backoff>,
     look_ups: Arc<Semaphore>,
     lists: Semaphore,
     idle: Mutex<Idle>,
     refused: Mutex<Option<(Instant, DatabaseError)>>,
-    /// Look-ups without an answer since the last one that had one.
     silent: AtomicU32,
 }
 
@@ -72,11 +69,10 @@ struct Session {
     used: Instant,
 }
 
-/// Connections that are kept.
 #[derive(Default)]
 struct Idle {
     sessions: Vec<Session>,
-    /// Whether a task is closing the unused ones.
+    /// Whether a task is running that closes idle connections.
     is_tidied: bool,
 }
 
@@ -102,8 +98,7 @@ impl Database {
         }
     }
 
-    /// Asks for a few rows. A kept connection that turns out to be broken is replaced once; if its answer is late, a new one is
-    /// tried at the same time.
+    /// Runs a small query. A broken pooled connection is replaced once; if it is slow, a new one is tried in parallel.
     pub(super) async fn look_up(
         self: &Arc<Self>,
         ask: impl Fn(&Table) -> Option<Statement>,
@@ -129,7 +124,7 @@ impl Database {
         in_turn(attempts).await.map_err(|mut problems| problems.pop().unwrap_or_else(|| self.late()))
     }
 
-    /// Asks on a connection, which is kept if it answers.
+    /// Runs a query, and returns the connection to the pool on success.
     async fn read(
         self: &Arc<Self>,
         mut session: Session,
@@ -150,13 +145,13 @@ impl Database {
                 Ok((table, rows))
             }
             Ok(Err(error)) => Err(self.unusable(&error)),
-            // A kept connection may have ended unnoticed, and a look-up that had to queue left the server too little time.
+            // Not the server's fault: a pooled connection may be stale, and a queued lookup had too little time.
             Err(_) if !is_new || left < ANSWER_TIME => Err(self.late()),
             Err(_) => Err(self.fell_silent()),
         }
     }
 
-    /// Waits for something, but not long if the server had failed when it was asked last.
+    /// Awaits `work`, with a short timeout if the last request to the server failed.
     async fn in_time<T>(
         &self,
         end: Instant,
@@ -177,7 +172,7 @@ impl Database {
         )))
     }
 
-    /// Asks for many rows, over a connection of its own.
+    /// Runs a large query on a dedicated connection.
     pub(super) async fn list(
         self: &Arc<Self>,
         ask: impl Fn(&Table) -> Statement,
@@ -187,7 +182,7 @@ impl Database {
         self.ask_now(ask).await
     }
 
-    /// As [`Self::list`], even if the server is blocked.
+    /// Like [`Self::list`], even if the server is blocked.
     pub(super) async fn ask_now(
         self: &Arc<Self>,
         ask: impl Fn(&Table) -> Statement,
@@ -209,11 +204,11 @@ impl Database {
         timeout(LIST_TIME, asking).await.unwrap_or_else(|_| Err(late()))
     }
 
-    /// A new connection for a look-up.
+    /// Opens a new connection for a lookup.
     async fn session(self: &Arc<Self>, permit: &Arc<OwnedSemaphorePermit>) -> Result<Session, DatabaseError> {
-        // Whatever ended the last connection probably ended all kept ones.
+        // Whatever broke the last connection probably broke all pooled ones.
         self.kept().sessions.clear();
-        // Others may have found it broken in the meantime.
+        // Another request may have blocked the server in the meantime.
         self.usable()?;
         self.accepted()?;
         let (database, permit) = (Arc::clone(self), Arc::clone(permit));
@@ -229,14 +224,14 @@ impl Database {
     }
 
     fn broken_off(&self) -> DatabaseError {
-        DatabaseError::Unreachable(ResolverFailure::other("connecting was broken off").at(&self.address))
+        DatabaseError::Unreachable(ResolverFailure::other("connection attempt aborted").at(&self.address))
     }
 
     fn kept(&self) -> MutexGuard<'_, Idle> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The most recently used kept session, unless even that is too old.
+    /// Takes the most recently used session from the pool, unless it has been idle for too long.
     fn newest(&self) -> Option<Session> {
         self.kept().sessions.pop().filter(|session| session.used.elapsed() < IDLE_MAX)
     }
@@ -251,16 +246,16 @@ impl Database {
         }
     }
 
-    /// Whether the server may be asked.
+    /// Fails if the server is blocked.
     fn usable(&self) -> Result<(), DatabaseError> {
         if let Some(left) = self.backoff.blocked(&self.address, Instant::now()) {
-            let text = format!("{} failed and is tried again in {} s", self.address, left.as_secs() + 1);
+            let text = format!("{} failed and will be retried in {} s", self.address, left.as_secs() + 1);
             return Err(DatabaseError::Unreachable(ResolverFailure::other(text)));
         }
         Ok(())
     }
 
-    /// Whether the account may be tried.
+    /// Fails if the credentials were rejected recently.
     fn accepted(&self) -> Result<(), DatabaseError> {
         match &*self.refused.lock().unwrap_or_else(PoisonError::into_inner) {
             Some((at, error)) if at.elapsed() < REFUSED_PAUSE => Err(error.clone()),
@@ -268,7 +263,7 @@ impl Database {
         }
     }
 
-    /// A new connection. If the server fails, it is blocked, or blocked again.
+    /// Opens a connection, and blocks the server if it fails.
     async fn connect(&self) -> Result<Session, DatabaseError> {
         let opening = async {
             let mut connection = self.options.connect(&self.config.name).await?;
@@ -294,7 +289,7 @@ impl Database {
                     let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
                     *refused = Some((Instant::now(), refusal.clone()));
                 }
-                tracing::warn!(resolver.name = %self.config.name, error = %refusal, "the database refuses the connection");
+                tracing::warn!(resolver.name = %self.config.name, error = %refusal, "database refused the connection");
                 return Err(refusal);
             }
             Ok(Err(error)) => explain(&error),
@@ -313,14 +308,13 @@ impl Database {
             server = %self.address,
             error = %problem,
             pause_s = pause.as_secs(),
-            "database server failed and is left alone for a while"
+            "database server failed, backing off"
         );
     }
 
-    /// Records that a look-up on a new connection was not answered in time. After a few of them the server is blocked, even
-    /// if it still accepts connections.
+    /// Records a timeout on a new connection. After several, the server is blocked even if it accepts connections.
     fn fell_silent(&self) -> DatabaseError {
-        let problem = "a look-up was not answered in time; does the table lack an index?";
+        let problem = "lookup timed out; is the table missing an index?";
         if self.silent.fetch_add(1, Ordering::Relaxed) + 1 >= SILENT_MAX {
             self.silent.store(0, Ordering::Relaxed);
             self.failed(problem);
@@ -333,7 +327,7 @@ impl Database {
     }
 }
 
-/// The columns of the table with their types.
+/// Returns the columns of the table with their types.
 async fn describe(
     connection: &mut Connection,
     config: &SqlConfig,
@@ -345,7 +339,7 @@ async fn describe(
     }
 }
 
-/// The rows of a statement; none if the column cannot hold the value that is looked for.
+/// Runs a statement. Returns no rows if the column's type cannot represent the search value.
 async fn read(connection: &mut Connection, statement: &Statement) -> Result<Vec<Row>, sqlx::Error> {
     match connection.rows(statement).await {
         Err(sqlx::Error::Database(error)) if !statement.values.is_empty() && is_about_a_value(&*error) => {
@@ -355,9 +349,9 @@ async fn read(connection: &mut Connection, statement: &Statement) -> Result<Vec<
     }
 }
 
-/// Whether a value does not fit its column: class 22 of SQLSTATE, for example a word where a number is needed.
+/// Returns whether a value does not fit its column: class 22 of SQLSTATE, for example a word where a number is needed.
 ///
-/// MySQL has its own number for a letter missing from the column's character set (`ER_CANT_AGGREGATE_2COLLATIONS`).
+/// MySQL has a separate code for characters outside the column's character set (`ER_CANT_AGGREGATE_2COLLATIONS`).
 fn is_about_a_value(error: &dyn DatabaseRefusal) -> bool {
     let letter = error.try_downcast_ref::<MySqlDatabaseError>().is_some_and(|error| error.number() == 1267);
     letter || error.code().is_some_and(|code| code.starts_with("22"))
@@ -383,7 +377,6 @@ async fn tidy(database: Weak<Database>) {
     }
 }
 
-/// Ends a connection without waiting for it.
 fn part(session: Session) {
     tokio::spawn(timeout(CONNECT_TIME, session.connection.close()));
 }

@@ -1,6 +1,5 @@
-//! The differences between the databases.
+//! Differences between SQL dialects.
 
-/// The language a database speaks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dialect {
     Postgres,
@@ -9,17 +8,15 @@ pub(super) enum Dialect {
     Sqlite,
 }
 
-/// A column of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Column {
-    /// Its name in quotes.
+    /// The quoted name.
     pub(super) name: String,
-    /// Its type, as the driver calls it.
+    /// The type name reported by the driver.
     kind: String,
 }
 
 impl Dialect {
-    /// The port a server listens on unless told otherwise.
     pub(super) const fn port(self) -> u16 {
         match self {
             Self::Postgres => 5432,
@@ -28,7 +25,6 @@ impl Dialect {
         }
     }
 
-    /// A quoted name.
     pub(super) fn quoted(self, name: &str) -> String {
         let quote = match self {
             Self::Postgres | Self::Sqlite => "\"",
@@ -41,7 +37,7 @@ impl Dialect {
         Column { name: self.quoted(name), kind: kind.trim_end_matches(" UNSIGNED").to_owned() }
     }
 
-    /// The placeholder for the value with this number, counted from 1.
+    /// Returns the placeholder for the value with this number, counted from 1.
     pub(super) fn placeholder(self, number: usize) -> String {
         match self {
             Self::Postgres => format!("${number}"),
@@ -49,7 +45,7 @@ impl Dialect {
         }
     }
 
-    /// A column or another expression as text, in which all values are read.
+    /// Casts an expression to text. All values are read as text.
     pub(super) fn text(self, expression: &str) -> String {
         match self {
             Self::Postgres | Self::Sqlite => format!("CAST({expression} AS TEXT)"),
@@ -57,9 +53,9 @@ impl Dialect {
         }
     }
 
-    /// Whether a column has a value given as text. The value is converted, not the column, so that an index can be used.
+    /// Builds an equality condition. Casts the value rather than the column, so that an index can be used.
     ///
-    /// Databases differ in the texts they convert, so the row found is compared again.
+    /// Databases differ in which strings they convert, so the caller compares the resulting row again.
     pub(super) fn equals(self, column: &Column, value: &str) -> String {
         let name = &column.name;
         match (self, column.kind.as_str()) {
@@ -71,27 +67,27 @@ impl Dialect {
             (Self::Postgres, "INT2" | "INT4" | "INT8") => format!("{name} = CAST({value} AS INT8)"),
             (Self::Postgres, "UUID") => format!("{name} = CAST({value} AS UUID)"),
             (Self::Postgres, "CHAR") => format!("{name} = CAST({value} AS BPCHAR)"),
-            // The extension for texts without upper and lower case.
+            // The extension for case-insensitive text.
             (Self::Postgres, "citext") => format!("{name} = CAST({value} AS citext)"),
             (Self::Postgres | Self::Sqlite, _) => format!("{} = {value}", self.text(&column.name)),
         }
     }
 
-    /// Whether a column's comparison ignores the case of a row's value; `None` for columns without letters.
+    /// Builds an expression that tests whether a row's value compares case-insensitively; `None` for non-text columns.
     ///
-    /// This depends on the collation, which databases describe differently, but they all compare by it.
+    /// This probes the collation by comparison, because every database describes collations differently.
     pub(super) fn ignores_case(self, column: &Column) -> Option<String> {
         let name = &column.name;
         let has_letters = match self {
             Self::Postgres => matches!(column.kind.as_str(), "TEXT" | "VARCHAR" | "CHAR" | "NAME" | "citext"),
-            // Capitals of bytes are the same bytes.
+            // Binary columns have no case.
             Self::MySql => !["BINARY", "BLOB", "BIT"].iter().any(|kind| column.kind.contains(kind)),
             Self::Sqlite => true,
         };
         if !has_letters || column.is_number() {
             return None;
         }
-        // Of the extension for such texts only the comparison among themselves is different.
+        // `citext` is case-insensitive only when compared with another `citext`.
         let own = |text: String| match column.kind.as_str() {
             "citext" => format!("CAST({text} AS citext)"),
             _ => text,
@@ -100,17 +96,17 @@ impl Dialect {
         Some(format!("CASE WHEN {name} = {small} AND {name} = {capital} THEN '1' ELSE '0' END"))
     }
 
-    /// Whether a column matches a pattern made by [`pattern`]; the database decides whether case matters.
+    /// Builds a `LIKE` condition for a [`pattern`]. Case sensitivity depends on the database.
     pub(super) fn like(self, column: &Column, value: &str) -> String {
         let text = match self {
-            // It converts by itself, and a cast would lose the collation of the column.
+            // MySQL converts implicitly, and a cast would lose the column's collation.
             Self::MySql => column.name.clone(),
             Self::Postgres | Self::Sqlite => self.text(&column.name),
         };
         format!("{text} LIKE {value} ESCAPE '!'")
     }
 
-    /// A comparison of a column with a value: numbers as numbers, others as texts.
+    /// Builds a comparison: numeric for numeric columns, otherwise textual.
     pub(super) fn compares(self, column: &Column, operator: &str, value: &str) -> String {
         if !column.is_number() {
             return format!("{} {operator} {value}", self.text(&column.name));
@@ -124,7 +120,8 @@ impl Dialect {
 }
 
 impl Column {
-    /// Whether its values are numbers. SQLite's driver reports types it does not know, such as `DECIMAL`, as `NULL`.
+    /// Returns whether the column is numeric. SQLite's driver reports types it does not know, such as `DECIMAL`, as
+    /// `NULL`.
     pub(super) fn is_number(&self) -> bool {
         matches!(
             self.kind.as_str(),
@@ -149,7 +146,7 @@ impl Column {
     }
 }
 
-/// LinOTP's pattern for `LIKE … ESCAPE '!'`: `*` stands for anything, `.` for one character, all else for itself.
+/// Converts a LinOTP pattern for `LIKE … ESCAPE '!'`: `*` matches anything, `.` one character, and the rest is literal.
 pub(super) fn pattern(text: &str) -> String {
     let mut pattern = String::with_capacity(text.len() + 2);
     for character in text.chars() {

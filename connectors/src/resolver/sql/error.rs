@@ -1,4 +1,4 @@
-//! Why a database gives no answer, in the words of administrators.
+//! Database errors, worded for administrators.
 
 use sqlx::mysql::MySqlDatabaseError;
 use sqlx::sqlite::SqliteError;
@@ -6,13 +6,12 @@ use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
 
 use crate::resolver::cause::{io_failure, tls_cause};
 
-/// Why the database gave no answer. The texts are for administrators and contain no password.
+/// A failed database operation. The messages are for administrators and never contain a password.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(super) enum DatabaseError {
-    /// There is no connection.
     #[error("{0}")]
     Unreachable(ResolverFailure),
-    /// There is one, but the table or the condition is not right.
+    /// The connection works, but the table or the condition is invalid.
     #[error("{0}")]
     Unusable(ResolverFailure),
 }
@@ -35,7 +34,7 @@ pub(super) fn explain(error: &sqlx::Error) -> ResolverFailure {
     let text = error.to_string();
     if text.contains("RSA auth") {
         return ResolverFailure::other(
-            "the server takes the password of this account over encrypted connections only",
+            "the server accepts this account's password only over encrypted connections",
         );
     }
     if let sqlx::Error::Tls(source) = error {
@@ -44,8 +43,8 @@ pub(super) fn explain(error: &sqlx::Error) -> ResolverFailure {
     ResolverFailure::other(text)
 }
 
-/// Like [`explain`], for the statement that only lists the table's columns. `SQLite` has no code of its own for a missing
-/// table, but its generic code can mean nothing else there.
+/// Like `to_failure`, for the statement that only lists the table's columns. `SQLite` has no code of its own for a
+/// missing table, but its generic code can mean nothing else there.
 pub(super) fn explain_describe(error: &sqlx::Error) -> ResolverFailure {
     let failure = explain(error);
     let is_generic = error.as_database_error().is_some_and(|error| {

@@ -10,9 +10,9 @@ use super::super::ANY_FIELD;
 use super::config::{PASSWORD, SECRET_FIELDS, SqlConfig, USER_ID, USERNAME};
 use super::dialect::{Column, Dialect, pattern};
 
-/// Rows read when looking for one user: a view may repeat a user, but not endlessly.
+/// Limit on rows in a single-user lookup. A view may return the same user several times.
 const FEW_MAX: usize = 16;
-/// Users of a list. They take some tens of megabytes.
+/// Limit on rows in a listing. This many users take tens of megabytes.
 pub(super) const MANY_MAX: usize = 200_000;
 /// Comparisons in searches, the longer ones first so that `<=` is not taken for `<`.
 const OPERATORS: [&str; 4] = [">=", "<=", ">", "<"];
@@ -31,7 +31,7 @@ pub(super) struct Statement {
 #[derive(Debug)]
 pub(super) struct Table {
     dialect: Dialect,
-    /// Its name in quotes, and the condition of the resolver.
+    /// The quoted table name and the resolver's `WHERE` clause.
     source: String,
     /// The fields that may be shown and the columns they are in.
     fields: Vec<(String, Column)>,
@@ -42,13 +42,14 @@ pub(super) struct Table {
     pub(super) missing: String,
 }
 
-/// The table's name as a part of SQL.
+/// Returns the quoted table name.
 fn quoted(config: &SqlConfig) -> String {
     let parts = config.table.split('.').map(|part| config.server.dialect.quoted(part));
     parts.collect::<Vec<_>>().join(".")
 }
 
-/// Statements that return no rows, only the table's columns. The second is for accounts that may read only some of them.
+/// Statements that return no rows, only the table's columns. The second is for accounts that may read only some of
+/// them.
 pub(super) fn descriptions(config: &SqlConfig) -> [String; 2] {
     let table = quoted(config);
     let columns: Vec<String> =
@@ -60,10 +61,10 @@ pub(super) fn descriptions(config: &SqlConfig) -> [String; 2] {
 }
 
 impl Table {
-    /// Finds the columns of the resolver among those of the table, given with their types.
+    /// Maps the resolver's fields to the table's columns, given as name and type.
     ///
     /// # Errors
-    /// With a text for administrators if the users cannot be told apart.
+    /// Returns a message for administrators if the ID or login column is missing.
     pub(super) fn new(config: &SqlConfig, columns: &[(String, String)]) -> Result<Self, String> {
         let dialect = config.server.dialect;
         let find = |wanted: &str| {
@@ -132,7 +133,7 @@ impl Table {
         Statement { sql, values: Vec::new() }
     }
 
-    /// Finds the users that match all terms, up to `limit` and one more.
+    /// Selects up to `limit + 1` users that match all terms.
     pub(super) fn matching(&self, terms: &[SearchTerm], limit: usize) -> Statement {
         let mut values = Vec::new();
         let mut conditions = String::new();
@@ -148,7 +149,7 @@ impl Table {
             let any: Vec<String> =
                 columns.map(|(_, column)| self.condition(column, wanted, &mut values)).collect();
             if any.is_empty() {
-                tracing::debug!(field = %term.field, "search field that the SQL resolver does not know");
+                tracing::debug!(field = %term.field, "SQL resolver is ignoring an unknown search field");
                 continue;
             }
             conditions.push_str(&format!(" AND ({})", any.join(" OR ")));
@@ -180,7 +181,7 @@ impl Table {
         }
     }
 
-    /// The fields, and behind them whether case matters in the login.
+    /// Returns the select list: the fields, followed by whether the login is case-insensitive.
     fn shown(&self) -> String {
         let fields = self.fields.iter().map(|(_, column)| column.name.clone());
         let columns: Vec<String> = fields
@@ -196,7 +197,7 @@ impl Table {
         Statement { sql, values: vec![value.to_owned()] }
     }
 
-    /// The user a row stands for; `None` for one without id or login.
+    /// Converts a row to a user. Returns `None` if the ID or login is missing.
     pub(super) fn user(&self, row: Row) -> Option<UserEntry> {
         let same_in_capitals = row.get(self.fields.len()).is_some_and(|value| value.as_deref() == Some("1"));
         let attributes: BTreeMap<String, String> = self
@@ -216,7 +217,7 @@ impl Table {
         Some(UserEntry { ignores_case, ..UserEntry::new(user_id, login, attributes) })
     }
 
-    /// Whether a user found by a login is meant by it. MySQL takes 0 for any word if the logins are numbers.
+    /// Returns true if the user really has this login. For a numeric column, MySQL converts any word to 0.
     pub(super) fn is_meant(&self, user: &UserEntry, login: &str) -> bool {
         !self.username.is_number() || user.login == login
     }

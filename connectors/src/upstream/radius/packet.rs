@@ -1,4 +1,4 @@
-//! What we ask a RADIUS server, and what its replies mean.
+//! Encodes RADIUS requests and decodes their replies.
 
 use tessera_core::algo::radius::dictionary::{NAS_IDENTIFIER, REPLY_MESSAGE, STATE, USER_NAME};
 use tessera_core::algo::radius::{
@@ -7,26 +7,24 @@ use tessera_core::algo::radius::{
 use tessera_core::facts::RemoteReply;
 use tessera_core::secret::SecretText;
 
-/// Why a request could not be made. A server that is silent is no error.
+/// The request could not be built. An unresponsive server is not an error.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RadiusError {
-    #[error("no random bytes")]
+    #[error("failed to get random bytes")]
     Entropy,
     #[error("the {0} is longer than RADIUS allows")]
     Long(&'static str),
 }
 
-/// What a server is asked.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Request<'a> {
     pub(crate) user: &'a str,
     pub(crate) password: &'a SecretText,
-    /// The state of the challenge that is answered.
+    /// The State attribute of the challenge being answered.
     pub(crate) state: Option<&'a str>,
     pub(crate) nas_identifier: &'a str,
 }
 
-/// A request that is waiting for its reply.
 pub(super) struct Asked<'a> {
     pub(super) identifier: u8,
     pub(super) authenticator: &'a [u8; 16],
@@ -50,8 +48,8 @@ pub(super) fn encode(
     Ok(packet.finish())
 }
 
-/// The reply in a packet, and whether it has a Message-Authenticator; `None` if it is none to this request, or not from who
-/// knows the secret.
+/// Decodes a reply and reports whether it has a Message-Authenticator. Returns `None` if it does not match the request
+/// or the shared secret.
 pub(super) fn decode(packet: &[u8], asked: &Asked<'_>) -> Option<(RemoteReply, bool)> {
     let packet = Packet::read(packet)?;
     let signature = packet.signature(asked.authenticator, asked.secret);
@@ -73,8 +71,7 @@ pub(super) fn decode(packet: &[u8], asked: &Asked<'_>) -> Option<(RemoteReply, b
     Some((reply, signature == Signature::Right))
 }
 
-/// The values of all attributes of a kind. A text that is too long for one attribute goes on in the next one; what follows a
-/// shorter one is separate from it.
+/// Joins attribute values. A value of maximum length continues in the next attribute, without a separator.
 fn joined(values: impl Iterator<Item = impl AsRef<[u8]>>, separator: &[u8]) -> Vec<u8> {
     let mut all = Vec::new();
     let mut is_full = true;
@@ -92,7 +89,7 @@ fn joined(values: impl Iterator<Item = impl AsRef<[u8]>>, separator: &[u8]) -> V
 /// Marks a state that is written in hex.
 const HEX: &str = "0x";
 
-/// A state as a transaction id: as it is if it is printable, else in hex.
+/// Converts a State attribute to a transaction ID, hex-encoding it unless it is printable.
 fn state_text(state: &[u8]) -> String {
     match std::str::from_utf8(state) {
         Ok(text) if text.bytes().all(|byte| byte.is_ascii_graphic()) && !text.starts_with(HEX) => {

@@ -27,7 +27,7 @@ struct Case {
     sight: Sight,
 }
 
-/// Node 1 leads; `voters` vote, `learners` do not, and all of them are recorded as members.
+/// Builds a cluster led by node 1, with all voters and learners recorded as members.
 fn case(voters: &[u64], learners: &[u64]) -> Case {
     let all = || voters.iter().chain(learners).copied();
     let healthy = Health { healthy_for: Some(SECOND * 60), silent_for: None, lag: Some(0) };
@@ -63,7 +63,7 @@ impl Case {
         self
     }
 
-    /// A node that has not answered for this many seconds.
+    /// Marks a node as unreachable for `seconds`.
     fn dead(self, id: u64, seconds: u32) -> Self {
         self.health(id, Health { silent_for: Some(SECOND * seconds), ..Health::default() })
     }
@@ -109,7 +109,7 @@ fn a_learner_votes_only_after_it_was_healthy_for_a_while() {
     case(health(2, None)).check(None);
     case(Health { healthy_for: None, silent_for: None, lag: Some(0) }).check(None);
     case(Health::default()).check(None);
-    // The first nodes of a cluster wait only for the log.
+    // Initial members only need to catch up with the log.
     let first = |health: Health| case(health).change(4, |member| member.first = true);
     first(health(0, Some(0))).check(Some(Step::Promote(4)));
     first(health(0, Some(PROMOTION_LAG))).check(None);
@@ -141,7 +141,7 @@ fn a_leader_that_is_to_go_hands_over_to_one_that_stays() {
     let behind = Health { healthy_for: None, silent_for: None, lag: Some(7) };
     case(&[1, 2, 3], &[]).retired(1).health(2, behind).check(Some(Step::HandOver(3)));
     case(&[1, 2, 3, 4], &[]).retired(1).retired(2).dead(3, 1).check(Some(Step::HandOver(4)));
-    // Without node 2 there is no majority, and node 1 never hands over to a node being removed.
+    // Without node 2 there is no quorum, and leadership is never transferred to a node that is being removed.
     case(&[1, 2, 3], &[]).retired(1).retired(2).dead(3, 1).check(None);
     case(&[1, 2, 3, 4], &[]).retired(1).retired(2).check(Some(Step::HandOver(3)));
     case(&[1], &[]).retired(1).check(None);
@@ -152,11 +152,11 @@ fn a_replacement_takes_the_vote_of_the_old_node_in_one_step() {
     case(&[1, 2, 3], &[4]).replaces(4, 3).dead(3, 5).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 3).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 1).check(Some(Step::HandOver(2)));
-    // Not before it is ready.
+    // Not until the replacement has caught up.
     case(&[1, 2, 3], &[4]).replaces(4, 3).health(4, Health::default()).check(None);
     // The old node has been removed by hand in the meantime.
     case(&[1, 2], &[4]).replaces(4, 3).check(Some(Step::Promote(4)));
-    // It has taken over, but the old id is still a member; also after a change of leader.
+    // The replacement is a voter but the old ID is still a member, e.g. after a leader change.
     case(&[1, 2, 4], &[3]).replaces(4, 3).check(Some(Step::Retire(3)));
     case(&[1, 2, 4], &[]).replaces(4, 3).recorded(3).check(Some(Step::Retire(3)));
     case(&[1, 2, 4], &[3]).replaces(4, 3).retired(3).check(Some(Step::Remove(3)));
@@ -169,7 +169,7 @@ fn an_emptied_machine_comes_back_after_its_old_id_is_gone() {
     let emptied = || same_address(case(&[1, 2, 3], &[]).dead(3, 5).recorded(4));
     emptied().check(Some(Step::Retire(3)));
     emptied().retired(3).check(Some(Step::Remove(3)));
-    // Without the majority it has to wait.
+    // Without a quorum, the replacement has to wait.
     emptied().dead(2, 1).check(None);
     let mut gone = emptied().retired(3);
     gone.sight.voters.remove(&3);
@@ -190,7 +190,7 @@ fn the_dead_are_retired_only_where_the_rest_is_safe_and_large_enough() {
     case(&[1, 2, 3, 4, 5], &[]).dead(5, 59).check(None);
     case(&[1, 2, 3, 4], &[]).dead(4, 60).check(Some(Step::Retire(4)));
     case(&[1, 2, 3], &[]).dead(3, 600).check(None);
-    // Two dead of five: four with two dead have no majority.
+    // With two of five dead, removal keeps a quorum. With three dead, it does not.
     case(&[1, 2, 3, 4, 5], &[]).dead(4, 60).dead(5, 60).check(Some(Step::Retire(4)));
     case(&[1, 2, 3, 4, 5], &[]).dead(3, 60).dead(4, 60).dead(5, 60).check(None);
     let never = Rules { remove_dead_after: None, ..rules() };
@@ -227,11 +227,11 @@ fn a_refusal_says_why_and_what_to_do() {
     assert_eq!(
         text(&[1, 2, 3], &[1, 2], 2).as_deref(),
         Some(
-            "removing node 2 would leave nodes 1 and 3 with a vote, of which 3 does not answer: 2 of 2 are needed and 1 \
-             would be there. Bring it back first, or replace it (`tessera cluster replace 3`)"
+            "removing node 2 would lose quorum: it would leave nodes 1 and 3 voting, of which 3 does not respond (2 of \
+             2 needed, 1 available). Bring it back first, or replace it (`tessera cluster replace 3`)"
         )
     );
     let five = text(&[1, 2, 3, 4, 5], &[1, 2, 3], 3);
-    assert!(five.as_deref().is_some_and(|text| text.contains("of which 4 and 5 do not answer")), "{five:?}");
-    assert!(text(&[1], &[1], 1).is_some_and(|text| text.contains("only node with a vote")));
+    assert!(five.as_deref().is_some_and(|text| text.contains("of which 4 and 5 do not respond")), "{five:?}");
+    assert!(text(&[1], &[1], 1).is_some_and(|text| text.contains("only voter")));
 }

@@ -2,14 +2,14 @@ use zeroize::Zeroizing;
 
 use super::*;
 
-/// Made in Python from the description of the layout, with `cryptography` for argon2id (64 KiB, 2 passes) and AES-GCM,
+/// Generated in Python from the format description, with `cryptography` for argon2id (64 KiB, 2 passes) and AES-GCM,
 /// `hmac`, `zlib`.
 ///
 /// Passphrase `correct horse battery`, salt 00 to 0f, chunks of 8 bytes: `12345678`, `abcdefgh`, `xyz`.
 const OF_PASSPHRASE: &str = "54455353424b55500101000102030405060708090a0b0c0d0e0f400000000200000001000000080000007e82b9ba\
     b731157842ab3f65c265d3f73c6359d8d885b33c7968317a9b2b0d9a3732b53499592c9bd7cd8413a7f1b289ae7efa2057ccc4b32c7781fca325474\
     a38aaf9b5e96082dbc7a7ef73b24863897faafef87d041f05374057ad50becadb624bc1ce6da53a";
-/// Likewise, key 32 times 07, salt 10 to 1f, chunks of 4 bytes: `1234` and an empty one.
+/// Generated the same way: key 07 repeated, salt 10 to 1f, 4-byte chunks (`1234` and an empty one).
 const OF_KEY: &str = "54455353424b55500102101112131415161718191a1b1c1d1e1f00000000000000000000000004000000d34486418531a9a4\
     8f63b3c92f1a808ca90d43d2befc091d33f3e115e1c1860aecbceb6e365047f553611336428416353659efd1f913e0eabeac6e20d957f3d053e071ae6\
     ff4f6ee";
@@ -26,7 +26,7 @@ fn key(byte: u8) -> BackupSecret {
     BackupSecret::Key(BackupKey(Zeroizing::new([byte; 32])))
 }
 
-/// Reads a whole file; errors as text.
+/// Decrypts a whole file, converting errors to strings.
 fn read(bytes: &[u8], secret: &BackupSecret) -> Result<Vec<u8>, String> {
     let mut opener = Opener::begin(bytes, secret).map_err(|error| error.to_string())?;
     let mut content = Vec::new();
@@ -94,18 +94,18 @@ fn each_mistake_has_its_own_text() {
     let mut other = file.clone();
     other[0] = b'X';
     refused(&other, &right, "this is not a Tessera backup");
-    // Cut between chunks, which are 24 bytes each, and inside of the second one.
-    refused(&file[..HEAD_AND_MAC + 48], &right, "the file ends too early: it was cut off");
-    refused(&file[..HEAD_AND_MAC], &right, "the file ends too early: it was cut off");
-    refused(&file[..HEAD_AND_MAC + 45], &right, "the end of the file is damaged, or it was cut off");
+    // Truncate at the 24-byte chunk boundaries, and inside the second chunk.
+    refused(&file[..HEAD_AND_MAC + 48], &right, "the file is truncated");
+    refused(&file[..HEAD_AND_MAC], &right, "the file is truncated");
+    refused(&file[..HEAD_AND_MAC + 45], &right, "the end of the file is corrupt or truncated");
     let flipped = |at: usize| {
         let mut bytes = file.clone();
         bytes[at] ^= 1;
         bytes
     };
-    refused(&flipped(HEAD_AND_MAC + 30), &right, "the file is damaged in chunk 1");
-    refused(&flipped(file.len() - 1), &right, "the end of the file is damaged, or it was cut off");
-    refused(&flipped(12), &right, "the head of the file is damaged");
+    refused(&flipped(HEAD_AND_MAC + 30), &right, "chunk 1 of the file is corrupt");
+    refused(&flipped(file.len() - 1), &right, "the end of the file is corrupt or truncated");
+    refused(&flipped(12), &right, "the file header is corrupt");
 }
 
 #[test]
@@ -133,13 +133,13 @@ fn chunks_that_change_places_are_noticed() {
     exchanged.extend_from_slice(&file[HEAD_AND_MAC + 24..HEAD_AND_MAC + 48]);
     exchanged.extend_from_slice(&file[HEAD_AND_MAC..HEAD_AND_MAC + 24]);
     exchanged.extend_from_slice(&file[HEAD_AND_MAC + 48..]);
-    refused(&exchanged, &right, "the file is damaged in chunk 0");
+    refused(&exchanged, &right, "chunk 0 of the file is corrupt");
     let mut doubled = file[..HEAD_AND_MAC + 24].to_vec();
     doubled.extend_from_slice(&file[HEAD_AND_MAC..]);
-    refused(&doubled, &right, "the file is damaged in chunk 1");
+    refused(&doubled, &right, "chunk 1 of the file is corrupt");
 }
 
-/// A file may come from anywhere and must not exhaust the reader's machine.
+/// An untrusted file must not exhaust the reader's resources.
 #[test]
 fn a_head_that_demands_too_much_is_refused() {
     let head = |memory_kib, passes, lanes, chunk| {
@@ -156,7 +156,7 @@ fn a_head_that_demands_too_much_is_refused() {
         head(64, 1, 1, 0),
         head(64, 1, 1, CHUNK_MAX + 1),
     ] {
-        refused(&bytes, &right, "the head of the file is damaged");
+        refused(&bytes, &right, "the file header is corrupt");
     }
     refused(&head(64, 1, 1, 64), &right, "wrong passphrase");
 }

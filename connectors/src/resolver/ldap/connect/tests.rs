@@ -1,4 +1,4 @@
-//! Names with several addresses, of which a real OpenLDAP server has one.
+//! Host names with several addresses, one of which is a real OpenLDAP server.
 
 use std::cell::Cell;
 
@@ -14,7 +14,7 @@ use crate::test_servers::gateway::{ALL, Answers, Gateway};
 use crate::test_servers::slapd::{SERVICE, Slapd, parameters};
 use crate::test_servers::support::{keyring, reserved_port, resolver};
 
-/// What the only server of a resolver has for a connection and a bind.
+/// The time to connect and bind when a resolver has a single server.
 const TIME: Duration = Duration::from_millis(2400);
 
 fn connector(changes: &[(&str, &str)]) -> Connector {
@@ -22,12 +22,12 @@ fn connector(changes: &[(&str, &str)]) -> Connector {
     Connector::new(&LdapConfig::read(&Definition::new("test", &resolver, &keyring())).unwrap()).unwrap()
 }
 
-/// Binds as the service account at a server with these addresses, and says at which one.
+/// Binds as the service account and returns the endpoint that was used.
 async fn bind(connector: &Connector, addresses: &[SocketAddr], time: Duration) -> Result<Endpoint, String> {
     bind_noting(connector, addresses, time, &Cell::default()).await
 }
 
-/// As [`bind`], on a clock that runs except during an attempt at the address of the real server.
+/// Like [`bind`], but pauses the clock during attempts on the real server.
 async fn bind_in_time(
     clock: &Clock,
     slapd: &Slapd,
@@ -40,7 +40,7 @@ async fn bind_in_time(
     clock.run_while(runs, bind_noting(connector, addresses, time, &current)).await
 }
 
-/// As [`bind`]. Keeps the address of the newest attempt in `current` until an attempt ends.
+/// Like [`bind`]. Keeps the address of the newest attempt in `current` until an attempt ends.
 async fn bind_noting(
     connector: &Connector,
     addresses: &[SocketAddr],
@@ -65,7 +65,7 @@ fn local(port: u16) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], port))
 }
 
-/// An address that drops the packets of new connections, as that of a machine that is off: its queue is full.
+/// Returns an address that drops connection attempts like a powered-off host, because its backlog is full.
 async fn dead() -> SocketAddr {
     let socket = TcpSocket::new_v4().unwrap();
     socket.bind(local(0)).unwrap();
@@ -74,12 +74,12 @@ async fn dead() -> SocketAddr {
     while let Ok(Ok(stream)) = timeout(Duration::from_millis(250), TcpStream::connect(address)).await {
         std::mem::forget(stream.into_std().unwrap());
     }
-    // It listens as long as the process runs.
+    // Keep listening until the process exits.
     std::mem::forget(listener.into_std().unwrap());
     address
 }
 
-/// An address that accepts connections and says nothing.
+/// Returns an address that accepts connections but never responds.
 async fn silent() -> SocketAddr {
     let listener = TcpListener::bind(local(0)).await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -100,7 +100,7 @@ fn servers_are_found_by_their_uris() {
     }
 }
 
-/// A domain whose other controllers are behind firewalls has such names.
+/// Simulates a domain whose other controllers are behind firewalls.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn each_address_of_a_name_gets_its_chance() {
@@ -122,14 +122,14 @@ async fn each_address_of_a_name_gets_its_chance() {
         let connector = connector(&[]);
         let place = bind_in_time(&clock, &slapd, &connector, addresses, time).await.unwrap();
         assert_eq!(place.address, good.to_string(), "{addresses:?}");
-        // By now it is known which one works.
+        // The working address is now tried first.
         let named = addresses.iter().map(|address| (address.to_string(), *address)).collect();
         let order = connector.silence.in_order(named, Instant::now());
         assert_eq!((order[0].1, order.len()), (good, addresses.len()));
     }
 }
 
-/// Nor does a second address that is as slow.
+/// The same goes for a second address that is equally slow.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn an_address_that_refuses_takes_no_time_from_a_slow_one() {
@@ -165,7 +165,7 @@ async fn of_several_problems_the_one_that_tells_most_is_shown() {
     }
 }
 
-/// It accepts binds, and is the first one of its name: the next connection has to lead to another.
+/// The first address still accepts binds, but the next connection must use another one.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn an_address_that_was_late_with_a_search_is_asked_last() {
