@@ -1,8 +1,8 @@
-//! A cluster of real processes in a temporary folder.
+//! A cluster of real processes in a temporary directory.
 //!
-//! Each node is a process with a folder as an operator would set it up ([`crate::layout`]); nodes talk to each other
-//! through the proxies of [`crate::network`]. A killed node is restarted from the same configuration file. Everything
-//! ends when the [`Cluster`] is dropped; with `TESSERA_CHAOS_KEEP=<folder>` its folder and logs are copied there first.
+//! Each node has its own directory, set up as in production ([`crate::layout`]), and talks to its peers through the
+//! proxies in [`crate::network`]. A killed node restarts with the same configuration file. Dropping the [`Cluster`]
+//! stops all nodes. Set `TESSERA_CHAOS_KEEP=<directory>` to keep a copy of the data and logs.
 
 mod breaking;
 
@@ -25,23 +25,22 @@ use crate::network::Network;
 use crate::site::Site;
 use crate::wait;
 
-/// How long a node may take to say who leads.
+/// Timeout for asking a node for the current leader.
 const STATUS_LIMIT: Duration = Duration::from_secs(3);
 
 /// Look-ahead window of the tokens; wide enough for the OTPs used up by unanswered requests.
 pub const COUNT_WINDOW: u64 = 50;
 
-/// What is special about a cluster.
 #[derive(Debug, Clone, Default)]
 pub struct Options {
     /// Initial lines of every node's fault file (`raft/src/fault.rs`).
     pub faults: Vec<String>,
-    /// Gives the last node a small disk, if the harness may.
+    /// Puts the last node on a small disk, if the harness is allowed to mount one.
     pub small_disk: bool,
-    /// Keeps the product's commit timeout of 5 s. Otherwise it is the longest possible, so that a slow machine causes no 503.
+    /// Keeps the default commit timeout of 5 s. Otherwise the maximum is used, so that a slow machine causes no 503s.
     pub default_commit_timeout: bool,
-    /// Uses the timing `wan`, for scenarios that an unplanned election would spoil and for those of `./test`. With
-    /// `lan`, a busy machine causes elections.
+    /// Uses the `wan` timing profile, because a busy machine causes spurious elections with `lan`. Set by scenarios
+    /// that cannot tolerate them and by those that `./test` runs.
     pub wan_timing: bool,
 }
 
@@ -49,44 +48,36 @@ pub struct Options {
 struct Node {
     place: Place,
     url: String,
-    /// `None` while it does not run.
+    /// `None` while the node is stopped.
     process: Option<Child>,
     frozen: bool,
-    /// Lines of its fault file, by their first word.
+    /// Lines of the fault file, keyed by their first word.
     faults: BTreeMap<String, String>,
     disk: Option<SmallDisk>,
 }
 
-/// A running cluster.
 #[derive(Debug)]
 pub struct Cluster {
     program: PathBuf,
     nodes: BTreeMap<u64, Node>,
     network: Network,
     history: Arc<History>,
-    /// A logged-in client of every node, to ask who leads.
+    /// One logged-in client per node, used to find the leader.
     observers: Vec<Site>,
     layout: Layout,
     options: Options,
     /// The format level that nodes started from now on claim to support.
     level: Option<i64>,
-    // Last, so that its processes and disks end first.
+    // Declared last so that it is dropped after the processes and disks.
     folder: TempDir,
 }
 
 impl Cluster {
     /// Starts a cluster and waits until all its nodes are ready.
-    ///
-    /// # Errors
-    /// If it is not ready in time; the text holds the end of its log.
     pub async fn start(nodes: u16, choices: &mut Choices) -> Result<Self> {
         Self::start_with(nodes, &Options::default(), choices).await
     }
 
-    /// Starts a special cluster.
-    ///
-    /// # Errors
-    /// Like [`Cluster::start`].
     pub async fn start_with(nodes: u16, options: &Options, choices: &mut Choices) -> Result<Self> {
         let program = environment::program()?;
         let folder = tempfile::Builder::new().prefix("tessera-chaos-").tempdir()?;
@@ -117,77 +108,61 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Nodes started from now on are of a version that supports this format level.
+    /// Simulates an upgrade: nodes started from now on support this format level.
     pub fn upgrade_to(&mut self, level: i64) {
         self.level = Some(level);
     }
 
-    /// What was seen of this cluster.
     pub fn history(&self) -> &Arc<History> {
         &self.history
     }
 
-    /// The network between its nodes. After changing it, call [`Cluster::note_majority`].
+    /// Returns the network between its nodes. After changing it, call [`Cluster::record_quorum`].
     pub fn network(&self) -> &Network {
         &self.network
     }
 
-    /// All node ids.
     pub fn ids(&self) -> Vec<u64> {
         self.nodes.keys().copied().collect()
     }
 
-    /// Ids of the nodes that run, frozen or not.
+    /// Returns the IDs of the running nodes, including frozen ones.
     pub fn running(&self) -> Vec<u64> {
         self.nodes.iter().filter(|(_, node)| node.process.is_some()).map(|(id, _)| *id).collect()
     }
 
-    /// Ids of the nodes that run and are not frozen.
+    /// Returns the IDs of the nodes that are running and not frozen.
     pub fn awake(&self) -> Vec<u64> {
         let awake = |node: &Node| node.process.is_some() && !node.frozen;
         self.nodes.iter().filter(|(_, node)| awake(node)).map(|(id, _)| *id).collect()
     }
 
-    /// Base URL of a node.
-    ///
-    /// # Errors
-    /// If there is no such node.
     pub fn url(&self, id: u64) -> Result<&str> {
         Ok(&self.node(id)?.url)
     }
 
-    /// Data directory of a node.
-    ///
-    /// # Errors
-    /// If there is no such node.
     pub fn data_dir(&self, id: u64) -> Result<&Path> {
         Ok(&self.node(id)?.place.data_dir)
     }
 
-    /// The node that has a small disk of its own.
+    /// Returns the ID of the node on the small disk, if any.
     pub fn with_small_disk(&self) -> Option<u64> {
         self.nodes.iter().find(|(_, node)| node.disk.is_some()).map(|(id, _)| *id)
     }
 
-    /// The program under test.
     pub fn program(&self) -> &Path {
         &self.program
     }
 
-    /// The folder everything is in.
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }
 
-    /// Where its nodes are, and where more would be.
     pub fn layout(&self) -> &Layout {
         &self.layout
     }
 
-    /// Adds a node that does not run yet.
-    ///
-    /// # Errors
-    /// If there is no proxy for it.
+    /// Adds a node without starting it.
     pub async fn adopt(&mut self, place: Place) -> Result<()> {
         self.network.add(place.id, place.advertised, place.listening).await?;
         let url = format!("http://{}", place.http);
@@ -203,24 +178,18 @@ impl Cluster {
         Ok(())
     }
 
-    /// Forgets a node that has ended for good.
+    /// Stops tracking a node that has shut down permanently.
     pub fn forget(&mut self, id: u64) {
         self.nodes.remove(&id);
     }
 
-    /// A logged-in client of some nodes.
-    ///
-    /// # Errors
-    /// If the login fails.
+    /// Returns a logged-in client that uses the given nodes.
     pub async fn site_of(&self, ids: &[u64]) -> Result<Site> {
         let urls: Result<Vec<String>> = ids.iter().map(|id| Ok(self.url(*id)?.to_owned())).collect();
         self.logged_in(None, &urls?).await
     }
 
-    /// A logged-in client for every node, in the order of their ids.
-    ///
-    /// # Errors
-    /// If a login fails.
+    /// Returns one logged-in client per node, ordered by node ID.
     pub async fn sites(&self) -> Result<Vec<Site>> {
         let mut sites = Vec::new();
         for (id, node) in &self.nodes {
@@ -229,10 +198,7 @@ impl Cluster {
         Ok(sites)
     }
 
-    /// A logged-in client of all nodes.
-    ///
-    /// # Errors
-    /// If the login fails.
+    /// Returns a logged-in client that uses all nodes.
     pub async fn site_of_all(&self) -> Result<Site> {
         let urls: Vec<String> = self.nodes.values().map(|node| node.url.clone()).collect();
         self.logged_in(None, &urls).await
@@ -242,29 +208,23 @@ impl Cluster {
         let site = Site::new(node, urls, self.history.clone())?;
         // A busy machine may keep the nodes from agreeing on a leader for a while.
         let login = || async { site.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
-        wait::until("a login of the administrator", login).await.with_context(|| format!("at {urls:?}"))?;
+        wait::until("the administrator to log in", login).await.with_context(|| format!("at {urls:?}"))?;
         Ok(site)
     }
 
-    /// Settings for tests: a fail counter that never locks a token, and a wide look-ahead window.
-    ///
-    /// # Errors
-    /// Those of the client.
+    /// Raises the fail counter limit so that tokens never lock, and widens the look-ahead window.
     pub async fn relax_limits(&self) -> Result<()> {
         let site = self.site_of_all().await?;
         for (key, value) in
             [("DefaultMaxFailCount", "1000000"), ("DefaultCountWindow", &COUNT_WINDOW.to_string())]
         {
             let set = || async { site.client().set_config(key, value, None).await.ok() };
-            wait::until("a setting to be taken", set).await.context(key)?;
+            wait::until("a setting to be applied", set).await.context(key)?;
         }
         Ok(())
     }
 
-    /// The leader as the running nodes see it, once they agree with each other.
-    ///
-    /// # Errors
-    /// If none is known in time.
+    /// Waits until the cluster status shows exactly one leader and returns its ID.
     pub async fn leader(&self, site: &Site) -> Result<u64> {
         wait::until("one leader in /cluster/status", || async {
             let status = site.client().cluster_status().await.ok()?;
@@ -275,7 +235,7 @@ impl Cluster {
         .await
     }
 
-    /// The leader of the highest term any node knows of; `None` if they do not answer in time.
+    /// Returns the leader with the highest term known to any node, or `None` if no node reports one in time.
     pub async fn current_leader(&self) -> Option<u64> {
         let awake = self.awake();
         let asked = self.observers.iter().filter(|site| site.node.is_some_and(|id| awake.contains(&id)));
@@ -288,18 +248,12 @@ impl Cluster {
         leaders.max_by_key(|node| node.term)?.id.parse().ok()
     }
 
-    /// Waits until [`Cluster::current_leader`] knows one.
-    ///
-    /// # Errors
-    /// If none is known in time.
+    /// Waits until [`Cluster::current_leader`] returns a leader.
     pub async fn wait_leader(&self) -> Result<u64> {
         wait::until("a leader", || self.current_leader()).await
     }
 
     /// Waits until `count` more logins have been accepted.
-    ///
-    /// # Errors
-    /// If they are not accepted in time.
     pub async fn wait_accepted(&self, count: usize) -> Result<()> {
         let goal = self.history.accepted().saturating_add(count);
         wait::until("logins to be accepted", || async { (self.history.accepted() >= goal).then_some(()) })
@@ -314,7 +268,7 @@ impl Cluster {
         self.nodes.get_mut(&id).with_context(|| format!("there is no node {id}"))
     }
 
-    /// The last lines of every log.
+    /// Returns the tail of every node's log.
     pub fn logs(&self) -> String {
         self.nodes.values().map(|node| tail(&node.place.log)).collect()
     }
@@ -325,7 +279,7 @@ impl Node {
         self.process.as_ref().map(Child::id)
     }
 
-    /// Replaces the file, so that the node never reads half of it.
+    /// Replaces the fault file atomically, so that the node never reads a partial one.
     fn write_faults(&self) -> Result<()> {
         let lines: Vec<&str> = self.faults.values().map(String::as_str).collect();
         let new = self.place.faults.with_extension("new");
@@ -339,7 +293,7 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         for node in self.nodes.values_mut() {
             if let Some(child) = &mut node.process {
-                // It may have ended by itself.
+                // The process may have exited already.
                 let _ = (child.kill(), child.wait());
             }
         }
@@ -353,7 +307,7 @@ fn first_word(line: &str) -> String {
     line.split_whitespace().next().unwrap_or_default().to_owned()
 }
 
-/// The end of a log with its name, and after it the first panic, which may be long before the end.
+/// Returns the path and tail of a log, followed by its first panic, which may be much earlier.
 fn tail(path: &Path) -> String {
     let text = fs::read(path).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);

@@ -1,7 +1,7 @@
-//! A small disk for a single node, so that it can be full.
+//! A small disk for one node, used to test disk-full handling.
 //!
-//! As root it is a tmpfs filled with a file, so the operating system itself reports that no space is left. Otherwise
-//! the node is told to pretend (`disk-full`, `raft/src/fault.rs`).
+//! When running as root, this is a tmpfs that gets filled, so the kernel reports a real `ENOSPC`. Otherwise the node
+//! simulates the error (`disk-full`, `raft/src/fault.rs`).
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -10,13 +10,13 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
 
-/// Far more than a node of these tests writes; sled takes its space in large steps.
+/// Far more than a node writes in these tests, because sled allocates space in large steps.
 const SIZE: &str = "size=512m,mode=700";
 
-/// What fills the disk.
+/// Name of the file that fills the disk.
 const BALLAST: &str = "ballast";
 
-/// Prefix of the source of all our mounts; the id of the process that made it follows.
+/// Mount source prefix, followed by the PID of the process that created the mount.
 const SOURCE: &str = "tessera-chaos-";
 
 /// A mounted disk; unmounted when dropped.
@@ -26,7 +26,7 @@ pub struct SmallDisk {
 }
 
 impl SmallDisk {
-    /// Mounts an empty disk, if this process may; `None` if it may not.
+    /// Mounts an empty disk. Returns `None` if this process is not allowed to.
     pub fn mount(at: &Path) -> Option<Self> {
         unmount_abandoned();
         let source = format!("{SOURCE}{}", std::process::id());
@@ -39,12 +39,9 @@ impl SmallDisk {
     }
 
     /// Fills all remaining space.
-    ///
-    /// # Errors
-    /// If writing stops for any reason but a full disk.
     pub fn fill(&self) -> Result<()> {
-        let mut file = File::create(self.at.join(BALLAST)).context("cannot create the ballast")?;
-        // Large pieces first, then what remains.
+        let mut file = File::create(self.at.join(BALLAST)).context("failed to create the ballast file")?;
+        // Write large blocks first, then fill the remainder with small ones.
         for size in [1 << 20, 1 << 12] {
             let block = vec![0x5a; size];
             loop {
@@ -52,14 +49,13 @@ impl SmallDisk {
                     Ok(0) => break,
                     Ok(_) => {}
                     Err(error) if error.kind() == std::io::ErrorKind::StorageFull => break,
-                    Err(error) => bail!("cannot fill the disk: {error}"),
+                    Err(error) => bail!("failed to fill the disk: {error}"),
                 }
             }
         }
         Ok(())
     }
 
-    /// Gives the space back.
     pub fn relieve(&self) {
         let _ = fs::remove_file(self.at.join(BALLAST));
     }
@@ -75,7 +71,7 @@ fn unmount(at: &Path) {
     let _ = Command::new("umount").arg("--lazy").arg(at).output();
 }
 
-/// Removes the disks of runs that were killed before they could do so.
+/// Unmounts disks left behind by killed test runs.
 fn unmount_abandoned() {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     for line in mounts.lines() {
@@ -98,7 +94,7 @@ mod tests {
     fn a_filled_disk_takes_nothing_and_a_relieved_one_does() {
         let folder = tempfile::tempdir().unwrap();
         let disk = SmallDisk::mount(folder.path())
-            .expect("cannot mount a tmpfs: this test needs `mount` and root, `./test deploy` runs it so");
+            .expect("failed to mount a tmpfs: this test needs `mount` and root; use `./test deploy`");
         disk.fill().unwrap();
         let path = folder.path().join("more");
         let full = fs::write(&path, [1; 8192]).unwrap_err();

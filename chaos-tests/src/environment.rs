@@ -5,59 +5,52 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, bail};
 
-/// The seed unless `TESSERA_CHAOS_SEED` names another.
 const SEED: u64 = 1;
 
-/// The program under test: `TESSERA_BIN`, else `tessera` in the build directory this test program is in.
-///
-/// # Errors
-/// If there is no such file; the text says how to build it.
+/// Returns the binary under test: `TESSERA_BIN` if set, otherwise `tessera` in this test's build directory.
 pub fn program() -> Result<PathBuf> {
     if let Some(named) = env::var_os("TESSERA_BIN") {
         let path = PathBuf::from(named);
         if !path.is_file() {
-            bail!("TESSERA_BIN names {}, which is not a file", path.display());
+            bail!("TESSERA_BIN is set to {}, which is not a file", path.display());
         }
         return path.canonicalize().context("cannot resolve TESSERA_BIN");
     }
-    let test = env::current_exe().context("cannot find out where this test program is")?;
+    let test = env::current_exe().context("failed to locate the test executable")?;
     // <target>/<profile>/deps/it-<hash> belongs to <target>/<profile>/tessera.
     let beside = test.ancestors().skip(1).take(3).map(|folder| folder.join("tessera"));
     beside.into_iter().find(|path| path.is_file()).with_context(|| {
         format!(
-            "the program `tessera` is not built: these tests run real processes. Build it with `cargo build -p \
-             tessera` into the same build directory ({}), or name it in TESSERA_BIN",
+            "these tests need the `tessera` binary; build it with `cargo build -p tessera` in the same build \
+             directory ({}), or set TESSERA_BIN",
             test.display()
         )
     })
 }
 
-/// A number from the environment, or the default for continuous integration.
+/// Reads a number from an environment variable, falling back to the default used in CI.
 pub fn number(name: &str, default: u64) -> u64 {
     optional_number(name).unwrap_or(default)
 }
 
-/// A number from the environment, if it is set.
 pub fn optional_number(name: &str) -> Option<u64> {
     env::var(name).ok()?.trim().parse().ok()
 }
 
-/// The seed of this run: `TESSERA_CHAOS_SEED`, else a constant. Every report shows it.
+/// Returns `TESSERA_CHAOS_SEED` or the default seed. Every report includes it.
 pub fn seed() -> u64 {
     number("TESSERA_CHAOS_SEED", SEED)
 }
 
-/// A small generator (splitmix64): a seed repeats the choices of a run, as far as the processes' timing allows.
+/// A small random number generator (splitmix64). A seed reproduces a run as far as process timing allows.
 #[derive(Debug, Clone)]
 pub struct Choices(u64);
 
 impl Choices {
-    /// Starts from a seed.
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// The next 64 bits.
     pub fn bits(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mut mixed = self.0;
@@ -66,13 +59,13 @@ impl Choices {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a number in `low..=high`.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         let span = high.saturating_sub(low).saturating_add(1);
         low.saturating_add(self.bits() % span.max(1))
     }
 
-    /// The items in another order (Fisher and Yates).
+    /// Shuffles the items (Fisher-Yates).
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
             let other = usize::try_from(self.between(0, u64::try_from(last).unwrap_or_default()));
@@ -80,7 +73,7 @@ impl Choices {
         }
     }
 
-    /// One of the items; `None` only if there are none.
+    /// Returns a random item, or `None` if the slice is empty.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         let last = u64::try_from(items.len()).ok()?.checked_sub(1)?;
         items.get(usize::try_from(self.between(0, last)).ok()?)

@@ -1,7 +1,7 @@
-//! What breaks. A fault begins, lasts a while, and is healed; several can overlap.
+//! Fault injection. A fault is injected, lasts for a while and is then healed. Faults can overlap.
 //!
-//! To add one, add a variant to [`Fault`], its name, its place in [`Fault::HARD`] or [`Fault::SOFT`], and an arm to
-//! [`Fault::begin`]; what has to be undone goes into [`Wounds`].
+//! To add one, add a variant to [`Fault`], give it a name, list it in [`Fault::HARD`] or [`Fault::SOFT`], and handle it
+//! in `Fault::inject`. Record anything that must be undone in `ActiveFaults`.
 
 mod wounds;
 
@@ -15,8 +15,7 @@ use crate::cluster::Cluster;
 use crate::environment::Choices;
 use crate::wait;
 
-/// How long answers are held back before they are lost: shorter than an election timeout (450 ms), so that nothing
-/// else happens.
+/// How long responses are held before being dropped. Shorter than the election timeout (450 ms), to avoid an election.
 const HELD_BACK: Duration = Duration::from_millis(250);
 
 /// A node with a full disk stops at its next write, if there is one within this time.
@@ -25,7 +24,6 @@ const DISK_FULL_LIMIT: Duration = Duration::from_secs(3);
 /// 4 Mbit/s, in bytes per second.
 pub const THIN_LINE: u32 = 500_000;
 
-/// What can break.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
     /// The leader is killed (SIGKILL) and started again.
@@ -42,15 +40,15 @@ pub enum Fault {
     LeaderAlone,
     /// A minority without the leader is cut off from the rest.
     MinorityCutOff,
-    /// Nobody receives what the leader sends, but it still hears the others.
+    /// Traffic from the leader is dropped; traffic to it gets through.
     LeaderUnheard,
-    /// The leader receives nothing, but the others still hear it.
+    /// Traffic to the leader is dropped; traffic from it gets through.
     LeaderDeaf,
-    /// One of two nodes does not hear the other.
+    /// One link is cut in one direction.
     OneWay,
-    /// Only one node can talk to both halves of the others.
+    /// The cluster is split in two, with one node connected to both sides.
     Bridge,
-    /// The leader's answers to a follower are lost with the connection, several times.
+    /// The leader's responses to a follower are repeatedly dropped and the connection is reset.
     AnswersLost,
     /// A node's disk is full.
     DiskFull,
@@ -66,18 +64,18 @@ pub enum Fault {
     ClockStep,
     /// A node's disk is slow.
     SlowDisk,
-    /// All disks are too slow for a vote to come within its usual time limit.
+    /// All disks are so slow that votes miss their usual timeout.
     SlowDisks,
-    /// All links have little bandwidth.
+    /// All links are throttled.
     ThinLines,
-    /// All nodes make a snapshot.
+    /// All nodes take a snapshot.
     Snapshot,
-    /// A node joins while other things break, and is removed once all is healed.
+    /// A node joins during other faults and is removed once they are healed.
     NodeJoins,
 }
 
 impl Fault {
-    /// Faults that take something away from the cluster.
+    /// Faults that take down a node or link.
     pub const HARD: [Self; 15] = [
         Self::LeaderKilled,
         Self::FollowerKilled,
@@ -108,7 +106,7 @@ impl Fault {
         Self::NodeJoins,
     ];
 
-    /// Its name in reports.
+    /// Returns the name used in reports.
     pub const fn name(self) -> &'static str {
         match self {
             Self::LeaderKilled => "leader killed",
@@ -118,11 +116,11 @@ impl Fault {
             Self::FollowerFrozen => "follower frozen",
             Self::LeaderAlone => "leader cut off",
             Self::MinorityCutOff => "minority cut off",
-            Self::LeaderUnheard => "leader not heard",
-            Self::LeaderDeaf => "leader hears nothing",
+            Self::LeaderUnheard => "leader cannot send",
+            Self::LeaderDeaf => "leader cannot receive",
             Self::OneWay => "one direction of a link cut",
             Self::Bridge => "bridge partition",
-            Self::AnswersLost => "answers lost",
+            Self::AnswersLost => "responses lost",
             Self::DiskFull => "disk full",
             Self::DiskHangs => "disk hangs",
             Self::RollingRestart => "rolling restart",
@@ -138,9 +136,6 @@ impl Fault {
     }
 
     /// Injects the fault, and records what has to be healed.
-    ///
-    /// # Errors
-    /// If the harness cannot do it, or a node does not survive what it must.
     pub async fn begin(
         self,
         cluster: &mut Cluster,
@@ -176,7 +171,7 @@ impl Fault {
             Self::DiskHangs => wounds.switch(cluster, roles.either(choices), "disk-hangs")?,
             Self::RollingRestart => rolling_restart(cluster).await?,
             Self::Delay => {
-                // In each direction: from within a city to between continents.
+                // One-way latency, ranging from metropolitan to intercontinental.
                 let delay = Duration::from_millis(choices.between(3, 80));
                 cluster.network().change_all(|link| link.delay = delay);
             }
@@ -210,11 +205,11 @@ impl Fault {
     }
 }
 
-/// Who is who when a fault begins.
+/// The nodes' roles when a fault is injected.
 #[derive(Debug)]
 struct Roles {
     leader: u64,
-    /// One of the others.
+    /// A randomly chosen follower.
     follower: u64,
     /// All but the leader.
     others: Vec<u64>,
@@ -231,12 +226,12 @@ impl Roles {
         Ok(Self { leader, follower, others })
     }
 
-    /// The leader or the follower: each has its own troubles.
+    /// Picks the leader or the follower at random, since they fail in different ways.
     fn either(&self, choices: &mut Choices) -> u64 {
         if choices.between(0, 1) == 0 { self.leader } else { self.follower }
     }
 
-    /// As many nodes as can be spared, the follower first and never the leader; and the rest.
+    /// Splits the nodes into the largest possible minority, starting with `follower`, and a majority with the leader.
     fn minority(&self) -> (Vec<u64>, Vec<u64>) {
         let size = self.others.len() / 2;
         let mut order = self.others.clone();
@@ -256,7 +251,7 @@ async fn lose_answers(cluster: &Cluster, roles: &Roles) {
     }
 }
 
-/// The node stops by itself, or its next write comes later; either way it is restarted once there is space.
+/// Fills a node's disk. The node may not write, and thus stop, in time; healing restarts it either way.
 async fn disk_full(
     cluster: &mut Cluster,
     choices: &mut Choices,

@@ -16,12 +16,11 @@ use crate::history::History;
 /// Larger requests are rejected.
 const REQUEST_MAX: usize = 64 * 1024;
 
-/// A message as it arrived.
+/// A message received by the gateway.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Arrival {
-    /// Time of the history.
+    /// Time since the start of the history.
     pub at: Duration,
-    /// What it says.
     pub text: String,
 }
 
@@ -42,37 +41,32 @@ impl Drop for Gateway {
 }
 
 impl Gateway {
-    /// Begins to listen.
-    ///
-    /// # Errors
-    /// If there is no port.
     pub async fn start(history: Arc<History>) -> Result<Self> {
-        let listener = TcpListener::bind("127.0.0.1:0").await.context("no port for the SMS gateway")?;
+        let listener = TcpListener::bind("127.0.0.1:0").await.context("failed to bind the SMS gateway")?;
         let address = listener.local_addr()?;
         let arrivals = Arrivals::default();
         let known = Arc::clone(&arrivals);
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                // Errors are expected: this is for nodes that die in the middle of a request.
+                // Errors are expected, because nodes are killed mid-request.
                 tokio::spawn(take(stream, Arc::clone(&known), Arc::clone(&history)));
             }
         });
         Ok(Self { address, arrivals, task })
     }
 
-    /// Where it listens.
     pub fn url(&self) -> String {
         format!("http://{}/", self.address)
     }
 
-    /// The messages to a number, in order.
+    /// Returns the messages sent to a phone number, oldest first.
     pub fn messages_to(&self, phone: &str) -> Vec<Arrival> {
         let arrivals = self.arrivals.lock().unwrap_or_else(PoisonError::into_inner);
         arrivals.get(phone).cloned().unwrap_or_default()
     }
 }
 
-/// Records a message and confirms it, except the first one to each number: then it only waits for the sender to go.
+/// Records and acknowledges a message. The first message to each number hangs until the sender disconnects.
 async fn take(mut stream: TcpStream, arrivals: Arrivals, history: Arc<History>) -> Result<()> {
     let (phone, text) = read(&mut stream).await?;
     let count = {
@@ -88,7 +82,7 @@ async fn take(mut stream: TcpStream, arrivals: Arrivals, history: Arc<History>) 
     Ok(())
 }
 
-/// The form of a request: `phone=<digits>&sms=<digits>`.
+/// Reads a request with the body `phone=<digits>&sms=<digits>`.
 async fn read(stream: &mut TcpStream) -> Result<(String, String)> {
     let mut request = Vec::new();
     loop {

@@ -1,4 +1,4 @@
-//! What was sent, to which node, when, and what came back.
+//! The history of a run: every request with its node, timing and outcome.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,39 +8,37 @@ use std::time::{Duration, Instant};
 use crate::oracle::Kind;
 use crate::site::Shown;
 
-/// The digits that were sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sent {
     /// The OTP of this counter (TOTP: time step).
     Right(u64),
-    /// Digits that are no OTP of the token.
+    /// Digits that are not a valid OTP for the token.
     Wrong,
 }
 
-/// What came back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
     /// `value: true`.
     Accepted,
     /// `value: false`.
     Refused,
-    /// HTTP 503: the server does not know.
+    /// HTTP 503: the outcome is unknown.
     Unavailable,
-    /// No complete answer: the connection broke or time ran out.
+    /// No complete response: the connection broke or timed out.
     Unanswered(String),
     /// No connection was made, so nothing was sent.
     NotSent,
-    /// An answer that no request of these tests should get.
+    /// A response that should never occur in these tests.
     Strange(String),
 }
 
 impl Outcome {
-    /// True if the server has said yes or no.
+    /// Returns true if the server accepted or rejected the login.
     pub fn is_answer(&self) -> bool {
         matches!(self, Self::Accepted | Self::Refused)
     }
 
-    /// True if the request may have been carried out without the client knowing.
+    /// Returns true if the request may have been carried out without the client knowing.
     pub fn is_unknown(&self) -> bool {
         match self {
             Self::Unavailable | Self::Unanswered(_) | Self::Strange(_) => true,
@@ -52,24 +50,20 @@ impl Outcome {
 /// One `/validate` request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attempt {
-    /// Serial number of the token.
     pub serial: String,
-    /// Kind of token.
     pub kind: Kind,
-    /// The digits.
     pub sent: Sent,
-    /// The node it was sent to; `None` when the client chose among all.
+    /// The target node, or `None` if the client picked one itself.
     pub node: Option<u64>,
     /// When it was sent, from the start of the history.
     pub started: Duration,
     /// When the outcome was known.
     pub ended: Duration,
-    /// The outcome.
     pub outcome: Outcome,
 }
 
 impl Attempt {
-    /// The counter, if the right OTP was sent.
+    /// Returns the counter if a valid OTP was sent.
     pub fn counter(&self) -> Option<u64> {
         match self.sent {
             Sent::Right(counter) => Some(counter),
@@ -77,7 +71,7 @@ impl Attempt {
         }
     }
 
-    /// True if this attempt used up its OTP, or may have.
+    /// Returns true if this attempt used up its OTP, or may have.
     pub fn may_have_been_accepted(&self) -> bool {
         self.counter().is_some() && (self.outcome == Outcome::Accepted || self.outcome.is_unknown())
     }
@@ -99,7 +93,6 @@ impl fmt::Display for Attempt {
 /// One `/admin/init` request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Enrolment {
-    /// Serial number of the token.
     pub serial: String,
     /// True if the server confirmed it.
     pub acknowledged: bool,
@@ -108,29 +101,22 @@ pub struct Enrolment {
 /// One `/admin/show` request for one token, with its answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reading {
-    /// Serial number of the token.
     pub serial: String,
-    /// When it was sent.
     pub started: Duration,
-    /// When the answer arrived.
     pub ended: Duration,
-    /// The answer.
     pub shown: Shown,
 }
 
-/// The start of a time with or without a majority of connected nodes.
+/// The point at which quorum was gained or lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Majority {
-    /// When it began.
     pub from: Duration,
-    /// Whether there is a majority.
     pub exists: bool,
 }
 
-/// A time during which a process was down or frozen.
+/// A period during which a process was down or frozen.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outage {
-    /// The node.
     pub node: u64,
     /// When the signal was sent.
     pub from: Duration,
@@ -141,39 +127,35 @@ pub struct Outage {
 /// Everything seen so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Record {
-    /// Logins.
     pub attempts: Vec<Attempt>,
-    /// Enrolments.
     pub enrolments: Vec<Enrolment>,
-    /// Looks at single tokens.
     pub readings: Vec<Reading>,
-    /// Outages.
     pub outages: Vec<Outage>,
-    /// Whether there was a majority, in order of time.
+    /// Gains and losses of quorum, in chronological order.
     pub majorities: Vec<Majority>,
     /// How often each fault was injected.
     pub faults: BTreeMap<&'static str, usize>,
 }
 
 impl Record {
-    /// The attempts with a token, in the order in which they ended.
+    /// Returns a token's login attempts in order of completion.
     pub fn attempts_of<'a>(&'a self, serial: &'a str) -> impl Iterator<Item = &'a Attempt> {
         self.attempts.iter().filter(move |attempt| attempt.serial == serial)
     }
 
-    /// Number of attempts with this outcome.
+    /// Returns the number of attempts with this outcome.
     pub fn count(&self, outcome: &Outcome) -> usize {
         self.attempts.iter().filter(|attempt| attempt.outcome == *outcome).count()
     }
 
-    /// Number of attempts whose outcome is not known.
+    /// Returns the number of attempts whose outcome is not known.
     pub fn count_unknown(&self) -> usize {
         self.attempts.iter().filter(|attempt| attempt.outcome.is_unknown()).count()
     }
 }
 
 impl Record {
-    /// The longest time between two consecutive successes, from a moment on.
+    /// Returns the longest gap between consecutive successful logins since `from`.
     pub fn longest_gap(&self, from: Duration) -> Duration {
         let mut successes: Vec<Duration> = self.accepted_from(from).map(|attempt| attempt.ended).collect();
         successes.push(from);
@@ -183,7 +165,7 @@ impl Record {
         gaps.max().unwrap_or(Duration::MAX)
     }
 
-    /// The longest wait of any successful login, from a moment on.
+    /// Returns the highest latency of a successful login since `from`.
     pub fn slowest_login(&self, from: Duration) -> Duration {
         let waited = self.accepted_from(from).map(|attempt| attempt.ended.saturating_sub(attempt.started));
         waited.max().unwrap_or_default()
@@ -195,7 +177,7 @@ impl Record {
     }
 }
 
-/// The record being written, shared by everything that sends or breaks.
+/// The live record, shared by all clients and fault injectors.
 #[derive(Debug)]
 pub struct History {
     start: Instant,
@@ -209,27 +191,24 @@ impl Default for History {
 }
 
 impl History {
-    /// Time since the start of the history.
+    /// Returns the time since the start of the history.
     pub fn now(&self) -> Duration {
         self.start.elapsed()
     }
 
-    /// A copy of everything seen so far.
+    /// Returns a copy of everything seen so far.
     pub fn record(&self) -> Record {
         self.lock().clone()
     }
 
-    /// Adds an attempt.
     pub fn attempt(&self, attempt: Attempt) {
         self.lock().attempts.push(attempt);
     }
 
-    /// Adds an enrolment.
     pub fn enrolment(&self, enrolment: Enrolment) {
         self.lock().enrolments.push(enrolment);
     }
 
-    /// Adds a look at a token.
     pub fn reading(&self, reading: Reading) {
         self.lock().readings.push(reading);
     }
@@ -243,24 +222,23 @@ impl History {
         }
     }
 
-    /// Counts a fault.
     pub fn fault(&self, name: &'static str) {
         let mut record = self.lock();
         let count = record.faults.entry(name).or_default();
         *count = count.saturating_add(1);
     }
 
-    /// Number of logins accepted so far.
+    /// Returns the number of logins accepted so far.
     pub fn accepted(&self) -> usize {
         self.lock().count(&Outcome::Accepted)
     }
 
-    /// Whether a login sent after a moment has been accepted.
+    /// Returns true if a login sent after `since` was accepted.
     pub fn accepted_since(&self, since: Duration) -> bool {
         self.any_accepted(since, |_| true)
     }
 
-    /// Whether any other node has accepted one.
+    /// Like `accepted_since`, but ignores logins sent to `node`.
     pub fn accepted_elsewhere_since(&self, since: Duration, node: u64) -> bool {
         self.any_accepted(since, |attempt| attempt.node != Some(node))
     }
@@ -272,13 +250,11 @@ impl History {
         accepted.any(|attempt| attempt.started > since && condition(attempt))
     }
 
-    /// A node is down from now on.
     pub fn down(&self, node: u64) {
         let from = self.now();
         self.lock().outages.push(Outage { node, from, until: None });
     }
 
-    /// A node is up again.
     pub fn up(&self, node: u64) {
         let now = self.now();
         for outage in self.lock().outages.iter_mut().filter(|outage| outage.node == node) {

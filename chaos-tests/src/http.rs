@@ -1,5 +1,4 @@
-//! One plain HTTP/1.1 request per connection, for what the typed client hides: the body of an error, and whether a
-//! process answers at all.
+//! A minimal HTTP/1.1 client that exposes what the typed client hides: error bodies, and whether a process responds.
 
 use std::time::{Duration, Instant};
 
@@ -9,29 +8,23 @@ use tokio::net::TcpStream;
 
 use crate::wait::LIMIT;
 
-/// What came back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// HTTP status.
     pub status: u16,
-    /// The body.
     pub body: Vec<u8>,
     /// Time from the first byte sent to the last one received.
     pub elapsed: Duration,
 }
 
-/// Sends a GET, or a POST with a form, and reads the answer to its end.
-///
-/// # Errors
-/// No connection, no answer within [`LIMIT`], or something that is not HTTP.
+/// Sends a GET, or a POST if `form` is given, and reads the whole response. Times out after [`TIMEOUT`].
 pub async fn request(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
     tokio::time::timeout(LIMIT, exchange(url, path, form))
         .await
-        .with_context(|| format!("no answer from {url}{path} within {} ms", LIMIT.as_millis()))?
+        .with_context(|| format!("no response from {url}{path} within {} ms", LIMIT.as_millis()))?
 }
 
 async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
-    let host = url.strip_prefix("http://").context("only plain HTTP is spoken here")?;
+    let host = url.strip_prefix("http://").context("only plain HTTP is supported")?;
     let started = Instant::now();
     let mut stream = TcpStream::connect(host).await.with_context(|| format!("cannot connect to {host}"))?;
     let message = match form {
@@ -44,7 +37,7 @@ async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
     };
     stream.write_all(message.as_bytes()).await.context("the connection broke while sending")?;
     let mut bytes = Vec::new();
-    stream.read_to_end(&mut bytes).await.context("the connection broke before the answer")?;
+    stream.read_to_end(&mut bytes).await.context("failed to read the response")?;
     let (status, body) = split(&bytes)?;
     Ok(Answer { status, body, elapsed: started.elapsed() })
 }
@@ -52,10 +45,10 @@ async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Answer> {
 /// Status and body. Chunked bodies are not decoded: all that matters here is whether there is one.
 fn split(bytes: &[u8]) -> Result<(u16, Vec<u8>)> {
     let end =
-        bytes.windows(4).position(|four| four == b"\r\n\r\n").context("the answer has no end of header")?;
+        bytes.windows(4).position(|four| four == b"\r\n\r\n").context("the response headers are incomplete")?;
     let head = String::from_utf8_lossy(bytes.get(..end).unwrap_or_default());
     let Some(status) = head.split_whitespace().nth(1).and_then(|code| code.parse().ok()) else {
-        bail!("the answer does not begin like HTTP");
+        bail!("invalid HTTP status line");
     };
     Ok((status, bytes.get(end.saturating_add(4)..).unwrap_or_default().to_vec()))
 }

@@ -1,7 +1,6 @@
-//! What must hold for every history, one file each.
+//! Invariants that every history must satisfy, one per file.
 //!
-//! A check returns the violations as texts, none if all is well, so that the check itself can be tested with a bad
-//! history.
+//! Each check returns a list of violation messages, so that the check itself can be tested with a bad history.
 
 pub mod answered;
 pub mod answers_again;
@@ -18,23 +17,17 @@ use anyhow::{Result, bail};
 
 use crate::history::Record;
 
-/// The checks that need nothing but the history.
-///
-/// # Errors
-/// If one is violated; the text lists the first violations of each.
+/// Runs all checks that need only the history.
 pub fn check_history(record: &Record) -> Result<()> {
     none("no_replay", &no_replay::violations(record))?;
-    none("no_wrong_no", &no_wrong_no::violations(record))?;
+    none("no_false_rejection", &no_wrong_no::violations(record))?;
     none("answered", &answered::violations(record))?;
-    none("never_back", &never_back::violations(record))?;
-    none("answers_again", &answers_again::violations(record))?;
-    none("one_order", &one_order::check(record).violations)
+    none("monotonic_counters", &never_back::violations(record))?;
+    none("recovers", &answers_again::violations(record))?;
+    none("linearizable", &one_order::check(record).violations)
 }
 
 /// Turns violations into an error.
-///
-/// # Errors
-/// If there are any.
 pub fn none(invariant: &str, violations: &[String]) -> Result<()> {
     if violations.is_empty() {
         return Ok(());

@@ -1,5 +1,5 @@
-//! The places and folders of a cluster's nodes, set up as an operator would: with `tessera key`, `tessera cert`, and a
-//! configuration file for each node (`deploy/node.example.toml`).
+//! Addresses and directories of the nodes, set up as in production with `tessera key`, `tessera cert` and one
+//! configuration file per node (`deploy/node.example.toml`).
 
 use std::fmt::Write as _;
 use std::fs;
@@ -15,34 +15,31 @@ use crate::process::{self, ReservedPort};
 /// The first administrator.
 pub const ADMIN: &str = "admin";
 
-/// Used only in each run's own folder; it protects nothing else.
+/// A test password, used only by these temporary clusters.
 pub const ADMIN_PASSWORD: &str = "chaos-Test-1";
 
-/// The most nodes possible: each has two addresses of its own.
+/// Limited by the address range: each node needs two loopback addresses.
 const NODES_MAX: u8 = 90;
 
-/// Where one node is.
+/// Paths and addresses of one node.
 #[derive(Debug, Clone)]
 pub struct Place {
-    /// Its number.
     pub id: u64,
-    /// Its configuration file.
     pub config: PathBuf,
     /// Log, snapshots and history.
     pub data_dir: PathBuf,
-    /// The switches of `raft/src/fault.rs`.
+    /// The fault switch file (`raft/src/fault.rs`).
     pub faults: PathBuf,
-    /// What it writes to standard output and error.
+    /// Captured stdout and stderr.
     pub log: PathBuf,
-    /// Where it listens for the other nodes.
+    /// Listen address for cluster traffic.
     pub listening: SocketAddr,
-    /// Where the other nodes reach it: the network's proxy.
+    /// Address of the proxy through which peers reach the node.
     pub advertised: SocketAddr,
-    /// Where it listens for clients.
+    /// Listen address for clients.
     pub http: SocketAddr,
 }
 
-/// Where a cluster is.
 #[derive(Debug)]
 pub struct Layout {
     folder: PathBuf,
@@ -53,10 +50,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Fills a folder with everything that `nodes` nodes need.
-    ///
-    /// # Errors
-    /// If the program does not make keys and certificates, or files cannot be written.
+    /// Creates the keys, certificates and configuration files for `nodes` nodes.
     pub fn create(program: &Path, folder: &Path, nodes: u16, choices: &mut Choices) -> Result<Self> {
         let nodes = u8::try_from(nodes).ok().filter(|nodes| *nodes <= NODES_MAX).context("too many nodes")?;
         let addresses: Vec<Ipv4Addr> =
@@ -73,21 +67,17 @@ impl Layout {
         Ok(layout)
     }
 
-    /// The place of a node that may join later.
-    ///
-    /// # Errors
-    /// If there are not enough addresses.
+    /// Returns the layout for a node that joins later.
     pub fn another(&self, id: u64) -> Result<Place> {
         let id = u8::try_from(id).ok().filter(|id| *id <= NODES_MAX).context("too many nodes")?;
         Ok(self.place(id))
     }
 
-    /// Folder of the cluster's certification authority.
+    /// Returns the root directory, which contains the cluster CA.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// The cluster's id.
     pub fn cluster_id(&self) -> &str {
         &self.cluster_id
     }

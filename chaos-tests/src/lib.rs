@@ -1,16 +1,21 @@
-//! Real processes are killed, frozen, cut off and misled while clients run; the clients' records are then checked for
-//! replays, lost writes, and answers that no order of the requests explains.
+//! Chaos tests: kill, freeze and partition real processes under load, then check the clients' history for replays, lost
+//! writes and linearizability violations.
 //!
-//! A test of this crate has five parts: [`cluster`] starts the processes of the `tessera` program and breaks them,
-//! [`network`] carries what they say to each other, [`site`] sends requests and writes into the [`history`] what was
-//! sent and what came back, [`scenario`] says which load runs while which [`fault`] lasts, and [`invariant`] says what
-//! must hold of every history. [`oracle`] computes OTPs on its own, from the RFCs, so that a mistake in the product
-//! cannot hide itself.
+//! * [`cluster`] starts and controls the `tessera` processes, and [`network`] proxies the traffic between them.
+//! * `test_client` sends requests and records them in the [`history`].
+//! * A [`scenario`] combines a workload with a [`fault`].
+//! * [`invariant`] contains the checks that every history must pass.
+//! * [`oracle`] computes OTPs independently from the RFCs, so that a bug in the product cannot mask itself.
 //!
-//! Environment: `TESSERA_BIN` names the program, `TESSERA_CHAOS_SEED` replaces the fixed seed, `TESSERA_CHAOS_SECONDS`
-//! replaces the fixed sequence of mixed faults with a random one of that length, `TESSERA_CHAOS_NODES` sets their cluster's size,
-//! `TESSERA_KILL_ROUNDS` how often a node is killed while it writes, `TESSERA_MESSAGE_ROUNDS` how often while it sends
-//! a message, and `TESSERA_CHAOS_KEEP` a folder for the logs.
+//! Environment variables:
+//!
+//! * `TESSERA_BIN`: the binary under test.
+//! * `TESSERA_CHAOS_SEED`: overrides the default seed.
+//! * `TESSERA_CHAOS_SECONDS`: runs random mixed faults for this long instead of the fixed sequence.
+//! * `TESSERA_CHAOS_NODES`: the cluster size for mixed faults.
+//! * `TESSERA_KILL_ROUNDS`: how many times a node is killed while writing.
+//! * `TESSERA_MESSAGE_ROUNDS`: how many times a node is killed while sending a message.
+//! * `TESSERA_CHAOS_KEEP`: a directory to copy the logs to.
 
 #![forbid(unsafe_code)]
 

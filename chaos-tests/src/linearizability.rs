@@ -1,4 +1,4 @@
-//! Whether a history of requests and answers can be explained by one order of the requests.
+//! A linearizability checker.
 //!
 //! A history is *linearizable* (Herlihy and Wing, "Linearizability: a correctness condition for concurrent objects",
 //! 1990) if every request can be given one moment between its sending and its answer at which it took effect, such
@@ -15,50 +15,43 @@ use std::time::Duration;
 
 /// The sequential object.
 pub trait Specification {
-    /// What it remembers.
     type State: Clone + Eq + Hash;
-    /// A request together with its answer, or without one.
+    /// A request and its response, if any.
     type Operation;
 
-    /// The initial state.
     fn initial(&self) -> Self::State;
 
-    /// The state after the operation; `None` if the operation cannot get this answer in this state.
+    /// Returns the next state, or `None` if the operation's response is impossible in `state`.
     fn apply(&self, state: &Self::State, operation: &Self::Operation) -> Option<Self::State>;
 }
 
-/// One request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call<O> {
-    /// What was asked, and answered.
     pub operation: O,
-    /// When it was sent.
     pub sent: Duration,
     /// When the answer arrived; `None` if the outcome is unknown.
     pub answered: Option<Duration>,
 }
 
-/// What the search found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// There is an order that explains all answers.
     Linearizable,
-    /// There is none. The call at this place in the history has the first answer that no order explains.
+    /// Contains the index of the first call that cannot be linearized.
     Unexplained(usize),
     /// The search gave up.
     Undecided,
 }
 
-/// Searches for an order; gives up after `limit` different situations.
+/// Searches for a linearization, giving up after `limit` distinct states.
 pub fn check<S: Specification>(object: &S, calls: &[Call<S::Operation>], limit: usize) -> Verdict {
     let mut search = Search::new(object, calls);
     search.run(limit)
 }
 
-/// No event: before the first and after the last one.
+/// Sentinel index for both ends of the event list.
 const NONE: usize = usize::MAX;
 
-/// The sending or the answer of a request, in a list from which events can be removed and put back.
+/// An invocation or response, in a linked list that supports removal and reinsertion.
 #[derive(Debug, Clone, Copy)]
 struct Event {
     call: usize,
@@ -72,19 +65,19 @@ struct Search<'a, S: Specification> {
     calls: &'a [Call<S::Operation>],
     events: Vec<Event>,
     head: usize,
-    /// Places of each call's two events.
+    /// Indexes of each call's two events.
     sent_at: Vec<usize>,
     answered_at: Vec<usize>,
     placed: Vec<u64>,
     state: S::State,
     seen: HashSet<(Vec<u64>, S::State)>,
-    /// The calls placed, each with the state before it.
+    /// The calls linearized so far, each with the preceding state.
     path: Vec<(usize, S::State)>,
 }
 
 impl<'a, S: Specification> Search<'a, S> {
     fn new(object: &'a S, calls: &'a [Call<S::Operation>]) -> Self {
-        // At the same moment, sending comes before answering: the two are then concurrent, which allows more orders.
+        // On a tie, invocations sort before responses. That makes the calls concurrent and allows more orders.
         let mut order: Vec<(Duration, bool, usize)> = Vec::new();
         for (number, call) in calls.iter().enumerate() {
             order.push((call.sent, false, number));
@@ -110,7 +103,7 @@ impl<'a, S: Specification> Search<'a, S> {
 
     fn run(&mut self, limit: usize) -> Verdict {
         let mut waiting = self.calls.iter().filter(|call| call.answered.is_some()).count();
-        // The answer that could not be reached on the path that explained most.
+        // Tracks the response that blocked the longest path.
         let (mut fewest, mut unexplained) = (usize::MAX, 0);
         let mut at = self.head;
         while waiting > 0 {
@@ -149,7 +142,7 @@ impl<'a, S: Specification> Search<'a, S> {
         self.calls.get(call).is_some_and(|call| call.answered.is_some())
     }
 
-    /// Lets a call take effect now, if it can and this leads to a new situation.
+    /// Linearizes `call` next, if that is valid and leads to an unvisited state.
     fn place(&mut self, call: usize) -> bool {
         let Some(operation) = self.calls.get(call).map(|call| &call.operation) else { return false };
         let Some(next) = self.object.apply(&self.state, operation) else { return false };
@@ -168,7 +161,7 @@ impl<'a, S: Specification> Search<'a, S> {
         let (call, state) = self.path.pop()?;
         self.state = state;
         self.flip(call);
-        // In reverse order, so that each finds its neighbours as it left them.
+        // Relink in reverse order, so that each event's neighbours are the same as when it was unlinked.
         self.relink(self.answered_at.get(call).copied());
         self.relink(self.sent_at.get(call).copied());
         Some(call)
@@ -197,7 +190,7 @@ impl<'a, S: Specification> Search<'a, S> {
         self.join(previous, place, next, place);
     }
 
-    /// Links `previous` to `behind` as its successor, and `next` to `before` as its predecessor.
+    /// Sets the successor of `previous` and the predecessor of `next`.
     fn join(&mut self, previous: usize, behind: usize, next: usize, before: usize) {
         match self.events.get_mut(previous) {
             Some(event) => event.next = behind,
@@ -213,14 +206,14 @@ impl<'a, S: Specification> Search<'a, S> {
 mod tests {
     use super::*;
 
-    /// A register of one number, 0 at first.
+    /// An integer register, initially 0.
     struct Register;
 
     #[derive(Debug, Clone)]
     enum Access {
         Write(u64),
         Read(u64),
-        /// Swaps the value if it is the expected one; with the answer, if any.
+        /// Compare-and-swap, with its result if known.
         Swap(u64, u64, Option<bool>),
     }
     use Access::{Read, Swap, Write};
@@ -368,10 +361,10 @@ mod tests {
             assert_eq!(found, expected, "{calls:?}");
             if expected { yes += 1 } else { no += 1 }
         }
-        assert!(yes > 500 && no > 500, "{yes} and {no}: the histories show nothing");
+        assert!(yes > 500 && no > 500, "too few cases of one kind: {yes} linearizable, {no} not");
     }
 
-    /// The definition, without any cleverness.
+    /// Brute-force implementation of the definition.
     fn exists_order(calls: &[Call<Access>], placed: &mut Vec<bool>, state: u64) -> bool {
         if calls.iter().zip(placed.iter()).all(|(call, placed)| *placed || call.answered.is_none()) {
             return true;

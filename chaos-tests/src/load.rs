@@ -17,25 +17,19 @@ use crate::phone::Phone;
 use crate::site::Site;
 use crate::wait;
 
-/// Concurrent enrolments.
 const ENROLMENTS_AT_ONCE: usize = 24;
 
-/// How often an enrolment is tried.
 const ENROLMENT_ATTEMPTS: usize = 5;
 
-/// Concurrent logins when all are sent again.
 const LOGINS_AT_ONCE: usize = 32;
 
-/// Without a listener the refusal comes at once; retrying without a pause would only keep a processor busy.
+/// Connections to a stopped node fail immediately, so retrying without a pause would spin.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(20);
 
-/// Pause between requests of clients that need not send many.
+/// Pause between requests for low-rate clients.
 const PAUSE_OF_THE_CURIOUS: Duration = Duration::from_millis(15);
 
-/// Enrols tokens at the given nodes in turn.
-///
-/// # Errors
-/// If one is still missing after several attempts. A busy machine may fail one.
+/// Enrolls tokens round-robin across the nodes, with retries because requests can fail on a busy machine.
 pub async fn enrol_all(sites: &[Site], tokens: &[Token]) -> Result<()> {
     let pairs = tokens.iter().zip(sites.iter().cycle());
     let failed = stream::iter(pairs)
@@ -45,14 +39,14 @@ pub async fn enrol_all(sites: &[Site], tokens: &[Token]) -> Result<()> {
         .collect::<Vec<_>>()
         .await;
     if let Some(serial) = failed.first() {
-        bail!("{} of {} enrolments were not acknowledged, for example {serial}", failed.len(), tokens.len());
+        bail!("{} of {} enrollments were not acknowledged, for example {serial}", failed.len(), tokens.len());
     }
     Ok(())
 }
 
 async fn enrolled(site: &Site, token: &Token) -> bool {
     for _ in 0..ENROLMENT_ATTEMPTS {
-        // An unacknowledged enrolment may have been carried out.
+        // An unacknowledged enrollment may have been carried out.
         if site.enrol(token).await || site.look(token).await {
             return true;
         }
@@ -60,12 +54,12 @@ async fn enrolled(site: &Site, token: &Token) -> bool {
     false
 }
 
-/// Sends the same OTP to all sites at the same instant.
+/// Sends the same OTP to all nodes concurrently.
 pub async fn everywhere(sites: &[Site], token: &Token, counter: u64) -> Vec<Outcome> {
     join_all(sites.iter().map(|site| site.login(token, counter))).await
 }
 
-/// Every OTP.
+/// Makes `replay_otps` replay every OTP.
 pub const ALL: usize = usize::MAX;
 
 /// Sends the last OTPs of each token once more, to random nodes.
@@ -105,7 +99,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// Users with their own tokens, each logging in with one fresh OTP after another, at the sites in turn.
+    /// Spawns a worker that keeps logging in with fresh OTPs, round-robin across the nodes.
     pub fn logins(&mut self, tokens: Vec<Token>, sites: &[Site]) {
         let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
         self.workers.spawn(async move {
@@ -144,7 +138,7 @@ impl Load {
         });
     }
 
-    /// Users whose OTP is sent to every site at once; after the last token, the first one is next.
+    /// Spawns a worker that cycles through the tokens and sends each OTP to all nodes concurrently.
     pub fn simultaneous_logins(&mut self, tokens: Vec<Token>, sites: &[Site]) {
         let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
         self.workers.spawn(async move {
@@ -160,7 +154,7 @@ impl Load {
         });
     }
 
-    /// Users of time-based tokens whose current OTP is sent to every site at once, and again before it expires.
+    /// Spawns a worker that sends each token's current TOTP to all nodes concurrently, repeating it before it expires.
     pub fn simultaneous_timed_logins(&mut self, tokens: Vec<Token>, sites: &[Site]) {
         let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
         self.workers.spawn(async move {
@@ -175,7 +169,8 @@ impl Load {
         });
     }
 
-    /// Somebody who confirms every other login on the phone, at all sites at once, and goes on at all of them at once.
+    /// Spawns a worker that starts push logins and confirms every other one. The confirmation and the final request
+    /// each go to all nodes concurrently.
     pub fn confirmed_logins(&mut self, phone: Phone, sites: &[Site]) {
         let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
         self.workers.spawn(async move {
@@ -205,7 +200,7 @@ impl Load {
         });
     }
 
-    /// An administrator who looks at one token after another, each at a different site.
+    /// Spawns a worker that keeps reading tokens, round-robin across the nodes.
     pub fn looks(&mut self, tokens: Vec<Token>, sites: &[Site]) {
         let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
         self.workers.spawn(async move {
@@ -223,7 +218,7 @@ impl Load {
         });
     }
 
-    /// An attacker who guesses: wrong digits only.
+    /// Spawns a worker that sends only wrong OTPs.
     pub fn guesses(&mut self, tokens: Vec<Token>, sites: &[Site]) {
         let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
         self.workers.spawn(async move {
@@ -241,7 +236,7 @@ impl Load {
         });
     }
 
-    /// An administrator who enrols one token after another.
+    /// Spawns a worker that keeps enrolling new tokens.
     pub fn enrolments(&mut self, prefix: &str, seed: u64, sites: &[Site]) {
         let (stop, sites, done) = (self.stop.clone(), sites.to_vec(), self.done.clone());
         let prefix = prefix.to_owned();
@@ -261,15 +256,12 @@ impl Load {
         });
     }
 
-    /// Number of requests with an outcome (for enrolments: acknowledged ones).
+    /// Returns the number of requests with an outcome (for enrollments: acknowledged ones).
     pub fn done(&self) -> usize {
         self.done.load(Ordering::Relaxed)
     }
 
     /// Waits until every client has finished its current request.
-    ///
-    /// # Errors
-    /// If one panicked.
     pub async fn stop(mut self) -> Result<()> {
         self.stop.store(true, Ordering::Relaxed);
         while let Some(ended) = self.workers.join_next().await {

@@ -1,13 +1,12 @@
-//! The network between the nodes: each way from one node to another leads through a proxy of this harness.
+//! A simulated network: all traffic between nodes passes through proxies in the harness.
 //!
-//! Each node listens at its own address (127.0.0.N) and advertises another one, where this harness listens. All traffic
-//! between nodes passes through here, in both directions of each connection, so a link can be cut in one or both
-//! directions, delayed, throttled, or made to stall as TCP does when packets are lost, without any privilege. Bytes that meet a
-//! cut are held back, not refused, as on a network that drops packets; so is the end of a connection.
+//! Each node listens on its own address (127.0.0.N) and advertises the address of its proxy. Without any privileges, a
+//! link can thus be cut in one or both directions, delayed, throttled, or stalled as TCP is by packet loss. A cut link
+//! holds back data and connection shutdowns instead of returning errors, like a network that drops packets.
 //!
-//! The operating system tells which node a connection comes from: the process that owns its other end.
+//! The source node of a connection is found by looking up the process that owns the peer socket.
 //!
-//! Clients talk to the nodes directly, so what they see is the nodes' doing.
+//! Clients connect to the nodes directly, so any failure they see is caused by a node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -28,7 +27,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::environment::Choices;
 use crate::wait;
 
-/// Bytes read at once.
+/// Read buffer size in bytes.
 const CHUNK: usize = 64 * 1024;
 
 /// Chunks in transit; beyond this the sender has to wait, as on a real link.
@@ -45,21 +44,21 @@ const RETRANSMISSION: Duration = Duration::from_millis(200);
 pub struct Link {
     /// Nothing gets through.
     pub cut: bool,
-    /// Everything takes this much longer.
+    /// Added latency.
     pub delay: Duration,
-    /// How many of a thousand chunks are lost at first and sent again later.
+    /// Chunks per thousand that are lost and retransmitted.
     pub lost_of_thousand: u64,
     /// The bandwidth of each connection; `None` for no limit.
     pub bytes_per_second: Option<u32>,
 }
 
-/// From one node to another.
+/// Source and destination node IDs.
 type Way = (u64, u64);
 
 #[derive(Debug, Clone, Default)]
 struct State {
     links: BTreeMap<Way, Link>,
-    /// A change of its number here breaks a connection.
+    /// Incrementing a counter resets the connections in that direction.
     resets: BTreeMap<Way, u64>,
 }
 
@@ -73,7 +72,7 @@ impl State {
     }
 }
 
-/// The network between some nodes. It ends when dropped.
+/// The proxies between the nodes. They stop when this is dropped.
 #[derive(Debug)]
 pub struct Network {
     nodes: BTreeSet<u64>,
@@ -84,7 +83,6 @@ pub struct Network {
 }
 
 impl Network {
-    /// A network without nodes.
     pub fn new(choices: &mut Choices) -> Self {
         Self {
             nodes: BTreeSet::new(),
@@ -95,10 +93,7 @@ impl Network {
         }
     }
 
-    /// Listens at the address a node advertises, for all others. Returns that address, with its port if that was 0.
-    ///
-    /// # Errors
-    /// If the address is not free.
+    /// Starts a proxy on a node's advertised address and returns the bound address.
     pub async fn add(
         &mut self,
         node: u64,
@@ -107,7 +102,7 @@ impl Network {
     ) -> Result<SocketAddr> {
         let listener = TcpListener::bind(advertised)
             .await
-            .with_context(|| format!("cannot listen at {advertised}, the proxy of node {node}"))?;
+            .with_context(|| format!("failed to bind the proxy for node {node} to {advertised}"))?;
         let address = listener.local_addr()?;
         let proxy = Proxy {
             target: node,
@@ -121,12 +116,11 @@ impl Network {
         Ok(address)
     }
 
-    /// Sets the process of a node.
     pub fn set_pid(&self, node: u64, pid: u32) {
         locked(&self.pids).insert(node, pid);
     }
 
-    /// Cuts the way from one node to another, but not back.
+    /// Cuts a link in one direction.
     pub fn cut(&self, from: u64, to: u64) {
         self.change(from, to, |link| link.cut = true);
     }
@@ -139,12 +133,10 @@ impl Network {
         }
     }
 
-    /// Changes a link.
     pub fn change(&self, from: u64, to: u64, change: impl FnOnce(&mut Link)) {
         self.state.send_modify(|state| change(state.links.entry((from, to)).or_default()));
     }
 
-    /// Changes all links.
     pub fn change_all(&self, change: impl Fn(&mut Link)) {
         for (from, to) in self.ways() {
             self.change(from, to, &change);
@@ -164,7 +156,7 @@ impl Network {
         self.state.send_modify(|state| state.links.clear());
     }
 
-    /// Whether two nodes can talk to each other.
+    /// Returns true if two nodes can talk to each other.
     pub fn connects(&self, one: u64, other: u64) -> bool {
         let state = self.state.borrow();
         !state.link((one, other)).cut && !state.link((other, one)).cut
@@ -184,7 +176,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Stands before one node.
+/// The proxy in front of one node.
 #[derive(Debug)]
 struct Proxy {
     target: u64,
@@ -203,12 +195,12 @@ impl Proxy {
                 Ok((stream, peer)) = listener.accept() => {
                     let pids = locked(&self.pids).clone();
                     let owner = stream.local_addr().ok().and_then(|local| owner_of(peer, local, &pids));
-                    // Without an owner, it is not from a node, or the node has just died.
+                    // The connection is not from a node, or the node has just died.
                     let Some(from) = owner else { continue };
                     connections.spawn(self.connect(from, stream, &mut choices));
                 }
                 Some(_) = connections.join_next() => {}
-                // Accepting failed, perhaps for want of file descriptors.
+                // `accept` failed, possibly because file descriptors ran out.
                 else => wait::pause(ACCEPT_AGAIN).await,
             }
         }
@@ -306,7 +298,7 @@ async fn write(
     }
 }
 
-/// The node whose process has this connection open: `peer` is its end, `local` ours.
+/// Returns the node whose process owns the `peer` end of a connection.
 fn owner_of(peer: SocketAddr, local: SocketAddr, pids: &BTreeMap<u64, u32>) -> Option<u64> {
     let table = fs::read_to_string("/proc/net/tcp").ok()?;
     let inode = inode_of(&table, peer, local)?;
@@ -324,7 +316,7 @@ fn inode_of(table: &str, own: SocketAddr, other: SocketAddr) -> Option<u64> {
     })
 }
 
-/// An address as in that table: the four bytes as one number in this machine's byte order, and the port.
+/// Formats an address as in `/proc/net/tcp`: the IP as a native-endian integer, then the port.
 fn in_hex(address: SocketAddr) -> Option<String> {
     let IpAddr::V4(ip) = address.ip() else { return None };
     Some(format!("{:08X}:{:04X}", u32::from_ne_bytes(ip.octets()), address.port()))
@@ -346,7 +338,7 @@ mod tests {
         stream.write_all(text).await.is_ok() && stream.read_exact(&mut answer).await.is_ok() && answer == text
     }
 
-    /// Node 1 is this process, node 2 an echo behind a proxy.
+    /// Sets up this process as node 1 and a proxied echo server as node 2.
     async fn connected() -> (Network, SocketAddr) {
         let echo = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let listening = echo.local_addr().unwrap();
@@ -370,7 +362,7 @@ mod tests {
             let (network, address) = connected().await;
             let mut stream = TcpStream::connect(address).await?;
             assert!(echoes(&mut stream, b"one").await);
-            // Only the way back is cut: the bytes arrive there, but the answer does not arrive here.
+            // Cut only the return path, so that the request arrives but the echo does not.
             network.cut(2, 1);
             assert!(!network.connects(1, 2));
             stream.write_all(b"two").await?;

@@ -1,4 +1,4 @@
-//! What an operator does: the command line, and the files of a new node.
+//! Operator actions: running CLI commands and provisioning new nodes.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,6 @@ use crate::wait;
 pub struct Token {
     /// Id of the new node.
     pub node: u64,
-    /// The token.
     pub token: String,
 }
 
@@ -30,15 +29,11 @@ pub enum Way<'a> {
     Configuration {
         /// `host:port` of a member.
         peer: &'a str,
-        /// The token.
         token: &'a str,
     },
 }
 
-/// Runs a command against nodes of the cluster, as its administrator; returns how it ended.
-///
-/// # Errors
-/// If the program cannot be run.
+/// Runs a CLI command against the given nodes as the administrator.
 pub async fn run(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<Output> {
     let urls: Result<Vec<&str>> = at.iter().map(|id| cluster.url(*id)).collect();
     let output = Command::new(cluster.program())
@@ -54,9 +49,6 @@ pub async fn run(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<Ou
 }
 
 /// Runs a command that must succeed; returns its output.
-///
-/// # Errors
-/// If it fails; the text has its output.
 pub async fn succeed(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<String> {
     let output = run(cluster, at, arguments).await?;
     let said = String::from_utf8_lossy(&output.stderr);
@@ -64,33 +56,24 @@ pub async fn succeed(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Resul
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Runs a command that must be refused; returns the reason given.
-///
-/// # Errors
-/// If it succeeds, or fails in another way.
+/// Runs a command that must exit with status 1 and returns its stderr.
 pub async fn refused(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<String> {
     let output = run(cluster, at, arguments).await?;
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     if output.status.code() != Some(1) {
-        bail!("tessera {} was to be refused, but ended with {}:\n{said}", arguments.join(" "), output.status);
+        bail!("tessera {} should have been rejected, but exited with {}:\n{said}", arguments.join(" "), output.status);
     }
     Ok(said)
 }
 
-/// A join token, from `tessera cluster token` or `replace`.
-///
-/// # Errors
-/// If the command fails.
+/// Returns a join token, from `tessera cluster token` or `replace`.
 pub async fn token(cluster: &Cluster, at: &[u64], arguments: &[&str]) -> Result<Token> {
     let all: Vec<&str> = ["cluster"].iter().chain(arguments).chain(&["--json"]).copied().collect();
     let printed = succeed(cluster, at, &all).await?;
     serde_json::from_str(&printed).with_context(|| format!("not a token: {printed}"))
 }
 
-/// Replaces a lost node by the documented steps: the new one starts, joins and becomes ready. Returns its id.
-///
-/// # Errors
-/// If a command fails or the new node does not become ready.
+/// Replaces a lost node using the documented procedure. Returns the new node's ID once it is ready.
 pub async fn replace(cluster: &mut Cluster, at: &[u64], old: u64) -> Result<u64> {
     let token = token(cluster, at, &["replace", &old.to_string()]).await?;
     cluster.forget(old);
@@ -104,13 +87,10 @@ pub async fn replace(cluster: &mut Cluster, at: &[u64], old: u64) -> Result<u64>
 }
 
 /// Writes the certificate and configuration of a new node and adds it to the harness. Nothing is started.
-///
-/// # Errors
-/// If a file cannot be written.
 pub async fn lay_out(cluster: &mut Cluster, id: u64, way: &Way<'_>) -> Result<PathBuf> {
     let place = cluster.layout().another(id)?;
     let cluster_id = cluster.layout().cluster_id().to_owned();
-    let folder = place.config.parent().context("the configuration is in no folder")?.to_owned();
+    let folder = place.config.parent().context("the configuration file has no parent directory")?.to_owned();
     fs::create_dir_all(&folder)?;
     let number = id.to_string();
     let path = |folder: &Path, name: &str| folder.join(name).display().to_string();

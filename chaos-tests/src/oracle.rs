@@ -1,4 +1,4 @@
-//! OTPs computed from the RFCs, without any code of the product.
+//! Computes OTPs from the RFCs, independently of the product's code.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -20,10 +20,9 @@ const DISTINCT: u64 = 200;
 /// and the twenty time steps searched for a TOTP.
 const DISTINCT_WITHIN: usize = 60;
 
-/// How far around the expected counter a wrong OTP must be wrong.
+/// A wrong OTP must not match any counter within this distance of the expected one.
 const WRONG_WITHIN: u64 = 2_000;
 
-/// What an OTP is computed from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// RFC 4226: a counter of uses.
@@ -32,21 +31,19 @@ pub enum Kind {
     Totp,
 }
 
-/// A token as its owner holds it.
+/// The user's side of a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Token {
-    /// Serial number.
     pub serial: String,
-    /// Kind of token.
     pub kind: Kind,
     key: [u8; 20],
 }
 
 impl Token {
-    /// A token with a random seed whose OTPs do not recur within a window.
+    /// Returns a token with a random seed whose OTPs do not recur within a window.
     ///
-    /// With six digits, one seed in some hundred repeats an OTP among the next few: sent again it is rightly accepted,
-    /// which looks like a replay.
+    /// With six digits, one in a few hundred seeds repeats an OTP within the window. The server correctly accepts that
+    /// OTP twice, which would look like a replay.
     pub fn new(serial: impl Into<String>, kind: Kind, choices: &mut Choices) -> Self {
         let serial = serial.into();
         loop {
@@ -62,22 +59,22 @@ impl Token {
         }
     }
 
-    /// Some tokens with numbered serials.
+    /// Creates `count` tokens with numbered serials.
     pub fn several(prefix: &str, count: usize, kind: Kind, choices: &mut Choices) -> Vec<Self> {
         (0..count).map(|number| Self::new(format!("{prefix}{number:05}"), kind, choices)).collect()
     }
 
-    /// The seed as `/admin/init` takes it.
+    /// Returns the seed in the format that `/admin/init` expects.
     pub fn seed_hex(&self) -> String {
         self.key.iter().map(|byte| format!("{byte:02x}")).collect()
     }
 
-    /// The OTP of a counter, or of a time step.
+    /// Returns the OTP of a counter, or of a time step.
     pub fn otp(&self, counter: u64) -> String {
         format!("{:0width$}", hotp(&self.key, counter), width = usize::try_from(DIGITS).unwrap_or(6))
     }
 
-    /// Digits that are not an OTP of this token anywhere near a counter.
+    /// Returns digits that are not a valid OTP for any counter close to `near`.
     pub fn wrong(&self, near: u64) -> String {
         let first = near.saturating_sub(WRONG_WITHIN);
         let right: std::collections::BTreeSet<u32> =
@@ -87,12 +84,12 @@ impl Token {
     }
 }
 
-/// The number of the current time step by this machine's clock.
+/// Returns the number of the current time step by this machine's clock.
 pub fn time_step() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() / TIME_STEP
 }
 
-/// Whether an OTP of this seed is also one of the next few.
+/// Returns true if the seed produces the same OTP twice within a window.
 fn recurs(key: &[u8], kind: Kind) -> bool {
     let first = match kind {
         Kind::Hotp => 0,
@@ -106,7 +103,7 @@ fn recurs(key: &[u8], kind: Kind) -> bool {
         .any(|(at, value)| values.iter().skip(at + 1).take(DISTINCT_WITHIN).any(|next| next == value))
 }
 
-/// RFC 4226 section 5.3, as a number.
+/// Computes an HOTP value (RFC 4226 section 5.3).
 fn hotp(key: &[u8], counter: u64) -> u32 {
     // HMAC takes keys of every length (RFC 2104 section 3), so this cannot fail.
     let Ok(mut mac) = Hmac::<Sha1>::new_from_slice(key) else { return 0 };
@@ -162,7 +159,7 @@ mod tests {
         let window = usize::try_from(crate::cluster::COUNT_WINDOW).unwrap();
         for seed in [1_777_598_801, 1_335_620_352] {
             let mut choices = Choices::new(seed);
-            // Draws used for the ports of the cluster.
+            // Skip the random values that cluster setup consumes.
             for _ in 0..2 {
                 choices.bits();
             }

@@ -1,4 +1,4 @@
-//! A phone with the privacyIDEA Authenticator: it asks for open logins and confirms them with its own key.
+//! Simulates the privacyIDEA Authenticator app, which polls for pending logins and signs confirmations.
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -18,23 +18,18 @@ use crate::site::Site;
 
 const BITS: usize = 2048;
 const PATH: &str = "/ttype/push";
-/// What every token's owner types before the phone is asked.
 const PIN: &str = "1234";
-/// Never asked: the phone polls.
+/// Never contacted, because the phone polls.
 const URL: &str = "https://otp.example.com/ttype/push";
 
 /// One token on a phone.
 #[derive(Clone, Debug)]
 pub struct Phone {
-    /// Serial number of the token.
     pub serial: String,
     key: Arc<RsaKeyPair>,
 }
 
-/// Some phones with tokens of their own. Making a key takes long, so they share one.
-///
-/// # Errors
-/// If a token is not enrolled or not paired.
+/// Enrolls and pairs `count` phones. They share one key because key generation is slow.
 pub async fn several(site: &Site, count: usize) -> Result<Vec<Phone>> {
     for (scope, action) in [
         ("enrollment", "push_app=privacyidea".to_owned()),
@@ -50,7 +45,7 @@ pub async fn several(site: &Site, count: usize) -> Result<Vec<Phone>> {
         site.client().call(Method::Post, "/system/setPolicy", &[&own[..], &everybody].concat()).await?;
     }
     let made = PrivateKey::new(&mut SysRng, BITS)?;
-    let key = RsaKeyPair::from_pkcs8(made.to_pkcs8_der()?.as_bytes()).ok().context("an unusable key")?;
+    let key = RsaKeyPair::from_pkcs8(made.to_pkcs8_der()?.as_bytes()).ok().context("invalid RSA key")?;
     let key = Arc::new(key);
     let public = BASE64.encode(made.to_public_key().to_public_key_der()?.as_bytes());
     let mut phones = Vec::new();
@@ -71,12 +66,12 @@ impl Phone {
             ..InitRequest::default()
         };
         let made = site.client().init_token(&request).await?;
-        let url = made.pairing_url.context("there is nothing to scan")?;
+        let url = made.pairing_url.context("the response has no pairing URL")?;
         let written =
             url.expose().split(['?', '&']).find_map(|part| part.strip_prefix("enrollment_credential="));
         let sent = [
             ("serial", self.serial.as_str()),
-            ("enrollment_credential", written.context("there is no credential to scan")?),
+            ("enrollment_credential", written.context("the pairing URL has no credential")?),
             ("fbtoken", "no_firebase_token"),
             ("pubkey", public),
         ];
@@ -87,12 +82,12 @@ impl Phone {
 
     fn sign(&self, text: &str) -> String {
         let mut signature = vec![0; self.key.public().modulus_len()];
-        // Without a signature the server refuses, which the test then shows.
+        // If signing fails, the server rejects the request and the test fails.
         let _ = self.key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), text.as_bytes(), &mut signature);
         BASE32.encode(&signature)
     }
 
-    /// The owner types the PIN: the transaction of the login, if the answer arrives. `about` makes it a login of its own.
+    /// Starts a login with the PIN and returns its transaction ID. `label` distinguishes it from other logins.
     pub async fn asked(&self, site: &Site, about: &str) -> Option<String> {
         let request =
             CheckRequest { data: Some(about.to_owned()), ..CheckRequest::serial(&*self.serial, PIN) };
@@ -102,7 +97,7 @@ impl Phone {
         }
     }
 
-    /// What the phone shows: the open logins, by what they are about.
+    /// Polls for pending logins and returns their questions and nonces.
     pub async fn shows(&self, site: &Site) -> Vec<(String, String)> {
         let now = Timestamp::try_from(SystemTime::now()).unwrap_or_default();
         let now = now.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string();
@@ -115,7 +110,7 @@ impl Phone {
         logins.filter_map(|one| Some((text(one, "question")?, text(one, "nonce")?))).collect()
     }
 
-    /// The owner confirms a login. True if the server says that it has counted.
+    /// Confirms a login. Returns true if the server accepted the confirmation.
     pub async fn confirms(&self, site: &Site, nonce: &str) -> bool {
         let signature = self.sign(&format!("{nonce}|{}", self.serial));
         let sent = [("serial", self.serial.as_str()), ("nonce", nonce), ("signature", &signature)];

@@ -10,17 +10,13 @@ use anyhow::{Context as _, Result, bail};
 /// it is restarted.
 const PORTS: std::ops::Range<u16> = 12_000..31_000;
 
-/// Where a port is held to reserve it. No node has this address.
+/// Ports are reserved by binding them on this address, which no node uses.
 const RESERVATIONS: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 10);
 
-/// What is sent to a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Signal {
-    /// Asks it to end.
     Terminate,
-    /// Freezes it.
     Stop,
-    /// Resumes it.
     Continue,
 }
 
@@ -35,9 +31,6 @@ impl Signal {
 }
 
 /// Sends a signal to processes in one call, so that they get it at the same instant.
-///
-/// # Errors
-/// If one of them does not exist.
 pub fn signal(signal: Signal, pids: &[u32]) -> Result<()> {
     // The shell has `kill` built in; the program of that name is not installed everywhere.
     let output = Command::new("bash")
@@ -52,7 +45,7 @@ pub fn signal(signal: Signal, pids: &[u32]) -> Result<()> {
     Ok(())
 }
 
-/// False once a process has ended, even if its parent has not collected its exit status yet.
+/// Returns false once a process has ended, even if its parent has not collected its exit status yet.
 pub fn is_alive(pid: u32) -> bool {
     let Ok(stat) = fs::read_to_string(format!("/proc/{pid}/stat")) else { return false };
     // The name in parentheses may hold anything; the state follows the last one (proc_pid_stat(5)).
@@ -63,15 +56,11 @@ pub fn is_alive(pid: u32) -> bool {
 /// A port that no other cluster on this machine gets until this is dropped, even while its nodes are down.
 #[derive(Debug)]
 pub struct ReservedPort {
-    /// The port.
     pub number: u16,
     _listener: TcpListener,
 }
 
-/// Reserves a port without a listener at any of these addresses.
-///
-/// # Errors
-/// If none is found.
+/// Reserves a port that is free on all of the given addresses.
 pub fn reserve_port(addresses: &[Ipv4Addr]) -> Result<ReservedPort> {
     for number in PORTS {
         if let Ok(listener) = TcpListener::bind((RESERVATIONS, number))

@@ -1,5 +1,5 @@
-//! Loads and the faults they meet, one file each. A scenario starts its own cluster, fails with the seed and the logs,
-//! and returns figures for people to read.
+//! Scenarios combine a workload with faults. Each starts its own cluster and returns a report, or an error that
+//! includes the seed and logs.
 
 pub mod all_killed;
 pub mod cut_off;
@@ -35,7 +35,6 @@ use crate::cluster::{Cluster, Options};
 use crate::environment::{self, Choices};
 use crate::history::{Outcome, Record};
 
-/// Figures of a run, to be printed.
 #[derive(Debug, Default)]
 pub struct Figures {
     title: String,
@@ -43,7 +42,6 @@ pub struct Figures {
 }
 
 impl Figures {
-    /// Adds a line.
     pub fn add(&mut self, name: &str, value: impl fmt::Display) {
         self.lines.push((name.to_owned(), value.to_string()));
     }
@@ -56,10 +54,10 @@ impl Figures {
         }
     }
 
-    /// The outcomes of all logins so far.
+    /// Adds a summary of all login outcomes so far.
     pub fn set_outcomes(&mut self, record: &Record) {
         let text = format!(
-            "{} accepted, {} refused, {} answered 503, {} of unknown outcome in all, {} not sent",
+            "{} accepted, {} rejected, {} got 503, {} with unknown outcome in total, {} not sent",
             record.count(&Outcome::Accepted),
             record.count(&Outcome::Refused),
             record.count(&Outcome::Unavailable),
@@ -78,9 +76,6 @@ impl fmt::Display for Figures {
 }
 
 /// Runs a scenario on a new cluster of `nodes`.
-///
-/// # Errors
-/// What the scenario found; the text names the seed and holds the ends of the logs.
 pub async fn run<F>(name: &str, nodes: u16, body: F) -> Result<Figures>
 where
     F: AsyncFnOnce(&mut Cluster, &mut Choices, &mut Figures) -> Result<()>,
@@ -88,10 +83,7 @@ where
     run_with(name, nodes, &Options::default(), body).await
 }
 
-/// Runs a scenario on a special cluster.
-///
-/// # Errors
-/// Like [`run`].
+/// Like [`run`], with custom cluster options.
 pub async fn run_with<F>(name: &str, nodes: u16, options: &Options, body: F) -> Result<Figures>
 where
     F: AsyncFnOnce(&mut Cluster, &mut Choices, &mut Figures) -> Result<()>,
@@ -102,7 +94,7 @@ where
     let mut figures = Figures { title, lines: Vec::new() };
     let mut cluster = Cluster::start_with(nodes, options, &mut choices).await?;
     let begun = cluster.history().now();
-    cluster.relax_limits().await.context("the settings for tests were not taken")?;
+    cluster.relax_limits().await.context("failed to apply the test settings")?;
     let result = body(&mut cluster, &mut choices, &mut figures).await;
     figures.add("duration", format!("{} ms", cluster.history().now().saturating_sub(begun).as_millis()));
     match result {
@@ -112,15 +104,12 @@ where
 }
 
 /// Reports progress to anyone watching a long run.
-#[expect(clippy::print_stderr, reason = "the test runner keeps it unless a test fails or somebody watches")]
+#[expect(clippy::print_stderr, reason = "progress output, captured by the test runner")]
 pub fn progress(cluster: &Cluster, what: &str) {
     eprintln!("{:>8} ms  {what}", cluster.history().now().as_millis());
 }
 
-/// Runs a future on a runtime like the ones the product's clients have.
-///
-/// # Errors
-/// Those of the future, and of starting the runtime.
+/// Runs a future on a multi-threaded runtime, as real clients do.
 pub fn block_on<T>(future: impl Future<Output = Result<T>>) -> Result<T> {
     tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?.block_on(future)
 }

@@ -1,4 +1,4 @@
-//! One node as a client sees it: requests to it, recorded in the history.
+//! A client that records its requests in the history.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,10 +13,8 @@ use crate::history::{Attempt, Enrolment, History, Outcome, Reading, Sent};
 use crate::oracle::{Kind, Token};
 use crate::wait;
 
-/// Pause between attempts of a client that insists on an answer.
 const PAUSE_BEFORE_REPEATING: Duration = Duration::from_millis(50);
 
-/// What an administrator sees of a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Shown {
     /// `LinOtp.Count`: the next acceptable counter.
@@ -34,7 +32,7 @@ impl From<&TokenRow> for Shown {
 /// A list of tokens by serial.
 pub type Listing = BTreeMap<String, Shown>;
 
-/// A client of one node, or of all, choosing one for each request.
+/// A client for one node, or for several, in which case it picks a node per request.
 #[derive(Debug, Clone)]
 pub struct Site {
     /// The node; `None` for all.
@@ -44,10 +42,7 @@ pub struct Site {
 }
 
 impl Site {
-    /// Does not connect yet.
-    ///
-    /// # Errors
-    /// If a URL is unusable.
+    /// Creates a client without connecting.
     pub fn new(node: Option<u64>, urls: &[String], history: Arc<History>) -> Result<Self> {
         let client = Client::builder()
             .urls(urls.iter().cloned())
@@ -57,12 +52,12 @@ impl Site {
         Ok(Self { node, client, history })
     }
 
-    /// The typed client behind it, for requests that are not part of the history.
+    /// Returns the underlying client, for requests that should not be recorded.
     pub fn client(&self) -> &Client {
         &self.client
     }
 
-    /// Enrols a token without a PIN. True if the server confirmed it.
+    /// Enrolls a token without a PIN. True if the server confirmed it.
     pub async fn enrol(&self, token: &Token) -> bool {
         let request = InitRequest {
             token_type: match token.kind {
@@ -120,15 +115,15 @@ impl Site {
         outcome
     }
 
-    /// Goes on with a login that was confirmed on a phone, or that never was: token and transaction, with a slash between them.
-    /// In the history it is a token of its own, with one OTP.
+    /// Tries to complete a push login, confirmed or not. `login` is `<serial>/<transaction ID>`. The history records
+    /// each login as a separate token with a single OTP.
     pub async fn go_on(&self, login: &str, sent: Sent) -> Outcome {
         let started = self.history.now();
         let (serial, transaction) = login.split_once('/').unwrap_or_default();
         let transaction_id = Some(transaction.to_owned());
         let request = CheckRequest { transaction_id, ..CheckRequest::serial(serial, "") };
         let outcome = match self.client.check_s(&request).await {
-            // It still waits for the phone.
+            // The login is still waiting for confirmation.
             Ok(Verdict::Challenge(_)) => Outcome::Refused,
             answer => outcome(answer),
         };
@@ -138,7 +133,7 @@ impl Site {
         outcome
     }
 
-    /// Looks at one token. True if the node showed it.
+    /// Reads a token's counters. Returns true if the token was found.
     pub async fn look(&self, token: &Token) -> bool {
         let started = self.history.now();
         let request = ShowRequest { serial: Some(token.serial.clone()), ..ShowRequest::default() };
@@ -150,16 +145,13 @@ impl Site {
         true
     }
 
-    /// All tokens, as this node lists them.
-    ///
-    /// # Errors
-    /// Those of the client.
+    /// Returns all tokens, as this node lists them.
     pub async fn tokens(&self) -> Result<Listing> {
         let page = self
             .client
             .show_tokens(&ShowRequest::default())
             .await
-            .with_context(|| format!("node {:?} does not list its tokens", self.node))?;
+            .with_context(|| format!("failed to list tokens on node {:?}", self.node))?;
         Ok(page.rows.iter().map(|row| (row.serial.clone(), Shown::from(row))).collect())
     }
 }

@@ -11,10 +11,7 @@ const POLL: Duration = Duration::from_millis(25);
 /// The deadline of every wait and every request. It only guards against hanging, and says nothing about speed.
 pub const LIMIT: Duration = Duration::from_secs(120);
 
-/// Waits until `probe` has a value.
-///
-/// # Errors
-/// When it has none after [`LIMIT`]; the text names `what`.
+/// Polls `probe` until it returns a value. `what` describes the condition for the timeout error.
 pub async fn until<T, F, P>(what: &str, mut probe: P) -> Result<T>
 where
     P: FnMut() -> F,
@@ -26,13 +23,13 @@ where
             return Ok(found);
         }
         if started.elapsed() >= LIMIT {
-            bail!("waited {} ms in vain: {what}", LIMIT.as_millis());
+            bail!("timed out after {} ms waiting for {what}", LIMIT.as_millis());
         }
         pause(POLL).await;
     }
 }
 
-/// Lets time pass while the load goes on: how long a fault lasts is part of a scenario.
+/// Sleeps while the load continues. Used where a duration is part of the scenario.
 pub async fn pause(duration: Duration) {
     tokio::time::sleep(duration).await;
 }

@@ -1,7 +1,7 @@
 //! Measures the figures in `docs/reliability.md`: `tessera-reliability failover|handover|rolling-restart|messages
 //! [TIMES]`.
 //!
-//! The program under test is found as in the tests (`TESSERA_BIN`, else `tessera` beside this program).
+//! The binary under test is `TESSERA_BIN` if set, otherwise the `tessera` next to this executable.
 
 use std::process::ExitCode;
 
@@ -43,12 +43,12 @@ fn run() -> Result<Figures> {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the figures are what this program is for")]
+#[expect(clippy::print_stdout, reason = "the report is this program's output")]
 fn say(text: &str) {
     println!("{text}");
 }
 
-#[expect(clippy::print_stderr, reason = "a program says why it failed")]
+#[expect(clippy::print_stderr, reason = "errors go to stderr")]
 fn complain(text: &str) {
     eprintln!("{text}");
 }

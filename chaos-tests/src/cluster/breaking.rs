@@ -1,4 +1,4 @@
-//! Starting, stopping, killing, freezing and misleading the nodes of a cluster.
+//! Process control and fault injection for the nodes of a cluster.
 
 use std::fs::{self, File, OpenOptions};
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -11,17 +11,14 @@ use crate::http;
 use crate::process::{self, Signal};
 use crate::wait;
 
-/// The longest that the configuration allows.
+/// The maximum that the configuration allows.
 const COMMIT_TIMEOUT_MS: &str = "60000";
 
-/// The nodes compare their states at least this far apart (`checkpoint_seconds`).
+/// Minimum interval between state comparisons (`checkpoint_seconds`).
 const CHECKPOINT_SECONDS: &str = "3";
 
 impl Cluster {
     /// Kills nodes (SIGKILL) at the same instant and waits until their processes are gone.
-    ///
-    /// # Errors
-    /// If one of them does not run.
     pub async fn kill(&mut self, ids: &[u64]) -> Result<()> {
         let pids = self.pids(ids)?;
         ids.iter().for_each(|id| self.history.down(*id));
@@ -38,10 +35,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Asks a node to stop (SIGTERM) and waits until it has.
-    ///
-    /// # Errors
-    /// If it does not run, does not stop in time, or says that something went wrong.
+    /// Sends SIGTERM to a node and waits for it to exit successfully.
     pub async fn terminate(&mut self, id: u64) -> Result<()> {
         let pids = self.pids(&[id])?;
         self.history.down(id);
@@ -51,28 +45,22 @@ impl Cluster {
         let status = self.reap(id)?;
         self.note_majority();
         if status.is_some_and(|status| !status.success()) {
-            bail!("node {id} was asked to stop and ended with {status:?}\n{}", self.logs());
+            bail!("node {id} exited with {status:?} after SIGTERM\n{}", self.logs());
         }
         Ok(())
     }
 
-    /// Waits until a node has ended by itself; returns how.
-    ///
-    /// # Errors
-    /// If it still runs after the limit, or was not running.
+    /// Waits for a node to exit on its own and returns its exit status.
     pub async fn ended(&mut self, id: u64) -> Result<ExitStatus> {
         let pids = self.pids(&[id])?;
         let gone = || async { pids.iter().all(|pid| !process::is_alive(*pid)).then_some(()) };
-        wait::until("a node to end by itself", gone).await.with_context(|| self.logs())?;
+        wait::until("a node to exit", gone).await.with_context(|| self.logs())?;
         let status = self.reap(id)?;
         self.note_majority();
         status.context("the node was not running")
     }
 
-    /// Waits for a node to end by itself; false if it has not after `limit`.
-    ///
-    /// # Errors
-    /// If its state cannot be asked for.
+    /// Returns true if the node exits on its own within `limit`.
     pub async fn wait_ended(&mut self, id: u64, limit: Duration) -> Result<bool> {
         let started = Instant::now();
         while started.elapsed() < limit {
@@ -93,7 +81,7 @@ impl Cluster {
 
     fn pids(&self, ids: &[u64]) -> Result<Vec<u32>> {
         ids.iter()
-            .map(|id| self.node(*id)?.pid().with_context(|| format!("node {id} does not run")))
+            .map(|id| self.node(*id)?.pid().with_context(|| format!("node {id} is not running")))
             .collect()
     }
 
@@ -104,9 +92,6 @@ impl Cluster {
     }
 
     /// Freezes a node (SIGSTOP).
-    ///
-    /// # Errors
-    /// If it does not run.
     pub fn freeze(&mut self, id: u64) -> Result<()> {
         let pids = self.pids(&[id])?;
         self.history.down(id);
@@ -116,10 +101,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lets a frozen node go on (SIGCONT).
-    ///
-    /// # Errors
-    /// If it does not run.
+    /// Resumes a frozen node (SIGCONT).
     pub fn thaw(&mut self, id: u64) -> Result<()> {
         process::signal(Signal::Continue, &self.pids(&[id])?)?;
         self.node_mut(id)?.frozen = false;
@@ -127,30 +109,20 @@ impl Cluster {
         Ok(())
     }
 
-    /// Sets a switch of a node (`raft/src/fault.rs`).
-    ///
-    /// # Errors
-    /// If its file cannot be written.
+    /// Enables a fault switch on a node (`raft/src/fault.rs`).
     pub fn set_fault(&mut self, id: u64, line: &str) -> Result<()> {
         let node = self.node_mut(id)?;
         node.faults.insert(first_word(line), line.to_owned());
         node.write_faults()
     }
 
-    /// Clears a switch of a node.
-    ///
-    /// # Errors
-    /// If its file cannot be written.
     pub fn clear_fault(&mut self, id: u64, name: &str) -> Result<()> {
         let node = self.node_mut(id)?;
         node.faults.remove(name);
         node.write_faults()
     }
 
-    /// Fills a node's disk: its small disk for real, or else by a switch. The node is expected to stop.
-    ///
-    /// # Errors
-    /// If the disk cannot be filled.
+    /// Fills a node's disk, or simulates that with a fault switch. The node is expected to stop.
     pub fn fill_disk(&mut self, id: u64, real: bool) -> Result<()> {
         self.history.down(id);
         match &self.node(id)?.disk {
@@ -159,10 +131,7 @@ impl Cluster {
         }
     }
 
-    /// Gives a node's disk its space back.
-    ///
-    /// # Errors
-    /// If the switch cannot be cleared.
+    /// Undoes `fill_disk`.
     pub fn relieve_disk(&mut self, id: u64) -> Result<()> {
         if let Some(disk) = &self.node(id)?.disk {
             disk.relieve();
@@ -176,17 +145,14 @@ impl Cluster {
         let connected = |one: u64| {
             awake.iter().filter(|other| one == **other || self.network.connects(one, **other)).count()
         };
-        // If one node reaches a majority directly, it can lead or vote for one that can.
+        // A node that reaches a quorum directly can either become leader or vote for a node that can.
         let majority = awake.iter().any(|id| connected(*id) > self.nodes.len() / 2);
         self.history.majority(majority);
     }
 
-    /// Starts a node that does not run, without waiting for it.
-    ///
-    /// # Errors
-    /// If the program cannot be run.
+    /// Starts a stopped node without waiting for it to become ready.
     pub fn launch(&mut self, id: u64) -> Result<()> {
-        let child = self.server(id)?.spawn().context("cannot start a node")?;
+        let child = self.server(id)?.spawn().context("failed to start a node")?;
         self.network.set_pid(id, child.id());
         let node = self.node_mut(id)?;
         node.process = Some(child);
@@ -195,10 +161,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts a node that is expected to end by itself, and returns how it ended and what it wrote.
-    ///
-    /// # Errors
-    /// If it still runs after the limit.
+    /// Starts a node that is expected to exit on its own, and returns its exit status and output.
     pub async fn launch_in_vain(&mut self, id: u64) -> Result<(ExitStatus, String)> {
         let log = self.folder.path().join(format!("refused-{id}.log"));
         let file = File::create(&log)?;
@@ -212,14 +175,14 @@ impl Cluster {
         }
         child.kill()?;
         child.wait()?;
-        bail!("node {id} was expected to refuse to start, but it runs:\n{}", fs::read_to_string(&log)?)
+        bail!("node {id} should have refused to start, but is running:\n{}", fs::read_to_string(&log)?)
     }
 
     fn server(&self, id: u64) -> Result<Command> {
         let place = &self.node(id)?.place;
         let log = OpenOptions::new().create(true).append(true).open(&place.log)?;
         let mut command = Command::new(&self.program);
-        // The pipe ends with this process, however that ends, and the node ends with the pipe.
+        // However this process exits, the pipe closes, which stops the node.
         command.args(["server", "--stop-with-parent", "--config"]).arg(&place.config);
         command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
         // Variables meant for the harness or another server must not reach these nodes.
@@ -242,10 +205,7 @@ impl Cluster {
         Ok(command)
     }
 
-    /// Waits until these nodes say that they are ready.
-    ///
-    /// # Errors
-    /// If one ends or is not ready in time.
+    /// Waits until the given nodes report ready.
     pub async fn wait_ready(&mut self, ids: &[u64]) -> Result<()> {
         for id in ids {
             let started = Instant::now();
@@ -267,9 +227,6 @@ impl Cluster {
     }
 
     /// Starts nodes that were killed and waits until they are ready.
-    ///
-    /// # Errors
-    /// Those of [`Cluster::launch`] and [`Cluster::wait_ready`].
     pub async fn restart(&mut self, ids: &[u64]) -> Result<()> {
         for id in ids {
             self.launch(*id)?;
@@ -281,13 +238,13 @@ impl Cluster {
         let node = self.node_mut(id)?;
         let ended = match &mut node.process {
             Some(child) => child.try_wait()?.map(|status| status.to_string()),
-            None => Some("a fault of this test".to_owned()),
+            None => Some("an injected fault".to_owned()),
         };
         match ended {
             None => Ok(()),
             Some(status) => {
                 node.process = None;
-                bail!("node {id} ended with {status} instead of getting ready:\n{}", self.logs())
+                bail!("node {id} exited with {status} before becoming ready:\n{}", self.logs())
             }
         }
     }

@@ -1,4 +1,4 @@
-//! What the current faults have done, so that it can be undone.
+//! Tracks injected faults so that they can be undone.
 
 use std::collections::BTreeSet;
 
@@ -7,57 +7,40 @@ use anyhow::{Context as _, Result, ensure};
 use crate::cluster::Cluster;
 use crate::operator::{self, Way};
 
-/// What has to be healed.
 #[derive(Debug, Default)]
 pub struct Wounds {
     switches: BTreeSet<(u64, String)>,
     full_disks: BTreeSet<u64>,
-    /// A node that joins.
+    /// The node that is joining, if any.
     joining: Option<u64>,
 }
 
 impl Wounds {
-    /// Kills those of the nodes that are running.
-    ///
-    /// # Errors
-    /// Those of [`Cluster::kill`].
+    /// Kills the given nodes, skipping any that are not running.
     pub(super) async fn kill(&self, cluster: &mut Cluster, ids: &[u64]) -> Result<()> {
         let running = cluster.running();
         let victims: Vec<u64> = ids.iter().copied().filter(|id| running.contains(id)).collect();
         if victims.is_empty() { Ok(()) } else { cluster.kill(&victims).await }
     }
 
-    /// Freezes a node that runs.
-    ///
-    /// # Errors
-    /// Those of [`Cluster::freeze`].
+    /// Freezes a node if it is running.
     pub(super) fn freeze(&self, cluster: &mut Cluster, id: u64) -> Result<()> {
         if cluster.awake().contains(&id) { cluster.freeze(id) } else { Ok(()) }
     }
 
-    /// Sets a switch until everything is healed.
-    ///
-    /// # Errors
-    /// Those of [`Cluster::set_fault`].
+    /// Enables a fault switch until the next `heal`.
     pub(super) fn switch(&mut self, cluster: &mut Cluster, id: u64, line: &str) -> Result<()> {
         let name = line.split(' ').next().unwrap_or_default().to_owned();
         self.switches.insert((id, name));
         cluster.set_fault(id, line)
     }
 
-    /// Fills a disk.
-    ///
-    /// # Errors
-    /// Those of [`Cluster::fill_disk`].
     pub(super) fn fill_disk(&mut self, cluster: &mut Cluster, id: u64, real: bool) -> Result<()> {
         self.full_disks.insert(id);
         cluster.fill_disk(id, real)
     }
 
     /// Invites and starts a node; the next fault may disturb its admission, catching up or promotion.
-    ///
-    /// # Errors
-    /// If there is no token for it or it does not start.
     pub(super) async fn let_join(&mut self, cluster: &mut Cluster) -> Result<()> {
         let status = cluster.site_of_all().await?.client().cluster_status().await?;
         let peer = status.nodes.first().context("the cluster has no nodes")?.raft_addr.clone();
@@ -69,9 +52,6 @@ impl Wounds {
     }
 
     /// Heals everything, and waits until all nodes are ready. A node that joined is removed again.
-    ///
-    /// # Errors
-    /// If a node does not come back, or a new one fails to join or leave.
     pub async fn heal(self, cluster: &mut Cluster) -> Result<()> {
         cluster.network().heal();
         for (id, name) in self.switches {
@@ -79,7 +59,7 @@ impl Wounds {
         }
         for id in self.full_disks {
             cluster.relieve_disk(id)?;
-            // A node still running may have missed writes that are not vital; an operator restarts it too.
+            // A node that kept running may have missed non-critical writes, so restart it as an operator would.
             if cluster.running().contains(&id) {
                 cluster.kill(&[id]).await?;
             }

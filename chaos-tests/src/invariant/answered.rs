@@ -1,17 +1,17 @@
 //! A node that was not killed answers every request that reached it.
 //!
-//! It answers with a verdict, or with 503 when the verdict cannot be known; it neither drops the connection nor lets
-//! the client wait forever. Requests to a node that was down or frozen at any time during them are not judged, nor are
-//! those that may have used a connection broken by such an outage shortly before.
+//! The response is a definite result, or 503 if the outcome is unknown. The node must not drop the connection or hang.
+//! Requests are exempt if their node was down or frozen while they were in flight, or if they may have used a
+//! connection broken by a recent outage.
 
 use std::time::Duration;
 
 use crate::history::{Attempt, Outage, Outcome, Record};
 
-/// A client may notice a broken pooled connection this late.
+/// How long a client may take to notice a broken pooled connection.
 const BROKEN_CONNECTION: Duration = Duration::from_secs(5);
 
-/// Every request to a surviving node that got no answer, or an odd one.
+/// Reports requests to live nodes that got no response or an unexpected one.
 pub fn violations(record: &Record) -> Vec<String> {
     let mut found = Vec::new();
     for attempt in &record.attempts {
@@ -20,7 +20,7 @@ pub fn violations(record: &Record) -> Vec<String> {
             Outcome::Unanswered(_) | Outcome::NotSent if !excused => {
                 found.push(format!("not answered by a node that was up: {attempt}"));
             }
-            Outcome::Strange(_) => found.push(format!("a strange answer: {attempt}")),
+            Outcome::Strange(_) => found.push(format!("unexpected response: {attempt}")),
             Outcome::Unanswered(_)
             | Outcome::NotSent
             | Outcome::Accepted

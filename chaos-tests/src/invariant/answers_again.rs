@@ -1,15 +1,15 @@
-//! The cluster answers again once a majority is connected.
+//! The cluster recovers once a quorum is connected.
 //!
-//! Whenever a majority of the nodes has been up and connected for [`LIMIT`], some login sent since then has been
-//! answered with yes or no. In scenarios with faults the clients send all the time, so silence means that the cluster
-//! does not answer. Each run reports how long it really took ([`recoveries`]).
+//! If a quorum has been up and connected for [`TIMEOUT`], a login sent in that period must have been accepted or
+//! rejected. Clients send continuously during faults, so a gap means that the cluster is unavailable. Each run reports
+//! the actual recovery times ([`recoveries`]).
 
 use std::time::Duration;
 
 use crate::history::Record;
 use crate::wait::LIMIT;
 
-/// Every period in which the cluster should have answered but did not.
+/// Reports every period in which the cluster should have answered but did not.
 pub fn violations(record: &Record) -> Vec<String> {
     let silent = |(from, answer, until): &(Duration, Option<Duration>, Duration)| {
         let first = answer.unwrap_or(*until);
@@ -29,13 +29,13 @@ pub fn violations(record: &Record) -> Vec<String> {
         .collect()
 }
 
-/// The time from each return of a majority, except the first, to the next answer.
+/// Returns the time to the first response after each recovery of quorum, excluding startup.
 pub fn recoveries(record: &Record) -> Vec<Duration> {
     let spans = spans(record);
     spans.iter().skip(1).filter_map(|(from, answer, _)| Some((*answer)?.saturating_sub(*from))).collect()
 }
 
-/// Periods with a majority, each with the end of the first request that was sent and answered in it.
+/// Returns the periods with a quorum as (start, first response to a request sent in the period, end).
 fn spans(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
     let mut answers: Vec<(Duration, Duration)> = record
         .attempts
@@ -52,7 +52,7 @@ fn spans(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
         .zip(ends)
         .filter(|(majority, until)| majority.exists && *until > *first)
         .map(|(majority, until)| {
-            // Before the first request there was nobody to answer.
+            // Time before the first request does not count.
             let from = majority.from.max(*first);
             let within = answers.iter().filter(|(sent, _)| (from..until).contains(sent));
             (from, within.map(|(_, answered)| *answered).min(), until)

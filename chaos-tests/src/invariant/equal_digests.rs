@@ -1,8 +1,8 @@
-//! After healing, all nodes hold the same state, to the byte.
+//! After healing, all nodes have byte-identical state.
 //!
-//! In `/cluster/status` every node reports a digest of its replicated state at the newest checkpoint it has applied; at
-//! the same checkpoint the digests must be equal. [`super::liveness`] compares what the nodes list to an administrator;
-//! this finds what no list shows: sessions, revisions, the head of the history.
+//! In `/cluster/status`, each node reports a digest of its replicated state at its latest checkpoint. Digests at the
+//! same checkpoint must match. [`super::liveness`] compares only token lists; this check also covers sessions,
+//! revisions and the head of the audit log.
 
 use std::collections::BTreeMap;
 
@@ -13,22 +13,16 @@ use tessera_client::Method;
 use crate::site::Site;
 use crate::wait;
 
-/// What a node says it holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Held {
-    /// The node.
     pub node: u64,
     /// Position of the checkpoint in the log.
     pub checkpoint: u64,
-    /// The digest there, as text.
     pub digest: String,
 }
 
 /// Waits until all nodes report the same checkpoint and compares them. Returns how many were compared; 0 if the program
 /// under test reports none.
-///
-/// # Errors
-/// If they never report the same checkpoint, or differ there.
 pub async fn check(sites: &[Site], nodes: usize) -> Result<usize> {
     let held = wait::until("all nodes to report the same checkpoint", || async {
         let status = sites.first()?.client().call(Method::Get, "/cluster/status", &[]).await.ok()?;
@@ -52,7 +46,7 @@ fn reported(node: &Value) -> Option<Held> {
     })
 }
 
-/// Every pair of nodes that differ at the same checkpoint.
+/// Reports every pair of nodes that differ at the same checkpoint.
 pub fn violations(held: &[Held]) -> Vec<String> {
     let mut first: BTreeMap<u64, &Held> = BTreeMap::new();
     let mut found = Vec::new();
@@ -68,7 +62,7 @@ pub fn violations(held: &[Held]) -> Vec<String> {
     found
 }
 
-/// Whether all nodes can be compared, because they have the same checkpoint.
+/// Returns true if all nodes can be compared, because they have the same checkpoint.
 fn comparable(held: &[Held], nodes: usize) -> bool {
     let mut positions: Vec<u64> = held.iter().map(|held| held.checkpoint).collect();
     positions.dedup();

@@ -11,15 +11,13 @@ use crate::oracle::{Kind, Token};
 use crate::site::{Listing, Site};
 use crate::wait;
 
-/// Enrols a token at every node and logs in with it there, then compares what the nodes list. Returns that list.
-///
-/// # Errors
-/// If a node does not serve in time, or its tokens differ from the first node's.
+/// Enrolls a token and logs in with it on every node, then checks that all nodes list the same tokens. Returns the
+/// list.
 pub async fn check(sites: &[Site], name: &str, choices: &mut Choices) -> Result<Listing> {
     let mut listings = Vec::new();
     for (position, site) in sites.iter().enumerate() {
         let token = Token::new(format!("ALIVE-{name}-{position}"), Kind::Hotp, choices);
-        wait::until("an enrolment after the faults", || async { site.enrol(&token).await.then_some(()) })
+        wait::until("an enrollment after the faults", || async { site.enrol(&token).await.then_some(()) })
             .await?;
         log_in(site, &token).await?;
     }
@@ -41,7 +39,7 @@ async fn log_in(site: &Site, token: &Token) -> Result<()> {
     .await
 }
 
-/// Tokens that the nodes list differently.
+/// Reports tokens that differ between nodes.
 fn differences(listings: &[Listing]) -> Vec<String> {
     let Some(first) = listings.first() else { return Vec::new() };
     let mut found = Vec::new();

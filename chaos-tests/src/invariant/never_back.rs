@@ -1,14 +1,13 @@
-//! Counters never go back, and fail counters only after a success.
+//! OTP counters never decrease, and fail counters decrease only after a successful login.
 //!
-//! If one reading of a token ended before another began, the next acceptable counter must not be smaller in the second
-//! (RFC 4226 section 7.2), whichever nodes were asked. The fail counter may only shrink if a login may have succeeded
-//! in between.
+//! If one read of a token finished before another started, the second must not show a lower counter (RFC 4226 section
+//! 7.2), whichever nodes served them. The fail counter may drop only if a login may have succeeded in between.
 
 use std::collections::BTreeMap;
 
 use crate::history::{Attempt, Reading, Record};
 
-/// Every reading that showed less than an earlier one.
+/// Reports reads that show a lower counter than an earlier read.
 pub fn violations(record: &Record) -> Vec<String> {
     let mut attempts: BTreeMap<&str, Vec<&Attempt>> = BTreeMap::new();
     for attempt in record.attempts.iter().filter(|attempt| attempt.may_have_been_accepted()) {
@@ -26,7 +25,7 @@ pub fn violations(record: &Record) -> Vec<String> {
             let mut before = of_token.iter().take(position);
             let went_back =
                 before.rfind(|earlier| earlier.ended < later.started && goes_back(earlier, later, successes));
-            found.extend(went_back.map(|earlier| format!("it was {earlier:?}, and later {later:?}")));
+            found.extend(went_back.map(|earlier| format!("counter decreased from {earlier:?} to {later:?}")));
         }
     }
     found

@@ -1,14 +1,14 @@
 //! An OTP is accepted at most once, however often and to whichever nodes it is sent.
 //!
-//! This holds over the whole history with all its kills and restarts. Once an OTP was accepted, none with an earlier
-//! counter is (RFC 4226 section 7.2: the counter only goes forward). An attempt of unknown outcome may have used up its
-//! OTP, so the OTP may later be accepted or refused, but not accepted twice.
+//! This applies across all kills and restarts. Once an OTP is accepted, OTPs with lower counters must be rejected (RFC
+//! 4226 section 7.2). An attempt with an unknown outcome may have consumed its OTP, so that OTP may later be accepted
+//! or rejected, but never accepted twice.
 
 use std::collections::BTreeMap;
 
 use crate::history::{Attempt, Outcome, Record};
 
-/// Every acceptance that should have been a refusal.
+/// Reports accepted logins that should have been rejected.
 pub fn violations(record: &Record) -> Vec<String> {
     let mut accepted: BTreeMap<&str, Vec<(u64, &Attempt)>> = BTreeMap::new();
     for attempt in record.attempts.iter().filter(|attempt| attempt.outcome == Outcome::Accepted) {
@@ -24,7 +24,7 @@ fn violations_of_token(accepted: &[(u64, &Attempt)]) -> Vec<String> {
     let mut found = Vec::new();
     for (position, (counter, attempt)) in accepted.iter().enumerate() {
         if attempt.counter().is_none() {
-            found.push(format!("accepted though it is no OTP: {attempt}"));
+            found.push(format!("invalid OTP accepted: {attempt}"));
             continue;
         }
         for (other, another) in accepted.iter().skip(position.saturating_add(1)) {
@@ -36,7 +36,7 @@ fn violations_of_token(accepted: &[(u64, &Attempt)]) -> Vec<String> {
             if counter == other {
                 found.push(format!("accepted twice: {attempt}; and {another}"));
             } else if older_later {
-                found.push(format!("accepted although a later OTP had been: {attempt}; and {another}"));
+                found.push(format!("OTP accepted after a later one: {attempt}; and {another}"));
             }
         }
     }

@@ -1,9 +1,9 @@
-//! The right OTP is never answered `false`, unless it or a later one was, or may have been, accepted before.
+//! A valid OTP is never rejected, unless it or a later one may already have been accepted.
 //!
-//! The excuse is an attempt that was accepted or whose outcome is unknown, and that had begun before this one was
-//! answered. A server that does not know must say 503, because a client takes `false` for the user's fault. OTPs beyond
-//! the look-ahead window are not judged. Those of time-based tokens are, although a node's clock may be wrong: the
-//! cluster's time is not.
+//! A rejection is justified by an accepted or indeterminate attempt that started before the rejection was returned. A
+//! server that does not know the outcome must return 503, because clients treat `false` as a user error. OTPs beyond
+//! the look-ahead window are exempt. TOTPs are checked even if a node's clock is wrong, since cluster time stays
+//! correct.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::cluster::COUNT_WINDOW;
 use crate::history::{Attempt, Outcome, Record};
 use crate::oracle::Kind;
 
-/// Every `false` that should not have been one.
+/// Reports rejected logins that should have been accepted.
 pub fn violations(record: &Record) -> Vec<String> {
     let mut by_token: BTreeMap<&str, Vec<&Attempt>> = BTreeMap::new();
     for attempt in &record.attempts {

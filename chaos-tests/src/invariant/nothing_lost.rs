@@ -1,9 +1,9 @@
-//! What the server acknowledged is never lost.
+//! Acknowledged writes are never lost.
 //!
-//! An acknowledged enrolment is listed, the counter of a token is past every accepted OTP, and its fail counter has
-//! counted every refusal since the last success, except those of the last accepted OTP. The reverse is checked too: a
-//! counter or fail counter that is further than all requests together can explain was made up.
-//! Applies to counter-based tokens, whose counter an administrator can read (`LinOtp.Count`).
+//! Every acknowledged enrollment is listed, each token's counter is past all accepted OTPs, and its fail counter
+//! includes every rejection since the last success, except replays of the last accepted OTP. Conversely, neither
+//! counter may be higher than the requests can account for. Only counter-based tokens are checked, because
+//! administrators can read their counter (`LinOtp.Count`).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,13 +12,13 @@ use crate::history::{Attempt, Outcome, Record};
 use crate::oracle::Kind;
 use crate::site::{Listing, Shown};
 
-/// What the listing lacks, or has too much of. Request the listing after everything else.
+/// Reports mismatches between the history and `listing`, which must be fetched after all other requests.
 pub fn violations(record: &Record, listing: &Listing) -> Vec<String> {
     let acknowledged = record.enrolments.iter().filter(|enrolment| enrolment.acknowledged);
     let mut found: Vec<String> = acknowledged
         .filter(|enrolment| !listing.contains_key(&enrolment.serial))
         .map(|enrolment| {
-            format!("the enrolment of {} was acknowledged, but it is not there", enrolment.serial)
+            format!("the enrollment of {} was acknowledged, but the token is missing", enrolment.serial)
         })
         .collect();
     let mut by_token: BTreeMap<&str, Vec<&Attempt>> = BTreeMap::new();
@@ -47,8 +47,8 @@ fn wrong_counter(serial: &str, attempts: &[&Attempt], shown: Shown) -> Option<St
 }
 
 fn wrong_fail_counter(serial: &str, attempts: &[&Attempt], shown: Shown) -> Option<String> {
-    // A success resets the fail counter to 0: refusals surely after every possible success are still counted, and those
-    // surely before a certain one are not.
+    // A success resets the fail counter. Rejections after the last possible success must be counted, and those before
+    // the last definite success must not.
     let last_possible_success =
         attempts.iter().filter(|attempt| attempt.may_have_been_accepted()).map(|attempt| attempt.ended).max();
     let at_least = attempts

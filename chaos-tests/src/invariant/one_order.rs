@@ -1,10 +1,10 @@
-//! A single order of the requests explains every answer.
+//! The history is linearizable.
 //!
-//! Each counter-based token is judged alone, which is enough because linearizability is local (Herlihy and Wing 1990,
-//! theorem 1). There must be one order of all logins with it and all readings of it that respects which ended before
-//! which began, and in which an ordinary token (RFC 4226 section 7.2, with a fail counter) gives exactly these answers.
-//! A request of unknown outcome may stand anywhere after it was sent, or nowhere. This implies that no OTP is accepted
-//! twice and no fresh one refused. It also finds a fail counter that counted a refusal twice.
+//! Each counter-based token is checked separately, which suffices because linearizability is local (Herlihy and Wing
+//! 1990, theorem 1). Its logins and reads must have a total order that respects real time and in which a model token
+//! (RFC 4226 section 7.2, plus a fail counter) gives the same responses. A request with an unknown outcome may take
+//! effect at any time after it was sent, or never. This implies that no OTP is accepted twice and no fresh OTP is
+//! rejected. It also detects rejections that were counted twice.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -15,24 +15,23 @@ use crate::linearizability::{self, Call, Specification, Verdict};
 use crate::oracle::Kind;
 use crate::site::Shown;
 
-/// The search for one token gives up after this many situations: some hundred megabytes.
+/// Maximum number of states searched per token (a few hundred megabytes).
 const LIMIT: usize = 2_000_000;
 
-/// How many calls around an unexplained answer are shown.
+/// Number of calls to print on either side of a violation.
 const SHOWN_AROUND: usize = 12;
 
-/// What the checker says.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Report {
-    /// A text for each token whose answers cannot be explained.
+    /// One message per token whose history is not linearizable.
     pub violations: Vec<String>,
-    /// Tokens whose answers can be explained.
+    /// Number of tokens whose history is linearizable.
     pub explained: usize,
     /// Tokens for which the search gave up.
     pub undecided: usize,
 }
 
-/// A token, as RFC 4226 has it.
+/// Model of an RFC 4226 token.
 struct HotpToken;
 
 #[derive(Debug, Clone)]
@@ -78,7 +77,7 @@ impl Specification for HotpToken {
     }
 }
 
-/// Looks for such an order for every token.
+/// Checks each token's history for linearizability.
 pub fn check(record: &Record) -> Report {
     let mut tokens: BTreeMap<&str, Vec<(Call<Operation>, String)>> = BTreeMap::new();
     for attempt in record.attempts.iter().filter(|attempt| attempt.kind == Kind::Hotp) {
@@ -124,7 +123,7 @@ fn describe(serial: &str, calls: &[Call<Operation>], texts: &[String], stuck: us
         calls.iter().zip(texts).enumerate().map(|(at, (call, text))| (call, text, at == stuck)).collect();
     order.sort_by_key(|(call, ..)| call.sent);
     let at = order.iter().position(|(.., is_stuck)| *is_stuck).unwrap_or_default();
-    let mut text = format!("{serial}: no order of the requests explains the answer marked with >");
+    let mut text = format!("{serial}: not linearizable at the response marked with >");
     let around = order.iter().skip(at.saturating_sub(SHOWN_AROUND)).take(2 * SHOWN_AROUND);
     for (_, line, is_stuck) in around {
         // Writing to a string cannot fail.
@@ -184,7 +183,7 @@ mod tests {
         expect(&too_late, &[], 1);
     }
 
-    /// The effect of a dropped reply table on wrong digits: the answers are right, but one refusal was counted twice.
+    /// Without the reply table, a wrong OTP gets the correct response but is counted twice.
     #[test]
     fn a_refusal_counted_twice_is_found() {
         let refused = [attempt(0, 9, 1, Wrong, Refused)];

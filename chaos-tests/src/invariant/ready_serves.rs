@@ -1,7 +1,7 @@
-//! A node that says that it is ready can answer a login.
+//! A node that reports ready can serve logins.
 //!
-//! A node needs a moment to notice a fault. So the fault is kept up until each node either accepts a login or has said for
-//! some seconds without a break that it is not ready.
+//! Nodes take a moment to notice a fault, so the fault stays active until each node either accepts a login or has
+//! continuously reported not ready for a few seconds.
 
 use std::time::{Duration, Instant};
 
@@ -13,34 +13,28 @@ use crate::oracle::Token;
 use crate::site::Site;
 use crate::{http, wait};
 
-/// Longer than a leader without a majority falls silent and calls again.
+/// Longer than the cycle in which a leader without quorum pauses and resumes its heartbeats.
 const STEADY: Duration = Duration::from_secs(3);
 
 /// Waits until a node is ready and accepts a login with the next of these unused tokens.
-///
-/// # Errors
-/// If it never does.
 pub async fn serves(
     cluster: &mut Cluster,
     site: &Site,
     tokens: &mut impl Iterator<Item = Token>,
 ) -> Result<()> {
-    let node = site.node.context("the site has several nodes")?;
+    let node = site.node.context("expected a single-node client")?;
     for token in tokens {
         cluster.wait_ready(&[node]).await?;
         let outcome = site.login(&token, 0).await;
         if outcome == Outcome::Accepted {
             return Ok(());
         }
-        ensure!(outcome.is_unknown(), "node {node} answered a right OTP with {outcome:?}");
+        ensure!(outcome.is_unknown(), "node {node} returned {outcome:?} for a valid OTP");
     }
-    bail!("node {node} says that it is ready, but answers no login")
+    bail!("node {node} reports ready but serves no logins")
 }
 
-/// Waits until a node that cannot serve says so steadily; returns its reason.
-///
-/// # Errors
-/// If it keeps saying that it is ready, all the time or now and then.
+/// Waits until a node consistently reports not ready, and returns the reason it gives.
 pub async fn is_not_ready(cluster: &Cluster, node: u64) -> Result<String> {
     let (begun, mut last_ready) = (Instant::now(), Instant::now());
     loop {
@@ -50,7 +44,7 @@ pub async fn is_not_ready(cluster: &Cluster, node: u64) -> Result<String> {
         } else if last_ready.elapsed() >= STEADY {
             return Ok(String::from_utf8_lossy(&answer.body).trim().to_owned());
         }
-        ensure!(begun.elapsed() < wait::LIMIT, "node {node} cannot serve, but says that it is ready");
+        ensure!(begun.elapsed() < wait::LIMIT, "node {node} reports ready but cannot serve logins");
         wait::pause(Duration::from_millis(50)).await;
     }
 }

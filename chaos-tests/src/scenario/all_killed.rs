@@ -1,4 +1,4 @@
-//! All three nodes are killed at the same instant under load and restarted, three times: no acknowledged enrolment,
+//! All three nodes are killed at the same instant under load and restarted, three times: no acknowledged enrollment,
 //! counter or fail counter is lost.
 
 use std::time::Duration;
@@ -24,10 +24,6 @@ const REQUESTS_BEFORE_KILL: usize = 300;
 /// Logins that must have been accepted before the kill.
 const LOGINS_BEFORE_KILL: usize = 60;
 
-/// Three rounds.
-///
-/// # Errors
-/// If something acknowledged is gone or another invariant is violated.
 pub async fn run() -> Result<Figures> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("all_killed", 3, &options, scenario).await
@@ -64,9 +60,9 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     }
     let record = cluster.history().record();
     figures.add("rounds", ROUNDS);
-    figures.add("acknowledged enrolments", record.enrolments.iter().filter(|one| one.acknowledged).count());
+    figures.add("acknowledged enrollments", record.enrolments.iter().filter(|one| one.acknowledged).count());
     figures.add(
-        "enrolments of unknown outcome",
+        "enrollments of unknown outcome",
         record.enrolments.iter().filter(|one| !one.acknowledged).count(),
     );
     figures.set_outcomes(&record);

@@ -1,8 +1,8 @@
-//! The leader is cut off: from all, in one direction only, or from one half of the others.
+//! Partitions the leader from all nodes, in one direction only, or from half of the nodes.
 //!
-//! The remaining majority serves again, the former leader says nothing wrong, and afterwards all agree.
+//! The majority must resume serving, the old leader must return no wrong results, and all nodes must agree afterwards.
 //!
-//! A leader that hears nothing is the worst case: its heartbeats prevent an election until its connections break.
+//! The worst case is a leader that cannot receive: its heartbeats prevent an election until its connections break.
 
 use std::time::Duration;
 
@@ -17,16 +17,11 @@ use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
 use crate::wait;
 
-/// In this order.
 const CUTS: [Fault; 4] = [Fault::LeaderAlone, Fault::LeaderUnheard, Fault::LeaderDeaf, Fault::Bridge];
 
 /// Logins that must be accepted during each cut.
 const LOGINS_EACH: usize = 30;
 
-/// Every kind of cut once.
-///
-/// # Errors
-/// If the majority does not serve, or an invariant is violated.
 pub async fn run(options: &Options) -> Result<Figures> {
     scenario::run_with("cut_off", 3, options, scenario).await
 }
@@ -46,7 +41,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         let begun = cluster.history().now();
         let history = cluster.history().clone();
         let served = || async { history.accepted_elsewhere_since(begun, leader).then_some(()) };
-        wait::until("a login at another node than the former leader", served)
+        wait::until("a login on a node other than the old leader", served)
             .await
             .with_context(|| format!("fault: {}", cut.name()))?;
         let took = cluster.history().now().saturating_sub(begun);

@@ -1,8 +1,8 @@
-//! Bytes of a stopped follower's write-ahead log are changed, in its middle or at its end.
+//! Corrupts the middle or the end of a stopped follower's write-ahead log.
 //!
-//! It refuses to start and says how to rejoin, while the others keep serving. A node that started with a hole in its
-//! log, or without its end, could vote against what it had acknowledged. It returns by the documented path, as a new
-//! node.
+//! The follower must refuse to start and explain how to rejoin, while the other nodes keep serving. With entries
+//! missing from its log, it could cast a vote that loses acknowledged writes. It then rejoins as a new node, as
+//! documented.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt as _;
@@ -19,22 +19,17 @@ use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
 use crate::site::Site;
 
-/// What the message must name: what is wrong, and the way out.
-const MESSAGE: [&str; 3] = ["damaged", "wipe its data directory", "tessera cluster join"];
+/// The error message must state the problem and the fix.
+const MESSAGE: [&str; 3] = ["corrupt", "wipe its data directory", "tessera cluster join"];
 
-/// Which records are changed.
+/// The part of the log to corrupt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
-    /// Some in the middle.
     Middle,
-    /// The last one, which was acknowledged.
+    /// The last acknowledged record.
     Tail,
 }
 
-/// One follower.
-///
-/// # Errors
-/// If the node starts, does not say how to rejoin, cannot rejoin, or the others do not serve.
 pub async fn run(part: Part) -> Result<Figures> {
     let scenario = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         scenario(part, cluster, choices, figures).await
@@ -61,11 +56,11 @@ async fn scenario(
 
     let segment = largest_segment(cluster.data_dir(follower)?)?;
     let offset = damage(&segment, part)?;
-    figures.add("damaged", format!("{} at byte {offset}", segment.file_name().unwrap_or_default().display()));
+    figures.add("corrupted", format!("{} at byte {offset}", segment.file_name().unwrap_or_default().display()));
     let (status, text) = cluster.launch_in_vain(follower).await?;
     figures.add("exit status", status);
     figures.add("message", text.lines().last().unwrap_or_default());
-    ensure!(!status.success(), "the node refused to start, but ended with {status}");
+    ensure!(!status.success(), "expected a startup failure, but the node exited with {status}");
     for part in MESSAGE {
         ensure!(text.contains(part), "the message does not say {part:?}:\n{text}");
     }
@@ -86,7 +81,6 @@ async fn scenario(
     invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
-/// The longest file of the write-ahead log.
 fn largest_segment(data_dir: &Path) -> Result<PathBuf> {
     let mut folders = vec![data_dir.to_owned()];
     let mut segments: Vec<(u64, PathBuf)> = Vec::new();
@@ -104,7 +98,7 @@ fn largest_segment(data_dir: &Path) -> Result<PathBuf> {
     Ok(segments.pop().with_context(|| format!("no write-ahead log below {}", data_dir.display()))?.1)
 }
 
-/// Changes some bytes of the used part; returns where.
+/// Corrupts a few bytes in the used part of a segment and returns their offset.
 fn damage(segment: &Path, part: Part) -> Result<u64> {
     const CHANGED: usize = 8;
     let bytes = fs::read(segment)?;

@@ -1,7 +1,7 @@
 //! A follower is frozen for three seconds, more than two election timeouts, and resumes.
 //!
-//! Clients of the other nodes notice nothing, and the election it would like to hold does not unseat the leader
-//! (pre-vote, Ongaro's thesis 9.6).
+//! Clients of the other nodes must be unaffected, and pre-vote must keep the follower from disrupting the leader
+//! (Ongaro's thesis, section 9.6).
 
 use std::time::Duration;
 
@@ -22,10 +22,6 @@ const FROZEN: Duration = Duration::from_secs(3);
 /// Logins that must be accepted during each freeze.
 const LOGINS_EACH: usize = 50;
 
-/// One follower, frozen twice.
-///
-/// # Errors
-/// If the leader changes, a login is refused, or an invariant is violated.
 pub async fn run() -> Result<Figures> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("frozen_follower", 3, &options, scenario).await
@@ -69,7 +65,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         "{} logins were not accepted",
         record.attempts.len() - accepted
     );
-    ensure!(cluster.leader(&at_leader).await? == leader, "the frozen follower cost the leader its office");
+    ensure!(cluster.leader(&at_leader).await? == leader, "the frozen follower caused a leader change");
     let now = self::term(&at_leader, leader).await?;
     ensure!(now == term, "the term went from {term} to {now}: there was an election");
     invariant::check_history(&record)?;

@@ -19,9 +19,6 @@ const TOKENS_EACH: usize = 4;
 const KILLS: usize = 4;
 
 /// Kills one leader after another.
-///
-/// # Errors
-/// If any login is not accepted, or an invariant is violated.
 pub async fn run() -> Result<Figures> {
     scenario::run("insistent", 3, scenario).await
 }

@@ -1,5 +1,5 @@
-//! A single node is killed again and again while it writes, sometimes while still starting: it always opens its data
-//! directory again, and no acknowledged enrolment is lost.
+//! Repeatedly kills a single node while it is writing or starting up. It must always reopen its data directory without
+//! losing an acknowledged enrollment.
 
 use std::time::Duration;
 
@@ -12,16 +12,12 @@ use crate::load::Load;
 use crate::scenario::{self, Figures};
 use crate::wait;
 
-/// Rounds, unless `TESSERA_KILL_ROUNDS` says otherwise.
+/// Default for `TESSERA_KILL_ROUNDS`.
 const ROUNDS: u64 = 15;
 
 /// Administrators enrolling at once.
 const ADMINISTRATORS: u64 = 8;
 
-/// Repeated rounds on the same data directory.
-///
-/// # Errors
-/// If the node does not open its data directory, or has lost something.
 pub async fn run() -> Result<Figures> {
     scenario::run("killed_while_writing", 1, scenario).await
 }
@@ -36,12 +32,12 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         for admin in 0..ADMINISTRATORS {
             clients.enrolments(&format!("W{round}-{admin}-"), choices.bits(), &sites);
         }
-        wait::until("an enrolment", || async { (clients.done() > 0).then_some(()) }).await?;
+        wait::until("an enrollment", || async { (clients.done() > 0).then_some(()) }).await?;
         wait::pause(Duration::from_millis(choices.between(0, 700))).await;
         cluster.kill(&node).await?;
         clients.stop().await?;
         if round % 3 == 0 {
-            // Recovery writes too, so it is killed at some moment as well.
+            // Recovery also writes, so kill the node during recovery too.
             for id in &node {
                 cluster.launch(*id)?;
             }
@@ -59,7 +55,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     }
     let record = cluster.history().record();
     figures.add("rounds", rounds);
-    figures.add("acknowledged enrolments", record.enrolments.iter().filter(|one| one.acknowledged).count());
+    figures.add("acknowledged enrollments", record.enrolments.iter().filter(|one| one.acknowledged).count());
     figures.add("slowest start", format!("{} ms", slowest.as_millis()));
     invariant::liveness::check(&sites, "written", choices).await.map(|_| ())
 }

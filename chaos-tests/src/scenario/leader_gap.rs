@@ -1,6 +1,6 @@
-//! The leader is killed under load from 64 connections whose client knows all nodes: how long can nobody log in?
+//! Measures login downtime when the leader is killed, with 64 connections that can fail over to any node.
 //!
-//! The goal is 2 s. The gap is only reported, because on a busy machine it measures the machine.
+//! The target is 2 s. It is reported but not asserted, because it depends on machine load.
 
 use std::time::Duration;
 
@@ -19,9 +19,6 @@ const TOKENS_EACH: usize = 4;
 const KILLS: usize = 3;
 
 /// Kills three leaders in turn.
-///
-/// # Errors
-/// If logins do not continue, or an invariant is violated.
 pub async fn run() -> Result<Figures> {
     scenario::run("leader_gap", 3, scenario).await
 }

@@ -27,28 +27,18 @@ const LOGINS_BETWEEN: usize = 30;
 /// Clients, each with its own tokens.
 const CLIENTS: usize = 12;
 
-/// Tokens of one client.
 const TOKENS_EACH: usize = 40;
 
-/// What happens to leaders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
     Killed,
     Frozen,
 }
 
-/// Leaders are killed.
-///
-/// # Errors
-/// If an invariant is violated.
 pub async fn run() -> Result<Figures> {
     run_with("leader_killed", Fault::Killed, KILLS).await
 }
 
-/// Leaders are frozen.
-///
-/// # Errors
-/// If an invariant is violated.
 pub async fn run_freezing() -> Result<Figures> {
     run_with("leader_frozen", Fault::Frozen, FREEZES).await
 }

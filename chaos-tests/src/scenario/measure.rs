@@ -1,7 +1,7 @@
-//! Figures for `docs/reliability.md`: how long nobody can log in when a leader is killed or stopped, and whether
-//! anybody notices a rolling restart.
+//! Measurements for `docs/reliability.md`: login downtime when the leader is killed or stopped, and during a rolling
+//! restart.
 //!
-//! Sixteen clients that know all nodes log in constantly, each time with a fresh, correct OTP. The usual invariants are
+//! Sixteen clients that can fail over to any node log in continuously with fresh OTPs. The usual invariants are
 //! checked.
 
 use std::time::Duration;
@@ -21,22 +21,18 @@ use crate::wait;
 const CLIENTS: usize = 16;
 const TOKENS_EACH: usize = 8;
 
-/// How long to watch after a leader is gone: longer than any gap that is not a defect.
+/// How long to observe after the leader stops. Any longer gap would be a bug.
 const WATCHED: Duration = Duration::from_millis(2_500);
 
-/// How a leader goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Leaving {
     /// SIGKILL.
     Killed,
-    /// SIGTERM: it hands over first.
+    /// SIGTERM: the leader transfers leadership first.
     Asked,
 }
 
-/// The leader is killed this many times.
-///
-/// # Errors
-/// If an invariant is violated.
+/// Measures downtime after killing the leader.
 pub async fn failover(times: usize) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         leaders_leave(cluster, choices, figures, Leaving::Killed, times).await
@@ -44,10 +40,7 @@ pub async fn failover(times: usize) -> Result<Figures> {
     scenario::run_with("failover", 3, &options(), body).await
 }
 
-/// The leader is asked to stop this many times.
-///
-/// # Errors
-/// If an invariant is violated.
+/// Measures downtime after stopping the leader gracefully.
 pub async fn handover(times: usize) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         leaders_leave(cluster, choices, figures, Leaving::Asked, times).await
@@ -55,10 +48,7 @@ pub async fn handover(times: usize) -> Result<Figures> {
     scenario::run_with("handover", 3, &options(), body).await
 }
 
-/// All nodes are restarted one by one, this many times.
-///
-/// # Errors
-/// If an invariant is violated.
+/// Measures downtime during rolling restarts.
 pub async fn rolling_restart(times: usize) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         let (clients, sites) = busy(cluster, choices).await?;
@@ -79,7 +69,7 @@ pub async fn rolling_restart(times: usize) -> Result<Figures> {
     scenario::run_with("rolling_restart", 3, &options(), body).await
 }
 
-/// The figures are those of the default configuration.
+/// Measurements use the default configuration.
 fn options() -> Options {
     Options { default_commit_timeout: true, ..Options::default() }
 }
@@ -125,7 +115,7 @@ async fn leaders_leave(
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
-    add_gaps(figures, "longest time without a success after each", gaps);
+    add_gaps(figures, "longest time without a success after each stop", gaps);
     finish(cluster, &sites, choices, figures).await
 }
 
@@ -137,7 +127,7 @@ fn add_gaps(figures: &mut Figures, name: &str, mut gaps: Vec<Duration>) {
     figures.add(
         name,
         format!(
-            "least {} ms, median {} ms, 90 % {} ms, worst {} ms",
+            "min {} ms, median {} ms, p90 {} ms, max {} ms",
             ms(gaps.first()),
             ms(at(50)),
             ms(at(90)),
@@ -155,14 +145,14 @@ async fn finish(
     let record = cluster.history().record();
     figures.set_outcomes(&record);
     figures.add("correct OTPs refused", no_wrong_no::violations(&record).len());
-    figures.add("requests without a verdict", without_verdict(&record));
+    figures.add("requests with no definite result", without_verdict(&record));
     let listing = invariant::liveness::check(sites, "measured", choices).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;
     invariant::none("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
-/// Logins of clients that know all nodes, answered neither yes nor no.
+/// Counts logins by failover clients that were neither accepted nor rejected.
 fn without_verdict(record: &Record) -> usize {
     let attempts = record.attempts.iter().filter(|attempt| attempt.node.is_none());
     attempts.filter(|attempt| !matches!(attempt.outcome, Outcome::Accepted | Outcome::Refused)).count()

@@ -1,8 +1,8 @@
 //! A cluster grows from one node to five and shrinks to three with the operator's commands, while clients log in.
 //!
-//! On the way a wrong move is refused, leadership is handed over, the leader is removed, a node leaves, and a node
-//! whose disk was wiped is refused under its old number and returns by the documented path. That node is the one that
-//! created the cluster, and it must not create a second one.
+//! Along the way, an unsafe removal is rejected, leadership is transferred, the leader is removed and a node leaves.
+//! Finally the bootstrap node's disk is wiped. It must be rejected under its old ID, must not create a second cluster,
+//! and rejoins using the documented procedure.
 
 use std::fs;
 use std::process::ExitStatus;
@@ -20,21 +20,17 @@ use crate::scenario::{self, Figures};
 use crate::site::Site;
 use crate::wait;
 
-/// Tokens of the clients of one node.
+/// Number of tokens per node.
 const TOKENS_EACH: usize = 30;
 /// Logins between two steps, so that every step happens under load.
 const LOGINS_BETWEEN: usize = 30;
 
-/// One to five nodes.
-///
-/// # Errors
-/// If a step fails or an invariant is violated.
 pub async fn run() -> Result<Figures> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("membership", 1, &options, scenario).await
 }
 
-/// What the steps share.
+/// State shared by the steps of the scenario.
 struct Steps<'a> {
     cluster: &'a mut Cluster,
     load: Load,
@@ -67,7 +63,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     steps.voters(&[2, 3, 6]).await?;
     steps.under_load().await?;
     let printed = operator::succeed(steps.cluster, &[2, 3], &["cluster", "snapshot"]).await?;
-    ensure!(printed.lines().count() == 3, "three nodes were to make a snapshot: {printed}");
+    ensure!(printed.lines().count() == 3, "expected snapshots on three nodes: {printed}");
     steps.load.stop().await?;
 
     let record = steps.cluster.history().record();
@@ -81,11 +77,11 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
 }
 
 impl Steps<'_> {
-    /// Clients that log in at one node from now on.
+    /// Starts clients that log in on the given node.
     async fn clients_of(&mut self, id: u64) -> Result<()> {
         let own = self.tokens.split_off(self.tokens.len().saturating_sub(TOKENS_EACH));
         let sites = self.cluster.sites().await?;
-        let site = sites.into_iter().find(|site| site.node == Some(id)).context("the node has no site")?;
+        let site = sites.into_iter().find(|site| site.node == Some(id)).context("no client for the node")?;
         for part in own.chunks(TOKENS_EACH / 2) {
             self.load.logins(part.to_vec(), std::slice::from_ref(&site));
         }
@@ -97,7 +93,7 @@ impl Steps<'_> {
         self.cluster.wait_accepted(LOGINS_BETWEEN).await
     }
 
-    /// Exactly these nodes vote, and there are no other members.
+    /// Waits until the members are exactly `expected` and all of them are voters.
     async fn voters(&mut self, expected: &[u64]) -> Result<()> {
         let wanted: Vec<String> = expected.iter().map(ToString::to_string).collect();
         let observer = self.cluster.site_of(expected).await?;
@@ -111,10 +107,10 @@ impl Steps<'_> {
         Ok(())
     }
 
-    /// The next node joins: by the command if its number is even, else by its configuration alone.
+    /// Adds a node. Even IDs join with the CLI, odd IDs through their configuration file.
     async fn grow(&mut self, id: u64) -> Result<()> {
         let token = operator::token(self.cluster, &[1], &["token"]).await?;
-        ensure!(token.node == id, "node {id} was to be next, but the token is for node {}", token.node);
+        ensure!(token.node == id, "expected a join token for node {id}, got one for node {}", token.node);
         let peer = self.peer(1).await?;
         let by_command = id.is_multiple_of(2);
         let way =
@@ -134,7 +130,7 @@ impl Steps<'_> {
         operator::succeed(self.cluster, at, &arguments).await.map(drop)
     }
 
-    /// Where other nodes reach a member.
+    /// Returns a member's cluster address.
     async fn peer(&self, id: u64) -> Result<String> {
         let status = self.observer.client().cluster_status().await?;
         let id = id.to_string();
@@ -146,10 +142,10 @@ impl Steps<'_> {
     async fn wrong_move(&mut self) -> Result<String> {
         let leader = self.cluster.leader(&self.observer).await?;
         let others: Vec<u64> = (1..=5).filter(|id| *id != leader).collect();
-        let [first, second, third, ..] = others.as_slice() else { anyhow::bail!("there are no five nodes") };
+        let [first, second, third, ..] = others.as_slice() else { anyhow::bail!("expected five nodes") };
         self.cluster.kill(&[*first, *second]).await?;
         let observer = self.cluster.site_of(&[leader, *third]).await?;
-        wait::until("two nodes to be known as dead", || async {
+        wait::until("two nodes to be reported unreachable", || async {
             let status = observer.client().cluster_status().await.ok()?;
             (status.nodes.iter().filter(|node| !node.reachable).count() == 2).then_some(())
         })
@@ -157,11 +153,11 @@ impl Steps<'_> {
         let id = third.to_string();
         let said = operator::refused(self.cluster, &[leader, *third], &["cluster", "remove", &id]).await?;
         let expected =
-            [format!("removing node {third} would leave"), format!("{first} and {second} do not answer")];
+            [format!("removing node {third} would lose quorum"), format!("{first} and {second} do not respond")];
         for part in &expected {
-            ensure!(said.contains(part), "the refusal does not say {part:?}: {said}");
+            ensure!(said.contains(part), "the error does not say {part:?}: {said}");
         }
-        ensure!(said.contains("tessera cluster replace"), "the refusal does not say what to do: {said}");
+        ensure!(said.contains("tessera cluster replace"), "the error does not say what to do: {said}");
         self.cluster.restart(&[*first, *second]).await?;
         self.voters(&[1, 2, 3, 4, 5]).await?;
         Ok(said.trim().to_owned())
@@ -172,24 +168,24 @@ impl Steps<'_> {
         let printed =
             operator::succeed(self.cluster, &[1, 2, 3], &["cluster", "transfer-leadership", &id]).await?;
         let leader = self.cluster.leader(&self.observer).await?;
-        ensure!(leader == to, "node {to} was to lead, but node {leader} does");
+        ensure!(leader == to, "expected leader {to}, got {leader}");
         Ok(printed.trim().to_owned())
     }
 
-    /// A node is removed by a command and ends by itself.
+    /// Runs a command that removes a node and waits for the node to exit.
     async fn go(&mut self, id: u64, arguments: &[&str], at: &[u64]) -> Result<()> {
-        // Its clients get no more answers from it.
+        // The node will stop responding to its clients.
         self.cluster.history().down(id);
         operator::succeed(self.cluster, at, arguments).await?;
         let status = self.cluster.ended(id).await?;
         ensure!(status.success(), "the removed node {id} ended with {status}");
         let noted = self.cluster.data_dir(id)?.join("removed");
-        ensure!(noted.exists(), "the removed node {id} has not noted it for `tessera cluster provision`");
+        ensure!(noted.exists(), "removed node {id} left no marker for `tessera cluster provision`");
         self.cluster.forget(id);
         Ok(())
     }
 
-    /// Starts a node that must end by itself. Threads of the killed process may hold its ports for a moment.
+    /// Starts a node that must exit on its own. Retries while the killed process still holds its ports.
     async fn refuses(&mut self, id: u64) -> Result<(ExitStatus, String)> {
         let started = Instant::now();
         loop {
@@ -200,7 +196,6 @@ impl Steps<'_> {
         }
     }
 
-    /// The disk of the node that created the cluster is wiped.
     async fn wiped(&mut self) -> Result<String> {
         self.cluster.kill(&[1]).await?;
         fs::remove_dir_all(self.cluster.data_dir(1)?)?;
@@ -209,10 +204,10 @@ impl Steps<'_> {
             !status.success() && !text.contains("panicked"),
             "the wiped node ended with {status}:\n{text}"
         );
-        ensure!(text.contains("tessera cluster replace 1"), "the way back is not named:\n{text}");
-        ensure!(!text.contains("making a new cluster"), "the wiped node made a second cluster:\n{text}");
+        ensure!(text.contains("tessera cluster replace 1"), "the error does not explain how to rejoin:\n{text}");
+        ensure!(!text.contains("creating a new cluster"), "the wiped node made a second cluster:\n{text}");
         let new = operator::replace(self.cluster, &[2, 3], 1).await?;
-        ensure!(new == 6, "node 6 was to be next, but node {new} took the place");
+        ensure!(new == 6, "expected the replacement to be node 6, got {new}");
         let last = text.lines().rev().find(|line| line.contains("replace 1")).unwrap_or_default();
         Ok(last.to_owned())
     }

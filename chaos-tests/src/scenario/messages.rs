@@ -1,8 +1,8 @@
 //! Nodes, leaders and followers in turn, are killed between the commit of an SMS challenge and its delivery: every user
 //! still gets the message and logs in with it.
 //!
-//! The rounds overlap. The leader sends what a dead node left behind only once that node's time for it is over.
-//! Meanwhile the next node dies, perhaps the leader that has just taken over a message.
+//! The rounds overlap, because the leader resends a dead node's message only after that node's delivery deadline. By
+//! then the next node has been killed, possibly the leader that just took over the message.
 
 use std::time::Duration;
 
@@ -17,23 +17,17 @@ use crate::scenario::{self, Figures};
 use crate::site::Site;
 use crate::wait;
 
-/// How often a node is killed unless `TESSERA_MESSAGE_ROUNDS` says otherwise.
+/// Default for `TESSERA_MESSAGE_ROUNDS`.
 const ROUNDS: u64 = 20;
 
 const PIN: &str = "1234";
 
 /// Kills a node in each round.
-///
-/// # Errors
-/// If a message is lost or changes, or its OTP does not log in.
 pub async fn run() -> Result<Figures> {
     run_times(environment::number("TESSERA_MESSAGE_ROUNDS", ROUNDS)).await
 }
 
 /// Like [`run`], with this many rounds.
-///
-/// # Errors
-/// Like [`run`].
 pub async fn run_times(rounds: u64) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         scenario(cluster, choices, figures, rounds).await
@@ -77,12 +71,12 @@ async fn scenario(
         repeated = repeated.saturating_add(u64::from(!more.is_empty()));
         let login = CheckRequest::serial(serial(round), format!("{PIN}{}", first.text));
         let verdict = site.client().check_s(&login).await.with_context(|| what.clone())?;
-        ensure!(matches!(verdict, Verdict::Accepted { .. }), "{what} does not log in: {verdict:?}");
+        ensure!(matches!(verdict, Verdict::Accepted { .. }), "login with {what} failed: {verdict:?}");
     }
     waits.sort();
-    figures.add("nodes killed while they sent a message", format!("{rounds}, {leaders} of them leaders"));
-    figures.add("messages that arrived and logged in", waits.len());
-    figures.add("sent again once more, because the leader was killed as well", repeated);
+    figures.add("nodes killed while sending a message", format!("{rounds}, {leaders} of them leaders"));
+    figures.add("messages delivered with a working OTP", waits.len());
+    figures.add("resent twice because the leader was also killed", repeated);
     let millis = |wait: Option<&Duration>| wait.map_or(0, Duration::as_millis);
     let (median, worst) = (millis(waits.get(waits.len() / 2)), millis(waits.last()));
     figures.add("from the first attempt to the next", format!("median {median} ms, worst {worst} ms"));
@@ -93,7 +87,7 @@ fn serial(round: u64) -> String {
     format!("SMS{round}")
 }
 
-/// Sets up the provider, and a token for each round with the round's number.
+/// Sets up the provider and one token per round, using the round as the phone number.
 async fn prepare(site: &Site, gateway: &Gateway, rounds: u64) -> Result<()> {
     let config = format!("{{\"URL\": \"{}\"}}", gateway.url());
     let provider = [

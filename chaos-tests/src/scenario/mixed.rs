@@ -1,8 +1,8 @@
-//! Everything that can break breaks, alone and in pairs, while clients keep running; then all invariants are checked.
+//! Injects every fault, alone and in pairs, under load, then checks all invariants.
 //!
-//! The faults come in a fixed sequence that has every kind. With `TESSERA_CHAOS_SECONDS` they last that long instead, and
-//! the seed determines their order: each comes once before any repeats, mostly together with a soft one or another hard
-//! one. Between faults the cluster heals: every node must become ready again, and logins must be accepted.
+//! By default the faults follow a fixed sequence. With `TESSERA_CHAOS_SECONDS`, they run for that long in a seeded
+//! random order: each occurs once before any repeats, usually paired with another fault. Between rounds the cluster is
+//! healed, and every node must become ready and logins must succeed.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use crate::scenario::{self, Figures};
 use crate::site::Site;
 use crate::wait;
 
-/// The rounds of a run without `TESSERA_CHAOS_SECONDS`. The faults of a round begin in this order and are healed together.
+/// The default rounds. The faults of a round are injected in order and healed together.
 const SEQUENCE: [&[Fault]; 15] = [
     &[Fault::LeaderKilled],
     &[Fault::FollowerKilled, Fault::Snapshot],
@@ -41,19 +41,16 @@ const SEQUENCE: [&[Fault]; 15] = [
 /// Logins that must be accepted before each round, and after the last one.
 const LOGINS_BETWEEN: usize = 50;
 
-/// Nodes, unless `TESSERA_CHAOS_NODES` says otherwise.
+/// Default for `TESSERA_CHAOS_NODES`.
 const NODES: u64 = 3;
 
-/// OTPs of each token sent again at the end.
+/// Number of OTPs per token to replay at the end.
 const SENT_AGAIN: usize = 6;
 
-/// Log entries kept after a snapshot: so few that a node which was away for a while needs the snapshot.
+/// Keeps so few log entries after a snapshot that a lagging node has to install the snapshot.
 const KEEP_ENTRIES: &str = "keep-entries 100";
 
 /// Runs all rounds.
-///
-/// # Errors
-/// If an invariant is violated.
 pub async fn run() -> Result<Figures> {
     let nodes = u16::try_from(environment::number("TESSERA_CHAOS_NODES", NODES)).unwrap_or(3);
     let options = Options {
@@ -67,15 +64,15 @@ pub async fn run() -> Result<Figures> {
 
 async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures) -> Result<()> {
     figures.add("nodes", cluster.ids().len());
-    figures.add("network", "loopback addresses, a proxy of the harness on every link");
+    figures.add("network", "loopback addresses, with a proxy on every link");
     let disk = if cluster.with_small_disk().is_some() { "a tmpfs, and a switch" } else { "a switch" };
-    figures.add("full disks by", disk);
+    figures.add("disk-full method", disk);
     let sites = cluster.sites().await?;
     let tokens = Tokens::new(choices);
     tokens.enrol(&sites).await?;
     let clients = tokens.clients(&sites, choices);
     let result = break_things(cluster, choices).await;
-    // The figures show how far it came, even when a node did not come back.
+    // Report the progress so far even if a node failed to recover.
     add_figures(figures, &cluster.history().record());
     result?;
     clients.stop().await?;
@@ -95,7 +92,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     figures.add("fresh OTPs refused", invariant::no_wrong_no::violations(&record).len());
     figures.add("acknowledged changes lost", lost.len());
     figures.add(
-        "tokens explained by one order",
+        "tokens with a linearizable history",
         format!(
             "{} of {}, {} undecided",
             report.explained,
@@ -109,7 +106,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     Ok(())
 }
 
-/// Who owns what.
+/// The tokens, grouped by workload.
 struct Tokens {
     /// OTPs sent to all nodes at once.
     contested: Vec<Token>,
@@ -240,7 +237,7 @@ fn add_figures(figures: &mut Figures, record: &Record) {
     let logins = record.attempts.len() - record.count(&Outcome::NotSent);
     figures.set("requests sent", logins + record.enrolments.len() + record.readings.len());
     figures.set(
-        "enrolments acknowledged",
+        "enrollments acknowledged",
         record.enrolments.iter().filter(|enrolment| enrolment.acknowledged).count(),
     );
     figures.set_outcomes(record);
@@ -249,7 +246,7 @@ fn add_figures(figures: &mut Figures, record: &Record) {
     let middle = recoveries.get(recoveries.len() / 2).copied().unwrap_or_default();
     let worst = recoveries.last().copied().unwrap_or_default();
     figures.set(
-        "majority connected until the next answer",
+        "time from quorum to first response",
         format!(
             "{} times, median {} ms, worst {} ms",
             recoveries.len(),

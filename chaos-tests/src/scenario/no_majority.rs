@@ -1,5 +1,5 @@
-//! Two of three nodes are gone. The third cannot know anything for certain, so it answers 503 with an empty body after
-//! the commit timeout, and never `false`. When one returns, logins work again.
+//! Kills two of three nodes. Without a quorum, the survivor must return an empty 503 after the commit timeout, never
+//! `false`. Logins must work again once one node is back.
 
 use std::time::Duration;
 
@@ -19,10 +19,6 @@ use crate::site::Site;
 /// The server waits this long for a leader before it answers 503 (`commit_timeout`).
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The leader and a follower are killed.
-///
-/// # Errors
-/// If the survivor answers anything but 503, or the cluster does not heal.
 pub async fn run() -> Result<Figures> {
     let options = Options { default_commit_timeout: true, ..Options::default() };
     scenario::run_with("no_majority", 3, &options, scenario).await
@@ -37,7 +33,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let mut followers = cluster.ids().into_iter().filter(|id| *id != leader);
     let (survivor, other) = (
         followers.next().context("there is no follower")?,
-        followers.next().context("there is one follower")?,
+        followers.next().context("expected a second follower")?,
     );
     let site = sites.iter().find(|site| site.node == Some(survivor)).context("no client of the survivor")?;
     cluster.kill(&[leader, other]).await?;
@@ -59,10 +55,10 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         answer.elapsed.as_millis()
     );
     let ready = http::request(&url, "/readyz", None).await?;
-    ensure!(ready.status == 503, "the survivor calls itself ready: {}", ready.status);
+    ensure!(ready.status == 503, "the survivor reports ready: {}", ready.status);
     let outcomes: Vec<Outcome> = join_all(tokens.iter().map(|token| site.login(token, 0))).await;
     for outcome in &outcomes {
-        ensure!(*outcome == Outcome::Unavailable, "without a majority a login was answered {outcome:?}");
+        ensure!(*outcome == Outcome::Unavailable, "a login without quorum returned {outcome:?}");
     }
 
     cluster.restart(&[other]).await?;
@@ -86,7 +82,7 @@ async fn logins_work_again(sites: &[Site], tokens: &[Token]) -> Result<()> {
         let outcome = site.login(token, 1).await;
         ensure!(
             outcome == Outcome::Accepted,
-            "with a majority again, {} was answered {outcome:?}",
+            "after quorum was restored, the login with {} returned {outcome:?}",
             token.serial
         );
     }

@@ -1,7 +1,7 @@
-//! A part of the leader's replication panics, while the rest of its process lives on.
+//! One of the leader's replication tasks panics while the rest of the process keeps running.
 //!
-//! The node must end with an error, so that its supervisor starts it again. If it stayed, it would say that it is ready and
-//! answer every login with 503.
+//! The node must exit with an error so that its supervisor restarts it. Otherwise it would report ready and return 503
+//! for every login.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -15,10 +15,7 @@ use crate::scenario::{self, Figures};
 /// The switches of `raft/src/fault.rs`.
 const PANICS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write", "panic-in-apply"];
 
-/// One round for each place of a panic, during logins.
-///
-/// # Errors
-/// If a node goes on after its panic, or something is lost.
+/// Runs one round under load for each panic location.
 pub async fn run() -> Result<Figures> {
     scenario::run("panicked", 3, scenario).await
 }
@@ -37,7 +34,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         let status = cluster.ended(leader).await.context(panic)?;
         ensure!(!status.success(), "node {leader} ended with {status} after {panic}");
         let took = cluster.history().now().saturating_sub(begun);
-        figures.add(&format!("from {panic} to the end of the node"), format!("{} ms", took.as_millis()));
+        figures.add(&format!("time from {panic} to exit"), format!("{} ms", took.as_millis()));
         clients.stop().await?;
         cluster.clear_fault(leader, panic)?;
         cluster.restart(&[leader]).await?;

@@ -1,7 +1,7 @@
-//! People confirm logins on their phones while leaders are killed.
+//! Users confirm push logins while leaders are killed.
 //!
-//! Each confirmation is sent to all nodes at once, and so is the request that goes on with it. One login each comes through, and
-//! none that nobody has confirmed.
+//! Each confirmation, and the request that completes the login, is sent to all nodes concurrently. A confirmation must
+//! allow only one login, and unconfirmed logins must fail.
 
 use anyhow::Result;
 
@@ -16,15 +16,10 @@ use crate::scenario::{self, Figures};
 
 /// How many leaders are killed.
 const KILLS: usize = 4;
-/// People, each with a phone.
 const PEOPLE: usize = 8;
 /// Logins that must be accepted before each kill.
 const LOGINS_BETWEEN: usize = 5;
 
-/// Leaders are killed.
-///
-/// # Errors
-/// If a transaction lets two logins in, or one that nobody has confirmed.
 pub async fn run() -> Result<Figures> {
     scenario::run("phones", 3, scenario).await
 }
@@ -43,7 +38,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let record = cluster.history().record();
     figures.add("leaders killed", KILLS);
     figures.set_outcomes(&record);
-    // Every transaction once more, after all restarts.
+    // Replay every transaction after all restarts.
     let mut sent: Vec<(&str, Sent)> =
         record.attempts.iter().map(|attempt| (attempt.serial.as_str(), attempt.sent)).collect();
     sent.dedup();

@@ -3,7 +3,7 @@
 //! Each is planted in all nodes and must be found by the invariant meant for it. Without the defect, the same scenario
 //! must find nothing.
 //!
-//! Only this gives meaning to the invariants' silence in the other scenarios.
+//! This shows that passing the invariants in the other scenarios is meaningful.
 
 use std::time::Duration;
 
@@ -26,13 +26,12 @@ const REQUESTS_BEFORE: usize = 200;
 /// waits for the log.
 const REPORTED_EARLY: &str = "report-before-flush-ms 200";
 
-/// Nothing is lost if a node that had written the acknowledged entries is elected, as after every second kill or so.
+/// About half of the kills lose nothing, because a node that had written the acknowledged entries is elected.
 const KILLS_MAX: usize = 20;
 
 /// How often the leader's answers are lost.
 const ROUNDS: usize = 6;
 
-/// Whether the defect is there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Planted {
     /// The scenario without the defect.
@@ -41,7 +40,7 @@ pub enum Planted {
     Yes,
 }
 
-/// What each check says after a scenario.
+/// Number of violations per invariant.
 struct Found {
     no_replay: usize,
     no_wrong_no: usize,
@@ -61,10 +60,10 @@ impl Found {
         };
         figures.set_outcomes(record);
         figures.add("violations of no_replay", found.no_replay);
-        figures.add("violations of no_wrong_no", found.no_wrong_no);
-        figures.add("violations of never_back", found.never_back);
+        figures.add("violations of no_false_rejection", found.no_wrong_no);
+        figures.add("violations of monotonic_counters", found.never_back);
         figures.add("violations of nothing_lost", found.nothing_lost);
-        figures.add("violations of one_order", found.one_order);
+        figures.add("violations of linearizable", found.one_order);
         found
     }
 
@@ -74,7 +73,7 @@ impl Found {
     }
 }
 
-/// These checks must find the defect; without it, none may find anything.
+/// Checks that each of `detectors` found the planted defect, or that there are no violations if none was planted.
 fn judge(planted: Planted, found: &Found, finders: &[(&str, usize)]) -> Result<()> {
     match planted {
         Planted::No => {
@@ -82,7 +81,7 @@ fn judge(planted: Planted, found: &Found, finders: &[(&str, usize)]) -> Result<(
         }
         Planted::Yes => {
             for (name, count) in finders {
-                ensure!(*count > 0, "{name} has not found the planted defect");
+                ensure!(*count > 0, "{name} did not detect the planted defect");
             }
         }
     }
@@ -94,13 +93,10 @@ fn options(planted: Planted, defect: &str) -> Options {
     Options { faults, ..Options::default() }
 }
 
-/// Transactions are applied although what they read has changed: the same OTPs are sent to all nodes at once.
-///
-/// # Errors
-/// If the defect is not found, or something is found without it.
+/// Defect: transactions are applied despite stale reads. Exposed by sending the same OTPs to all nodes concurrently.
 pub async fn skipped_revision_check(planted: Planted) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
-        // Not before the cluster is made: of two nodes that are admitted at once, one would be lost.
+        // Enable the defect only after bootstrap, or one of two concurrent node admissions would be lost.
         for id in cluster.ids().into_iter().filter(|_| planted == Planted::Yes) {
             cluster.set_fault(id, "skip-revision-check")?;
         }
@@ -114,18 +110,15 @@ pub async fn skipped_revision_check(planted: Planted) -> Result<Figures> {
         }
         let listing = sites.first().context("there are no nodes")?.tokens().await?;
         let found = Found::of(&cluster.history().record(), &listing, figures);
-        judge(planted, &found, &[("no_replay", found.no_replay), ("one_order", found.one_order)])
+        judge(planted, &found, &[("no_replay", found.no_replay), ("linearizable", found.one_order)])
     };
     scenario::run("skipped_revision_check", 3, body).await
 }
 
-/// Entries are reported durable before they are: all nodes are killed at the same instant under load.
+/// Defect: entries are reported durable before they are flushed. Exposed by killing all nodes at once under load.
 ///
-/// Only a majority comes back. The third node may have written and applied what the others have lost; Raft has no way on from
-/// there, and the node would stop. Of two nodes, the one that is elected has all that the other has.
-///
-/// # Errors
-/// If the defect is not found, or something is found without it.
+/// Only a majority is restarted. The third node may have applied entries that the others lost; Raft cannot recover from
+/// that, and the node would stop. With two nodes, the elected one has every entry that the other has.
 pub async fn reported_before_flush(planted: Planted) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         let mut sites = cluster.sites().await?;
@@ -145,8 +138,8 @@ pub async fn reported_before_flush(planted: Planted) -> Result<Figures> {
     scenario::run_with("reported_before_flush", 3, &options, body).await
 }
 
-/// Returns how much of what was acknowledged before the kill is lost. Then every OTP is sent again. `sites` are those of the
-/// running nodes, before and after.
+/// Kills all nodes, restarts a majority and replays every OTP. Returns the number of acknowledged writes lost. The
+/// client list is truncated to the restarted nodes.
 async fn kill_all_under_load(
     cluster: &mut Cluster,
     sites: &mut Vec<Site>,
@@ -174,11 +167,8 @@ async fn kill_all_under_load(
     Ok(nothing_lost::violations(&before, &listing).len())
 }
 
-/// The reply table is dropped: the leader's answers to a follower are lost repeatedly, so transactions are proposed
-/// again.
-///
-/// # Errors
-/// If the defect is not found, or something is found without it.
+/// Defect: the reply table is dropped. Exposed by losing the leader's responses, so that a follower proposes its
+/// transactions again.
 pub async fn dropped_reply_table(planted: Planted) -> Result<Figures> {
     let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         let sites = cluster.sites().await?;
@@ -206,13 +196,13 @@ pub async fn dropped_reply_table(planted: Planted) -> Result<Figures> {
         clients.stop().await?;
         let listing = liveness::check(&sites, "again", choices).await?;
         let found = Found::of(&cluster.history().record(), &listing, figures);
-        let finders = [("no_wrong_no", found.no_wrong_no), ("one_order", found.one_order)];
+        let finders = [("no_false_rejection", found.no_wrong_no), ("linearizable", found.one_order)];
         judge(planted, &found, &finders)
     };
     scenario::run_with("dropped_reply_table", 3, &options(planted, "drop-replies"), body).await
 }
 
-/// The follower's requests arrive, but the answers do not; then the connections break.
+/// Drops the leader's responses to a follower, then resets the connections.
 async fn lose_answers(cluster: &Cluster, leader: u64, follower: u64) {
     let network = cluster.network();
     network.cut(leader, follower);

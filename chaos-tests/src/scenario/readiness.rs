@@ -1,4 +1,4 @@
-//! Nodes that run and answer, but cannot commit a login. A load balancer and an operator must be told.
+//! Nodes that are running but cannot commit a login must report this to load balancers and operators.
 
 use std::time::Duration;
 
@@ -18,10 +18,7 @@ fn options() -> Options {
     Options { default_commit_timeout: true, ..Options::default() }
 }
 
-/// The disk of the leader hangs, then that of a follower.
-///
-/// # Errors
-/// If the node stays ready, `cluster status` counts on it, or the others do not serve.
+/// Hangs the leader's disk, then a follower's. The node must report not ready while the others keep serving.
 pub async fn hung_disk() -> Result<Figures> {
     scenario::run_with("hung_disk", 3, &options(), async |cluster, choices, figures| {
         let (sites, mut tokens) = enroll(cluster, choices).await?;
@@ -51,20 +48,20 @@ pub async fn hung_disk() -> Result<Figures> {
             cluster.clear_fault(hung, HANGS)?;
             all_serve(cluster, &sites, &cluster.ids(), &mut tokens).await?;
         }
-        invariant::none("no_wrong_no", &invariant::no_wrong_no::violations(&cluster.history().record()))
+        invariant::none("no_false_rejection", &invariant::no_wrong_no::violations(&cluster.history().record()))
     })
     .await
 }
 
 async fn status_names(cluster: &Cluster, site: &Site, at: &[u64], hung: u64) -> Result<()> {
-    wait::until("one leader among three nodes that answer, of which none may fail", || async {
+    wait::until("one leader, three reachable nodes and no failure tolerance", || async {
         let status = site.client().cluster_status().await.ok()?;
         let leaders = status.nodes.iter().filter(|node| node.role == "leader").count();
         let all_answer = status.nodes.iter().all(|node| node.reachable);
         (all_answer && leaders == 1 && status.tolerates == Some(0)).then_some(())
     })
     .await?;
-    let warning = format!("node {hung}: a write to its disk does not finish");
+    let warning = format!("node {hung}: a write to its disk has stalled");
     wait::until(&warning, || async {
         operator::succeed(cluster, at, &["cluster", "status"]).await.ok()?.contains(&warning).then_some(())
     })
@@ -72,9 +69,6 @@ async fn status_names(cluster: &Cluster, site: &Site, at: &[u64], hung: u64) -> 
 }
 
 /// Of five nodes, the leader and one follower are cut off from the rest.
-///
-/// # Errors
-/// If one of the two stays ready, or the others do not serve.
 pub async fn minority() -> Result<Figures> {
     scenario::run_with("minority", 5, &options(), async |cluster, choices, figures| {
         let (sites, mut tokens) = enroll(cluster, choices).await?;

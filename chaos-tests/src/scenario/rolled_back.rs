@@ -1,7 +1,7 @@
 //! Tests the harness on a real defect: a data directory is replaced by an older copy of itself.
 //!
-//! No program can notice that its only data directory went back in time, so this node loses acknowledged enrolments and
-//! accepts OTPs again. The invariants must say so; otherwise their silence in the other scenarios means nothing.
+//! A node cannot detect that its only data directory was rolled back, so it loses acknowledged enrollments and accepts
+//! used OTPs. The invariants must detect this, or passing them in other scenarios would prove nothing.
 
 use std::fs;
 use std::path::Path;
@@ -15,10 +15,6 @@ use crate::load;
 use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
 
-/// One node, whose directory goes back in time.
-///
-/// # Errors
-/// If the invariants do not notice.
 pub async fn run() -> Result<Figures> {
     scenario::run("rolled_back", 1, scenario).await
 }
@@ -29,7 +25,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let early = Token::several("EARLY", 5, Kind::Hotp, choices);
     load::enrol_all(&sites, &early).await?;
     let node = cluster.ids();
-    let data = cluster.data_dir(site.node.context("a client of one node")?)?.to_owned();
+    let data = cluster.data_dir(site.node.context("expected a single-node client")?)?.to_owned();
     let copy = data.with_extension("copy");
     cluster.kill(&node).await?;
     copy_folder(&data, &copy)?;
@@ -45,7 +41,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     cluster.restart(&node).await?;
 
     let before = cluster.history().record();
-    ensure!(no_replay::violations(&before).is_empty(), "a replay before the directory went back");
+    ensure!(no_replay::violations(&before).is_empty(), "replay detected before the rollback");
     let listing = site.tokens().await?;
     let lost = nothing_lost::violations(&before, &listing);
     for token in &early {
@@ -54,7 +50,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let replayed = no_replay::violations(&cluster.history().record());
     figures.add("losses found", lost.len());
     figures.add("replays found", replayed.len());
-    // Five enrolments, and five counters; five OTPs.
+    // Five enrollments and five counters are lost, and five OTPs are replayed.
     ensure!(lost.len() == 10, "not every loss was found: {lost:?}");
     ensure!(replayed.len() == 5, "not every replay was found: {replayed:?}");
     Ok(())

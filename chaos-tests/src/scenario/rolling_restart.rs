@@ -1,8 +1,9 @@
-//! The nodes are stopped with SIGTERM and restarted one by one under load: does anybody notice?
+//! Restarts the nodes one by one with SIGTERM under load. No login may fail.
 //!
-//! Also with a new version that supports a higher format level, so that for a while the cluster runs two versions.
+//! A variant restarts them with a higher format level, so that the cluster temporarily runs two versions.
 //!
-//! The goal for the longest gap is half a second. It is only reported, because on a busy machine it measures the machine.
+//! The target for the longest gap is half a second. It is reported but not asserted, because it depends on machine
+//! load.
 
 use std::time::Duration;
 
@@ -21,22 +22,16 @@ const CONNECTIONS: usize = 32;
 const TOKENS_EACH: usize = 4;
 
 /// Restarts the leader first, then the others.
-///
-/// # Errors
-/// If any login is not accepted, or an invariant is violated.
 pub async fn run() -> Result<Figures> {
     scenario::run("rolling_restart", 3, scenario).await
 }
 
 /// Restarts all nodes with a version that has the next format level.
-///
-/// # Errors
-/// Like [`run`], or if the cluster does not adopt the new level in the end.
 pub async fn run_upgrading() -> Result<Figures> {
     let upgrade = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
         let observer = cluster.site_of_all().await?;
         let level = async || anyhow::Ok(observer.client().cluster_status().await?.format_level);
-        let old = level().await?.context("the cluster does not say its format level")?;
+        let old = level().await?.context("the cluster reports no format level")?;
         cluster.upgrade_to(old + 1);
         scenario(cluster, choices, figures).await?;
         wait::until("the new format level", || async {

@@ -1,7 +1,7 @@
-//! The leader dies with an entry that it has sent and not yet written, and the others die with it.
+//! Kills all nodes after the leader has replicated an entry but before it has written the entry itself.
 //!
-//! When all start again it must not lead on as if there had been no such entry: the nodes would have different ones at
-//! the same place.
+//! After the restart, the leader must not continue as if the entry never existed, or the nodes would have different
+//! entries at the same log index.
 
 use std::time::Duration;
 
@@ -16,15 +16,12 @@ use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
 use crate::wait;
 
-/// The entry that meets the slow disk may be one of the leader's own jobs, and not the login.
+/// Retries are needed because the delayed entry may belong to a background job instead of the login.
 const ROUNDS_MAX: usize = 12;
-/// For a node to notice its switch, and for a login to reach the others. Twice this is less than an election timeout.
+/// Time for a node to notice a fault switch, or for a login to replicate. Less than half the election timeout.
 const MOMENT: Duration = Duration::from_millis(400);
 
-/// Rounds, until the others have carried out a login that the leader never wrote.
-///
-/// # Errors
-/// If that never happens, the leader answers without its disk, or the nodes differ afterwards.
+/// Repeats until the followers have applied a login that the leader never wrote.
 pub async fn run() -> Result<Figures> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("sent_ahead", 3, &options, scenario).await
@@ -44,7 +41,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
             cluster.kill(&cluster.ids()).await
         });
         killed?;
-        ensure!(outcome != Outcome::Accepted, "the leader has answered before its own disk had the entry");
+        ensure!(outcome != Outcome::Accepted, "the leader responded before writing the entry to its own disk");
         cluster.clear_fault(leader, "sync-delay-ms")?;
         cluster.restart(&cluster.ids()).await?;
         invariant::liveness::check(&sites, &format!("round-{round}"), choices).await?;

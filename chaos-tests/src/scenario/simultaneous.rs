@@ -12,13 +12,10 @@ use crate::oracle::{self, Kind, Token};
 use crate::scenario::{self, Figures};
 use crate::site::Site;
 
-/// Tokens whose OTPs are sent at once, with three requests each.
+/// Number of tokens tested concurrently, with three requests each.
 const AT_ONCE: usize = 16;
 
-/// 1,000 counter-based and 50 time-based tokens.
-///
-/// # Errors
-/// If an OTP is never accepted, or twice, or another invariant is violated.
+/// Runs with 1,000 HOTP and 50 TOTP tokens.
 pub async fn run() -> Result<Figures> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("simultaneous", 3, &options, scenario).await
@@ -31,7 +28,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     let begun = cluster.history().now();
     load::enrol_all(&sites, &hotp).await?;
     load::enrol_all(&sites, &totp).await?;
-    figures.add("enrolment of 1050 tokens", format!("{} ms", (cluster.history().now() - begun).as_millis()));
+    figures.add("enrollment of 1050 tokens", format!("{} ms", (cluster.history().now() - begun).as_millis()));
 
     let begun = cluster.history().now();
     let counter = choices.between(0, 9);
@@ -49,10 +46,10 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     );
     ensure!(record.count(&Outcome::Refused) == 2_100, "{} refusals of 2100", record.count(&Outcome::Refused));
 
-    // Send them once more, one by one, each to another node.
+    // Replay the OTPs sequentially, round-robin across the nodes.
     for (token, site) in hotp.iter().take(100).zip(sites.iter().cycle()) {
         let outcome = site.login(token, counter).await;
-        ensure!(outcome == Outcome::Refused, "the replay of {} was answered {outcome:?}", token.serial);
+        ensure!(outcome == Outcome::Refused, "the replay of {} returned {outcome:?}", token.serial);
     }
     let listing = invariant::liveness::check(&sites, "simultaneous", choices).await?;
     let mut record = cluster.history().record();

@@ -1,7 +1,6 @@
-//! The leader dies, and the disks of the others need longer for a vote than a candidate usually waits.
+//! Kills the leader while the other nodes' disks are too slow to persist a vote within the usual timeout.
 //!
-//! While a login can wait for the election, a load balancer must find a node that is ready. When it takes longer, the nodes
-//! say that they are not.
+//! Some node must stay ready as long as a login can still wait for the election. After that, all must report not ready.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +16,7 @@ use crate::{http, load, wait};
 
 /// Twice as long as a candidate usually waits for a vote.
 const SLOW_DISK: &str = "sync-delay-ms 600";
-/// An election takes several writes in a row, and with these more than the commit timeout.
+/// An election needs several sequential writes, so this delay makes it exceed the commit timeout.
 const VERY_SLOW_DISK: &str = "sync-delay-ms 2000";
 /// Longer than a node that is cut off stays ready.
 const WATCHED: Duration = Duration::from_millis(1_500);
@@ -25,16 +24,12 @@ const WATCHED: Duration = Duration::from_millis(1_500);
 /// How long the election lasts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Election {
-    /// A login can wait for its end, and the disks stay slow.
+    /// Logins can wait for the election to finish. The disks stay slow.
     WithinCommitTimeout,
-    /// A login cannot.
+    /// Logins time out before the election finishes.
     BeyondCommitTimeout,
 }
 
-/// The leader is killed.
-///
-/// # Errors
-/// If no node is ready during the election, one stays ready although it does not end, or the cluster does not heal.
 pub async fn run(election: Election) -> Result<Figures> {
     let default_commit_timeout = election == Election::BeyondCommitTimeout;
     let options = Options { default_commit_timeout, ..Options::default() };
@@ -83,7 +78,7 @@ async fn scenario(
     cluster.wait_ready(&others).await?;
     let site = cluster.site_of(&others).await?;
     let outcome = site.login(tokens.first().context("there is no token")?, 0).await;
-    ensure!(outcome == Outcome::Accepted, "after the election a login was answered {outcome:?}");
+    ensure!(outcome == Outcome::Accepted, "a login after the election returned {outcome:?}");
     figures.add("first login after", format!("{} ms", begun.elapsed().as_millis()));
     cluster.restart(&[leader]).await
 }

@@ -13,15 +13,12 @@ use crate::load;
 use crate::oracle::{Kind, Token};
 use crate::scenario::{self, Figures};
 
-/// Their entries take several heartbeat intervals on a thin line.
+/// Enough tokens that replicating them over a throttled link takes several heartbeat intervals.
 const MISSED_TOKENS: usize = 400;
-/// In each direction: between sites, and between continents.
+/// One-way latencies between data centers and between continents.
 const DELAYS_MS: [u64; 2] = [20, 100];
 
-/// A follower catches up over a thin line; then all nodes are far apart, and lose their leader.
-///
-/// # Errors
-/// If the follower is ready too early or never, or a node does not serve.
+/// Lets a follower catch up over a throttled link, then kills the leader while all links have high latency.
 pub async fn run() -> Result<Figures> {
     scenario::run("slow_links", 3, scenario).await
 }
@@ -34,7 +31,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         sites.iter().cloned().partition(|site| site.node == follower)
     };
     let away = away.first().context("there is no follower")?;
-    let follower = away.node.context("the site has several nodes")?;
+    let follower = away.node.context("expected a single-node client")?;
     cluster.kill(&[follower]).await?;
     let mut tokens = Token::several("THIN", MISSED_TOKENS, Kind::Hotp, choices);
     load::enrol_all(&others, &tokens).await?;
@@ -45,7 +42,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     figures.add("ready over 4 Mbit/s after", format!("{} ms", begun.elapsed().as_millis()));
     let newest = tokens.pop().context("there is no token")?;
     let outcome = away.login(&newest, 0).await;
-    ensure!(outcome == Outcome::Accepted, "the ready follower answered the newest token with {outcome:?}");
+    ensure!(outcome == Outcome::Accepted, "the ready follower returned {outcome:?} for the newest token");
 
     cluster.network().heal();
     let mut tokens = tokens.into_iter();

@@ -1,4 +1,4 @@
-//! The wall clocks of nodes step by seconds, hours and days, the leader's too, while users of time-based tokens log in.
+//! Steps the nodes' wall clocks, including the leader's, by seconds, hours and days during TOTP logins.
 //!
 //! One wrong clock changes nothing, even if its node becomes the leader or the cluster starts with it. When all are
 //! wrong the cluster follows them, and recovers soon after they do.
@@ -26,9 +26,6 @@ const DAY: i64 = 24 * HOUR;
 const SETTLED: Duration = Duration::from_millis(1_500);
 
 /// Steps every node's clock, then all of them.
-///
-/// # Errors
-/// If a login with the right OTP is refused while most clocks are right.
 pub async fn run() -> Result<Figures> {
     scenario::run("wrong_clocks", 3, scenario).await
 }
@@ -50,7 +47,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     cluster.restart(&[leader]).await?;
     users.log_in(&sites, "after the leader's death").await?;
 
-    // Nobody remembers the time.
+    // Restart all nodes, so that none remembers the cluster time.
     let all = cluster.ids();
     cluster.kill(&all).await?;
     cluster.restart(&all).await?;
@@ -58,7 +55,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     cluster.clear_fault(heir, "clock-step-ms")?;
     wait::pause(SETTLED).await;
 
-    // After the restart, so that these steps use the minute in which a started node does not set the state back.
+    // Done after the restart, to use the first minute, in which a node does not move the state's time backwards.
     for node in cluster.ids() {
         for step in [90 * SECOND, 5 * HOUR, DAY, -DAY] {
             scenario::progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
@@ -68,7 +65,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
             users.log_in(&sites, "with a wrong clock").await?;
         }
         cluster.clear_fault(node, "clock-step-ms")?;
-        users.log_in(&sites, "when it is right again").await?;
+        users.log_in(&sites, "after the clock was corrected").await?;
     }
     wait::pause(SETTLED).await;
     users.log_in(&sites, "before all clocks go wrong").await?;
@@ -84,17 +81,14 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
         cluster.clear_fault(node, "clock-step-ms")?;
     }
     let begun = cluster.history().now();
-    wait::until("right OTPs to be accepted again", || users.outcome(&sites, Outcome::Accepted)).await?;
+    wait::until("valid OTPs to be accepted again", || users.outcome(&sites, Outcome::Accepted)).await?;
     let took = cluster.history().now().saturating_sub(begun);
-    figures.add("right again after all clocks were a day ahead", format!("{:.1} s", took.as_secs_f64()));
+    figures.add("recovery time after all clocks were a day ahead", format!("{:.1} s", took.as_secs_f64()));
     wait::pause(SETTLED).await;
     users.log_in(&sites, "after all clocks were wrong").await
 }
 
-/// All nodes start again a day later. Of the first two, one has a clock that is an hour behind.
-///
-/// # Errors
-/// If a right OTP is refused once the nodes are ready.
+/// Restarts all nodes a day later. One of the first two nodes to start has a clock that is an hour behind.
 pub async fn cold_start() -> Result<Figures> {
     const STEPS_A_DAY: u64 = 2880;
     scenario::run("cold_start", 3, async |cluster, choices, _| {
@@ -121,7 +115,7 @@ pub async fn cold_start() -> Result<Figures> {
             let outcome = site.login(token, oracle::time_step() + STEPS_A_DAY).await;
             ensure!(
                 outcome == Outcome::Accepted,
-                "node {:?} answered a right OTP with {outcome:?}",
+                "node {:?} returned {outcome:?} for a valid OTP",
                 site.node
             );
         }
@@ -140,21 +134,21 @@ struct Users {
 }
 
 impl Users {
-    /// A login at every node.
+    /// Logs in once on every node.
     async fn log_in(&mut self, sites: &[Site], when: &str) -> Result<()> {
         for site in sites {
             let token = self.tokens.next().context("there are too few tokens")?;
             let outcome = site.login(&token, oracle::time_step()).await;
             ensure!(
                 outcome == Outcome::Accepted,
-                "{when}: the right OTP had the answer {outcome:?} at node {:?}",
+                "{when}: a valid OTP got {outcome:?} on node {:?}",
                 site.node
             );
         }
         Ok(())
     }
 
-    /// Whether all nodes answer like this.
+    /// Returns `Some` if a login has the expected outcome on every node.
     fn outcome(&mut self, sites: &[Site], expected: Outcome) -> impl Future<Output = Option<()>> + use<> {
         let logins: Vec<(Site, Option<Token>)> =
             sites.iter().map(|site| (site.clone(), self.tokens.next())).collect();

@@ -1,4 +1,4 @@
-//! Nodes are killed, or asked to stop.
+//! Node crashes and shutdowns.
 
 use tessera_chaos_tests::scenario::slow_election::Election;
 use tessera_chaos_tests::scenario::{

@@ -15,7 +15,7 @@ fn a_leader_that_was_frozen_accepts_nothing_again() -> Result<(), crate::Failure
 }
 
 #[test]
-#[ignore = "chaos: holds up the disks of real nodes"]
+#[ignore = "chaos: stalls the disks of real nodes"]
 fn a_node_whose_disk_hangs_is_not_ready_and_does_not_count() -> Result<(), crate::Failure> {
     crate::check(readiness::hung_disk())
 }

@@ -1,6 +1,6 @@
-//! The scenarios, each against a cluster of its own. They print what they measured.
+//! Runs each scenario on its own cluster and prints its measurements.
 //!
-//! Three quick ones run in `./test`: no OTP is accepted twice, nothing is lost when all nodes die, and a partition.
+//! `./test` runs three quick ones: replay protection, durability when all nodes are killed, and a partition.
 
 mod damage;
 mod death;
@@ -16,8 +16,8 @@ use std::fmt;
 
 use tessera_chaos_tests::scenario::{Figures, block_on};
 
-/// Runs a scenario, prints its figures, and on failure reports all that is known.
-#[expect(clippy::print_stdout, reason = "the figures of a run are for people to read")]
+/// Runs a scenario and prints its report.
+#[expect(clippy::print_stdout, reason = "the report is meant to be read")]
 fn check(scenario: impl Future<Output = anyhow::Result<Figures>>) -> Result<(), Failure> {
     println!("{}", block_on(scenario).map_err(Failure)?);
     Ok(())

@@ -1,4 +1,4 @@
-//! Nodes come and go.
+//! Membership changes.
 
 use tessera_chaos_tests::scenario::membership;
 

@@ -1,4 +1,4 @@
-//! Everything at once, for as long as you like.
+//! All faults combined, for a configurable duration.
 
 use tessera_chaos_tests::scenario::mixed;
 

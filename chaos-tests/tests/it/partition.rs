@@ -1,4 +1,4 @@
-//! The network is divided, or slow.
+//! Network partitions and slow links.
 
 use tessera_chaos_tests::cluster::Options;
 use tessera_chaos_tests::scenario::{cut_off, readiness, slow_links};

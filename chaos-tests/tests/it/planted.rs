@@ -1,4 +1,4 @@
-//! Known defects are found.
+//! Checks that the harness detects planted defects.
 
 use tessera_chaos_tests::scenario::planted::{self, Planted};
 

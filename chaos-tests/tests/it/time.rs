@@ -1,4 +1,4 @@
-//! Clocks that are wrong.
+//! Clock skew.
 
 use tessera_chaos_tests::scenario::wrong_clocks;
 

@@ -1,4 +1,4 @@
-//! Administrators: their accounts, sessions, API keys and rights, and the audit trail.
+//! Administrator accounts, sessions, API keys, permissions and audit log access.
 
 pub mod accounts;
 pub mod api_key;

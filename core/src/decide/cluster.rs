@@ -1,4 +1,4 @@
-//! What nodes ask for themselves: members, keys, backups, upgrades and cleaning up.
+//! Cluster operations: membership, keys, backups, upgrades and cleanup.
 
 pub mod backup;
 pub mod bootstrap;

@@ -1,4 +1,4 @@
-//! Numbers of tokens and users, now and over time.
+//! Current and historical token and user counts.
 
 pub mod count;
 pub mod reporting;

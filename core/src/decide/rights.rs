@@ -1,7 +1,7 @@
-//! What administrators may do.
+//! Administrator permissions.
 //!
-//! A scope without any active policy is open to every administrator. Once there is one, everybody whom no policy matches is
-//! denied. Rights of scope `admin` apply to realms, the others as a whole ([`global`]).
+//! A scope with no active policy is open to all administrators. Once it has one, administrators who match no policy are
+//! denied. Permissions in scope `admin` are per realm; all others are [`global`].
 
 mod global;
 pub mod selection;
@@ -27,15 +27,15 @@ pub use global::{Permission, Right};
 pub(crate) use global::{commands_cluster, require};
 pub use upgrade::lost_by_upgrade;
 
-/// Refuses an administrator without a right to the configuration.
+/// Requires a permission on the system configuration.
 pub(crate) fn require_system(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
     require(cx, right.action())
 }
 
-/// The requested realms whose numbers an administrator may see.
+/// Returns the requested realms whose counts the administrator may see.
 ///
-/// The request is a list with commas, `*` for all and the tokens in none, or nothing for all. Realms that do not exist or may
-/// not be seen are left out; if none is left, or the right to the action is missing, the request is refused.
+/// The request is a comma-separated list. Empty means all realms, and `*` also includes tokens without a realm. Unknown
+/// and forbidden realms are dropped. Fails if none remain or the action is not permitted.
 pub(crate) fn shown_realms(
     cx: &mut Context<'_>,
     action: &Action<bool>,
@@ -69,27 +69,27 @@ pub(crate) fn shown_realms(
     }
     if shown.is_empty() && !asked.is_empty() {
         let names: Vec<&str> = asked.iter().map(RealmName::as_str).collect();
-        let text = format!("you may not see these realms, or they do not exist: {}", names.join(", "));
+        let text = format!("these realms do not exist or you cannot access them: {}", names.join(", "));
         return Err(Refusal::NotAllowed(text).into());
     }
     Ok(shown)
 }
 
-/// Where an administrator may do something.
+/// The realms in which an administrator has a permission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Granted {
     /// Everywhere, including tokens without a realm.
     Everywhere,
     /// In these realms, and with users of their resolvers.
     Within {
-        /// The realms the policies name, in lower case; not all need exist.
+        /// The realms listed in the policies, in lower case. They may not all exist.
         realms: BTreeSet<Box<str>>,
         /// The resolvers of the realms that exist.
         resolvers: BTreeSet<Box<str>>,
     },
 }
 
-/// Where the caller may do one of these actions; if none are given, where they may do anything at all.
+/// Returns the realms in which the caller may perform any of `actions`, or any action at all if the list is empty.
 pub(crate) fn granted(cx: &mut Context<'_>, actions: &[&str]) -> Result<Granted, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(Scope::Admin) {
@@ -123,7 +123,6 @@ pub(crate) fn granted(cx: &mut Context<'_>, actions: &[&str]) -> Result<Granted,
 }
 
 impl Granted {
-    /// Whether a realm is among those granted.
     pub(crate) fn has_realm(&self, realm: &RealmName) -> bool {
         match self {
             Self::Everywhere => true,
@@ -131,17 +130,16 @@ impl Granted {
         }
     }
 
-    /// Whether nothing is granted anywhere.
     pub(crate) fn is_nothing(&self) -> bool {
         matches!(self, Self::Within { realms, .. } if realms.is_empty())
     }
 
-    /// Whether a token may be handled: it must be in one of the realms. A token without a realm is out of reach.
+    /// Returns true if the token is in a granted realm. A token without a realm requires `Everywhere`.
     pub(crate) fn has_token(&self, token: &TokenV1) -> bool {
         self.has_listed(&TokenHead::from(token))
     }
 
-    /// Like [`Self::has_token`], for a list.
+    /// Like [`Self::has_token`], but takes a `TokenHead`.
     pub(crate) fn has_listed(&self, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Everywhere => true,
@@ -149,27 +147,29 @@ impl Granted {
         }
     }
 
-    /// Refuses to take a token out of a realm where the action is not granted; `realms` are its realms afterwards.
+    /// Checks that the caller may change a token's realms to `realms`.
     ///
-    /// Otherwise anyone with rights in one of its realms could withdraw it from the administrators of the others.
+    /// The action must be granted in every realm that the token leaves. Otherwise an administrator of one realm could
+    /// take the token away from the administrators of the others.
     pub(crate) fn lets_move(&self, action: &str, token: &TokenV1, realms: &[RealmName]) -> Result<(), Stop> {
         self.lets_place(action, realms)?;
         let left = token.realms.iter().find(|realm| !realms.contains(realm) && !self.has_realm(realm));
         left.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
     }
 
-    /// Refuses to leave a token without a realm unless the action is granted everywhere: such a token is valid in all realms.
+    /// Rejects an empty realm list unless the action is granted everywhere, because such a token is valid in all
+    /// realms.
     pub(crate) fn lets_place(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
         if realms.is_empty() && *self != Self::Everywhere {
             return Err(denied(
                 action,
-                "all realms (*), and a token without a realm is valid in all of them",
+                "all realms (*), which is required because a token without a realm is valid everywhere",
             ));
         }
         Ok(())
     }
 
-    /// Whether the user of a request may be handled.
+    /// Returns true if the caller may manage the user named in a request.
     pub(crate) fn has_user(&self, cx: &mut Context<'_>, params: &UserParams, user: &Identified) -> bool {
         let Self::Within { resolvers, .. } = self else { return true };
         let configuration = cx.view.configuration();
@@ -190,12 +190,12 @@ impl Granted {
     }
 }
 
-/// The refusal of an action.
+/// Builds a permission error.
 pub(crate) fn denied(action: &str, what: &str) -> Stop {
     Refusal::NotAllowed(format!("you do not have the right '{action}' for {what}")).into()
 }
 
-/// Refuses an action on a realm, or outside all realms, that the caller may not do there.
+/// Requires permission for an action in `realm`, or in all realms if it is `None`.
 pub(crate) fn require_realm(
     cx: &mut Context<'_>,
     action: &Action<bool>,
@@ -205,11 +205,11 @@ pub(crate) fn require_realm(
     if granted == Granted::Everywhere || realm.is_some_and(|realm| granted.has_realm(realm)) {
         return Ok(granted);
     }
-    let what = realm.map_or("tokens in no realm".to_owned(), |realm| format!("realm {realm}"));
+    let what = realm.map_or("tokens without a realm".to_owned(), |realm| format!("realm {realm}"));
     Err(denied(action.name, &what))
 }
 
-/// Refuses an action on tokens the caller may not handle; a token that does not exist is in no realm.
+/// Requires permission for an action on each token. A nonexistent token is treated as having no realm.
 pub(crate) fn require_tokens(
     cx: &mut Context<'_>,
     action: &Action<bool>,
@@ -226,7 +226,7 @@ pub(crate) fn require_tokens(
     Ok(())
 }
 
-/// Refuses to forward logins to a token that the caller may not handle: every wrong OTP counts against it.
+/// Requires permission on the target of a forwarding token, because wrong OTPs count against the target.
 pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
     if cx.session.is_some() {
         return Ok(());
@@ -240,7 +240,7 @@ pub(crate) fn require_target(cx: &mut Context<'_>, serial: &Serial) -> Result<()
     Err(denied(&name, &format!("token {serial}")))
 }
 
-/// Refuses to change the PINs of a smart card if the caller could not enrol its token.
+/// Requires permission to change a smart card's PINs, which is the permission to enroll its token.
 pub(crate) fn require_card(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Result<(), Stop> {
     let name = admin::init(token.token_type.name());
     if granted(cx, &[&name, admin::INIT_ETNG])?.has_token(token) {
@@ -249,12 +249,12 @@ pub(crate) fn require_card(cx: &mut Context<'_>, serial: &Serial, token: &TokenV
     Err(denied(&name, &format!("token {serial}")))
 }
 
-/// The refusal of an action on a user.
+/// Builds a permission error for an action on a user.
 pub(crate) fn denied_user(action: &Action<bool>, params: &UserParams) -> Stop {
     denied(action.name, &describe(params))
 }
 
-/// Refuses an action on a user the caller may not handle.
+/// Requires permission for an action on a user.
 pub(crate) fn require_user(
     cx: &mut Context<'_>,
     action: &Action<bool>,
@@ -265,9 +265,9 @@ pub(crate) fn require_user(
     if granted.has_user(cx, params, user) { Ok(()) } else { Err(denied_user(action, params)) }
 }
 
-/// Refuses an action on what a request selects: the tokens if it names a serial, else the user.
+/// Requires permission on the selected tokens if a serial was given, otherwise on the user.
 ///
-/// The refusal repeats the serial as it was sent, because a wild card may have found tokens that the caller must not know of.
+/// The error echoes the serial as sent, because a wildcard may match tokens that the caller must not learn about.
 pub(crate) fn require_selection(
     cx: &mut Context<'_>,
     action: &Action<bool>,
@@ -285,8 +285,8 @@ pub(crate) fn require_selection(
     }
 }
 
-/// Refuses the enrolment of a token, or says where the caller may enrol. The user must be manageable, some realm must be
-/// granted, and an existing token must be in one of them.
+/// Requires permission to enroll a token and returns the granted realms. At least one realm must be granted, and the
+/// user and any existing token must be in one of them.
 pub(crate) fn require_init(
     cx: &mut Context<'_>,
     token_type: TokenType,

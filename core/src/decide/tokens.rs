@@ -1,4 +1,4 @@
-//! What administrators do with tokens: enrol, find, change and remove them, one by one or from files.
+//! Token administration: enrolling, finding, changing, importing and removing tokens.
 
 pub mod card;
 pub mod challenges;

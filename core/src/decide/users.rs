@@ -1,4 +1,4 @@
-//! User stores, the realms that combine them, and lists of their users.
+//! Resolvers, realms and user lists.
 
 pub mod overview;
 pub mod people;

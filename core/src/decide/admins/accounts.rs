@@ -1,4 +1,4 @@
-//! The local administrators. They can log in when every directory is down, so there is always at least one.
+//! Local administrators. They can log in even when every resolver is down, so at least one must always exist.
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -13,7 +13,7 @@ use crate::secret::SecretText;
 use crate::user::AdminLogin;
 use std::sync::Arc;
 
-/// The shortest password an administrator may have, in characters (NIST SP 800-63B section 5.1.1).
+/// Minimum length of an administrator password in characters (NIST SP 800-63B section 5.1.1).
 pub const PASSWORD_LENGTH_MIN: usize = 8;
 const LOGIN_LENGTH_MAX: usize = 64;
 
@@ -24,46 +24,41 @@ pub struct ListAdmins;
 /// Creates a local administrator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddAdmin {
-    /// Login name.
     pub login: Option<String>,
-    /// Password.
     pub password: Option<SecretText>,
 }
 
 /// Gives a local administrator a new password and ends their sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetAdminPassword {
-    /// Login name.
     pub login: Option<String>,
-    /// The new password.
     pub password: Option<SecretText>,
 }
 
 /// Removes a local administrator and ends their sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RemoveAdmin {
-    /// Login name.
     pub login: Option<String>,
 }
 
-/// An administrator as the audit trail shows them.
+/// Formats an administrator for the audit log.
 pub(crate) fn described(administrator: &Administrator) -> String {
     let Administrator { login, realm, resolver, .. } = administrator;
     format!("{login}@{realm} ({})", resolver.resolver())
 }
 
-/// A name for an administrator or an API key that can be used in a policy and in a header.
+/// Validates an administrator or API key name, which must be usable in policies and HTTP headers.
 pub(crate) fn login_rule<'a>(parameter: &'static str, given: Option<&'a str>) -> Result<&'a str, Refusal> {
     let login = given.ok_or(Refusal::MissingParameter(parameter))?;
     let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     if login.is_empty() || login.len() > LOGIN_LENGTH_MAX || !login.chars().all(legal) {
-        let problem = format!("1 to {LOGIN_LENGTH_MAX} letters, digits, '_', '-' and '.' are needed");
+        let problem = format!("must be 1 to {LOGIN_LENGTH_MAX} letters, digits, '_', '-' or '.'");
         return Err(Refusal::InvalidParameter { name: parameter.to_owned(), problem });
     }
     Ok(login)
 }
 
-/// The login of an administrator. It may look like an e-mail address and is never split.
+/// Validates an administrator login. It may look like an email address and is never split into user and realm.
 fn admin_rule(given: Option<&str>) -> Result<&str, Refusal> {
     let login = given.ok_or(Refusal::MissingParameter("username"))?.trim();
     if login.len() <= LOGIN_LENGTH_MAX
@@ -76,17 +71,14 @@ fn admin_rule(given: Option<&str>) -> Result<&str, Refusal> {
     login_rule("username", Some(login))
 }
 
-/// Checks that a password is long enough.
-///
-/// # Errors
-/// When it is missing or too short.
+/// Checks that a password is present and long enough.
 pub fn password_rule<'a>(
     parameter: &'static str,
     given: Option<&'a SecretText>,
 ) -> Result<&'a SecretText, Refusal> {
     let password = given.ok_or(Refusal::MissingParameter(parameter))?;
     if password.expose().chars().count() < PASSWORD_LENGTH_MIN {
-        let problem = format!("at least {PASSWORD_LENGTH_MIN} characters are needed");
+        let problem = format!("must be at least {PASSWORD_LENGTH_MIN} characters long");
         return Err(Refusal::InvalidParameter { name: parameter.to_owned(), problem });
     }
     Ok(password)
@@ -97,7 +89,7 @@ fn about(cx: &mut Context<'_>, login: &str) {
     cx.audit.realm = ADMIN_REALM.into();
 }
 
-/// The record of an administrator, who must exist.
+/// Returns the record key of an administrator, or fails if the account does not exist.
 fn existing(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
     let key = Key::Admin(AdminLogin::from(login));
     match cx.view.get(&key) {
@@ -128,10 +120,10 @@ impl Request for AddAdmin {
         let password = password_rule("password", self.password.as_ref())?;
         let name = AdminLogin::from(login);
         if cx.view.get(&Key::Admin(name.clone())).is_some() {
-            return Err(Refusal::Other(format!("there is a local administrator '{login}'")).into());
+            return Err(Refusal::Other(format!("local administrator '{login}' already exists")).into());
         }
         if cx.view.get(&Key::ApiKey(name)).is_some() {
-            return Err(Refusal::Other(format!("'{login}' is an API key; take another name")).into());
+            return Err(Refusal::Other(format!("'{login}' is an API key; choose another name")).into());
         }
         put_admin(cx, login, password)?;
         cx.audit.success = true;
@@ -235,7 +227,7 @@ mod tests {
         assert!(!logs_in(&mut state, "root", "first password"));
     }
 
-    /// A policy about `root@adomain` applies to this administrator, and not only to a `root` of the realm `adomain`.
+    /// A policy for `root@adomain` matches the administrator with that login, not just `root` in realm `adomain`.
     #[test]
     fn policies_reach_a_login_that_is_an_address() {
         let may_add = |users: &str, login: &str| {
@@ -262,7 +254,7 @@ mod tests {
         let mut state = state();
         assert!(state.run(&remove("root")).is_err());
         state.run(&add("eve", "first password")).unwrap();
-        // Two removals at once, decided on the same state: the second one conflicts, and is then refused.
+        // Two concurrent removals see the same state. The second conflicts, and its retry is rejected.
         let (one, other) = (state.decide(&remove("root")), state.decide(&remove("eve")));
         assert!(matches!(state.apply(one.txn), crate::txn::Outcome::Committed(_)));
         assert!(matches!(state.apply(other.txn), crate::txn::Outcome::Conflict(..)));

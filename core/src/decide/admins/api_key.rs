@@ -1,8 +1,8 @@
-//! API keys: programs call the web interface with `Authorization: Bearer` instead of a session.
+//! API keys, which let programs authenticate with `Authorization: Bearer` instead of a session.
 //!
-//! A key is `tsk.<name>.<secret>`. It is shown once; the record holds a hash of the secret. Two things limit what it may do:
-//! its scopes, and the policies, which treat it like an administrator with the key's name. Only an administrator with a session
-//! can create keys, so a key cannot outlive itself.
+//! A key has the form `tsk.<name>.<secret>`. It is shown once, and only a hash of the secret is stored. A key is
+//! limited by its scopes and by policies, which treat it as an administrator with the key's name. Creating keys
+//! requires an administrator session, so a key cannot create its own successor.
 
 use crate::facts::API_KEYS;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin, ResolverSpec};
 
-/// The parts of the interface a key can be created for. With `:read` appended, only calls that change nothing are allowed.
+/// The API areas that a key can be scoped to. The suffix `:read` allows only read-only calls.
 pub const SCOPES: [&str; 10] = [
     "admin",
     "audit",
@@ -35,42 +35,34 @@ pub const SCOPES: [&str; 10] = [
     "tools",
 ];
 
-/// The realm of keys in the audit trail and in policies.
+/// The realm under which API keys appear in the audit log and in policies.
 pub const REALM: &str = "api-keys";
 const PREFIX: &str = "tsk";
 const READ: &str = ":read";
 const SECRET_BYTES: usize = 32;
-/// Longer than anybody should keep a key, and short enough for every clock.
+/// Longer than any sensible key lifetime, but small enough not to overflow a timestamp.
 const LIFETIME_SECONDS_MAX: u64 = 20 * 365 * 86_400;
 
-/// Creates a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CreateApiKey {
-    /// Its name.
     pub name: Option<String>,
-    /// Its scopes.
     pub scopes: Vec<String>,
-    /// Seconds until it expires; never if not given.
+    /// Lifetime in seconds. `None` means that the key never expires.
     pub lifetime: Option<u64>,
 }
 
-/// A new key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewApiKey {
     /// The key itself, which cannot be shown again.
     pub key: SecretText,
-    /// When it expires.
     pub expires_at: Option<UnixMillis>,
 }
 
-/// Lists the keys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListApiKeys;
 
-/// Removes a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RevokeApiKey {
-    /// Its name.
     pub name: Option<String>,
 }
 
@@ -84,15 +76,15 @@ impl Request for CreateApiKey {
         cx.audit.realm = REALM.into();
         let scopes = scopes(&self.scopes)?;
         if self.lifetime.is_some_and(|lifetime| lifetime == 0 || lifetime > LIFETIME_SECONDS_MAX) {
-            let problem = format!("a key is valid for 1 to {LIFETIME_SECONDS_MAX} seconds, or for ever");
+            let problem = format!("must be between 1 and {LIFETIME_SECONDS_MAX} seconds; omit it for no expiry");
             return Err(Refusal::InvalidParameter { name: "lifetime".to_owned(), problem }.into());
         }
         let login = AdminLogin::from(name);
         if cx.view.get(&Key::Admin(login.clone())).is_some() {
-            return Err(Refusal::Other(format!("'{name}' is an administrator; take another name")).into());
+            return Err(Refusal::Other(format!("'{name}' is an administrator; choose another name")).into());
         }
         if cx.view.get(&Key::ApiKey(login.clone())).is_some() {
-            return Err(Refusal::Other(format!("there is an API key '{name}'; revoke it first")).into());
+            return Err(Refusal::Other(format!("API key '{name}' already exists; revoke it first")).into());
         }
         let now = cx.facts.now;
         let secret = BASE32_NOPAD.encode(&cx.random.bytes::<SECRET_BYTES>()).to_ascii_lowercase();
@@ -111,7 +103,7 @@ impl Request for CreateApiKey {
     }
 }
 
-/// The scopes, sorted and without duplicates.
+/// Parses, sorts and deduplicates scopes.
 fn scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
     let words = given.iter().flat_map(|text| text.split(',')).map(str::trim).filter(|word| !word.is_empty());
     let mut scopes: Vec<String> = words.map(str::to_lowercase).collect();
@@ -120,7 +112,7 @@ fn scopes(given: &[String]) -> Result<Vec<String>, Refusal> {
     let unknown = scopes.iter().find(|scope| !SCOPES.contains(&scope.strip_suffix(READ).unwrap_or(scope)));
     if unknown.is_some() || scopes.is_empty() {
         let problem =
-            format!("one or several of {} are needed, each with :read if wanted", SCOPES.join(", "));
+            format!("expected one or more of {}, each optionally followed by :read", SCOPES.join(", "));
         return Err(Refusal::InvalidParameter { name: "scope".to_owned(), problem });
     }
     Ok(scopes)
@@ -144,7 +136,7 @@ impl Request for ListApiKeys {
 }
 
 impl Request for RevokeApiKey {
-    /// Whether there was one.
+    /// Whether the key existed.
     type Reply = bool;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
@@ -162,16 +154,16 @@ impl Request for RevokeApiKey {
     }
 }
 
-/// A valid key that was presented.
+/// An API key that has been presented and verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// The administrator it acts as.
+    /// The administrator that the key acts as.
     pub administrator: Administrator,
     record: Arc<ApiKeyV1>,
 }
 
 impl Holder {
-    /// The holder of a presented key; `None` if the key is unknown, revoked or expired.
+    /// Verifies a presented key. Returns `None` if it is unknown, revoked or expired.
     #[must_use]
     pub fn of(state: &dyn StateRead, presented: &str, now: UnixMillis) -> Option<Self> {
         let (prefix, rest) = presented.split_once('.')?;
@@ -193,7 +185,7 @@ impl Holder {
         valid.then_some(Self { administrator, record })
     }
 
-    /// Whether the key may be used for a part of the interface.
+    /// Returns true if the key's scopes allow a read or write in the given API area.
     #[must_use]
     pub fn may(&self, part: &str, changes: bool) -> bool {
         self.record.scopes.iter().any(|scope| match scope.strip_suffix(READ) {

@@ -1,12 +1,11 @@
-//! Who may look at the audit trail.
+//! Access control for the audit log.
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::VIEW;
 
-/// A look at the audit trail, which is audited like every other call. The rows themselves are not in the state: the node reads
-/// them.
+/// Authorizes and audits a read of the audit log. The node reads the rows itself, since they are not part of the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ViewAudit {
     /// Why the node could not read the rows.

@@ -1,4 +1,4 @@
-//! `tools/setPassword`: administrators change their own password. Anyone who knows the old one needs no right for it.
+//! `tools/setPassword`: lets administrators change their own password. It requires the old password but no permission.
 
 use super::accounts::password_rule;
 use super::accounts::put_admin;
@@ -25,8 +25,8 @@ impl Request for ChangeOwnPassword {
         let facts = cx.facts;
         let caller = facts.caller.administrator.as_ref().filter(|caller| is_local_admins(&caller.resolver));
         let caller =
-            caller.ok_or_else(|| refuse("only the passwords of local administrators are changed here"))?;
-        let missing = || refuse("'old_password' and 'new_password' are needed");
+            caller.ok_or_else(|| refuse("only local administrators can change their password here"))?;
+        let missing = || refuse("'old_password' and 'new_password' are required");
         let old = self.old.clone().ok_or_else(missing)?;
         let new = password_rule("new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
         let login = AdminLogin { login: caller.login.clone(), password: old };
@@ -53,7 +53,7 @@ mod tests {
         add_admins(&mut state);
         let change =
             |old: &str, new: &str| ChangeOwnPassword { old: Some(old.into()), new: Some(new.into()) };
-        assert!(state.run(&change("toor", "long enough")).is_err(), "nobody is logged in");
+        assert!(state.run(&change("toor", "long enough")).is_err(), "no administrator is logged in");
         state.caller.administrator = Some(root());
         assert!(state.run(&change("wrong", "long enough")).is_err());
         assert!(state.run(&change("toor", "short")).is_err());

@@ -1,5 +1,5 @@
-//! `manage/context`: who the administrator is, and what they may do. The web interface hides what is not allowed; every call
-//! checks its right itself.
+//! `manage/context`: the administrator's identity and permissions. The admin UI uses them to hide controls; each call
+//! still does its own permission check.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,37 +14,35 @@ use crate::policy::{Scope, Subject};
 use crate::resolver_name::name_of;
 use crate::user::RealmName;
 
-/// The scopes whose rights apply to single realms.
+/// Scopes whose permissions are granted per realm.
 const IN_REALMS: [Scope; 2] = [Scope::Admin, Scope::ReportingAccess];
-/// The scopes whose rights apply as a whole.
+/// Scopes whose permissions are global.
 const GLOBAL: [Scope; 5] = [Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::System, Scope::Tools];
 
-/// Asks for the administrator's own context.
+/// Returns the calling administrator's attributes and permissions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AdminContext;
 
-/// Asks for the same without what their resolver says about them, which may take a while. For pages.
+/// Like [`AdminContext`], but skips the potentially slow resolver lookup. Used by the admin UI.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OwnRights;
 
-/// Who an administrator is, and what they may do. Rights are texts of the form `scope/action`.
+/// An administrator's identity and permissions. Permissions have the form `scope/action`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AdminView {
-    /// What their resolver says about them.
+    /// User attributes from the resolver.
     pub attributes: BTreeMap<String, String>,
-    /// The administrator realm.
     pub realm: String,
-    /// Name of their resolver.
     pub resolver: String,
-    /// Rights in single realms, all realms listed.
+    /// Permissions by realm. Every realm has an entry.
     pub in_realm: BTreeMap<RealmName, BTreeSet<String>>,
-    /// Rights in every realm.
+    /// Permissions that apply in all realms.
     pub any_realm: BTreeSet<String>,
-    /// Rights that have nothing to do with realms.
+    /// Permissions that are independent of realms.
     pub global: BTreeSet<String>,
 }
 
-/// Where something is allowed.
+/// The realms in which an action is allowed.
 enum Reach {
     Everywhere,
     In(BTreeSet<Box<str>>),
@@ -94,7 +92,7 @@ impl Request for OwnRights {
 }
 
 impl AdminView {
-    /// Whether a right holds somewhere.
+    /// Returns true if the permission is granted globally or in at least one realm.
     #[must_use]
     pub fn has_anywhere(&self, right: &str) -> bool {
         let mut in_realms = self.in_realm.values();
@@ -103,7 +101,8 @@ impl AdminView {
             || in_realms.any(|rights| rights.contains(right))
     }
 
-    /// Whether a right holds in one of these realms. What is in no realm needs a right for every realm.
+    /// Returns true if the permission is granted in one of `realms`. An empty list requires the permission for all
+    /// realms.
     #[must_use]
     pub fn has_in(&self, right: &str, realms: &[RealmName]) -> bool {
         let has = |realm| self.in_realm.get(realm).is_some_and(|rights| rights.contains(right));
@@ -116,7 +115,7 @@ impl AdminView {
             self.global.insert(name);
             return;
         }
-        // Anyone who may do anything with the tokens of a realm may list them.
+        // Any token permission in a realm implies permission to list its tokens.
         let implied = (scope == Scope::Admin).then(|| "admin/show".to_owned());
         let names: Vec<String> = [name].into_iter().chain(implied).collect();
         for (realm, rights) in &mut self.in_realm {
@@ -132,7 +131,7 @@ impl AdminView {
     }
 }
 
-/// Where the caller may do something; `None` for nowhere.
+/// Returns the realms in which the caller may perform an action, or `None` if there are none.
 fn reach(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Option<Reach>, Stop> {
     if scope == Scope::Cluster {
         return Ok(commands_cluster(cx, action)?.then_some(Reach::Everywhere));

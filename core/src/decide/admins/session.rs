@@ -1,5 +1,4 @@
-//! Administrators' sessions: login, logout, and what a node needs to check a session token. The `api` crate creates and reads
-//! the token itself.
+//! Administrator login, logout and session validation. The `api` crate issues and parses the session token itself.
 
 use std::sync::Arc;
 
@@ -30,8 +29,8 @@ pub const SIGNING_KEY: &str = "jwt";
 const NOBODYS_HASH: &str =
     "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5cyBzYWx0IDE2$bm9ib2R5IGtub3dzIHRoZSBwYXNzd29yZCBvZiB0aGk";
 
-/// `admin/login`. The login is looked up in each resolver of the admin realm in order; the first one where the password is
-/// right wins. The login is not split.
+/// `admin/login`: tries the resolvers of the admin realm in order, until one accepts the password. The login is not
+/// split into user and realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdminLogin {
     /// `username`.
@@ -40,27 +39,25 @@ pub struct AdminLogin {
     pub password: SecretText,
 }
 
-/// `admin/logout`: refuses all tokens of a session until they expire.
+/// `admin/logout`: revokes all tokens of a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Revoke {
     /// The session's id, the `jti` of all its tokens.
     pub jti: String,
-    /// When the last of its tokens expires.
+    /// When the session's last token expires.
     pub expires_at: UnixMillis,
 }
 
-/// An administrator who was let in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Admitted {
-    /// Who they are.
     pub administrator: Administrator,
-    /// Ties the session to the user store: changes with the administrator's password, or when somebody else gets the login.
+    /// Binds the session to the resolver entry. It changes when the password changes or the login is reassigned.
     ///
-    /// `None` if the store did not tell, and for local administrators, where [`standing`] provides it.
+    /// `None` if the resolver did not provide it, and for local administrators, who use `session_fingerprint` instead.
     pub credential: Option<SecretText>,
     /// The administrator's id in the resolver.
     pub user_id: UserId,
-    /// When the administrator was admitted. The session starts at this time.
+    /// When the session starts.
     pub at: UnixMillis,
 }
 
@@ -93,7 +90,7 @@ impl AdminLogin {
         }
         let resolvers = resolvers.unwrap_or_default();
         for (position, spec) in resolvers.iter().enumerate() {
-            // The others are asked at the same time, in case this one does not answer or does not know the login.
+            // Query the remaining resolvers concurrently, in case this one is down or does not know the login.
             if ask_for_login(cx, &[spec], &self.login).is_err() {
                 let all: Vec<&ResolverSpec> = resolvers.iter().skip(position).collect();
                 ask_for_login(cx, &all, &self.login)?;
@@ -111,7 +108,7 @@ impl AdminLogin {
         Ok(None)
     }
 
-    /// The administrator whom the password lets in.
+    /// Checks the password against one resolver.
     fn admitted(&self, cx: &mut Context<'_>, spec: &ResolverSpec) -> Result<Option<Admitted>, Stop> {
         if is_local_admins(spec) {
             let user_id = UserId::from(self.login.as_str());
@@ -139,7 +136,8 @@ impl AdminLogin {
             return Ok(None);
         }
         let at = next_time(cx, &owner);
-        // Read before the password is compared: if it changes in between, the session ends at once instead of never.
+        // Read this before checking the password. If the password changes in between, the session then ends immediately
+        // instead of surviving the change.
         let credential = credential(cx, &owner)?;
         let Some(resolver) = resolver_ref(cx, spec) else { return Ok(None) };
         let (user_id, password) = (owner.user_id.clone(), self.password.clone());
@@ -152,7 +150,7 @@ impl AdminLogin {
         }))
     }
 
-    /// Whether this is the password of a local administrator.
+    /// Returns true if the password matches the local administrator's.
     pub(crate) fn local_password_matches(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let key = Key::Admin(Login::from(self.login.as_str()));
         let Some(Record::Admin(admin)) = cx.view.get(&key) else {
@@ -175,8 +173,8 @@ impl AdminLogin {
     }
 }
 
-/// An administrator from a user store. A directory finds the same person by several spellings of the login; rights apply to the
-/// directory's own spelling.
+/// Builds an administrator from a resolver entry. A resolver may accept several spellings of a login, so permissions
+/// are based on the stored one.
 fn stored(entry: &UserEntry, typed: &str, resolver: &ResolverSpec) -> Administrator {
     let login = if entry.login.is_empty() { typed } else { &entry.login }.to_owned();
     Administrator {
@@ -198,15 +196,15 @@ impl Request for Revoke {
     }
 }
 
-/// Whether the session with this id was logged out.
+/// Returns true if the session with this id was logged out.
 #[must_use]
 pub fn is_revoked(state: &dyn StateRead, jti: &str) -> bool {
     state.record(&Key::Revocation(jti.into())).is_some()
 }
 
-/// What an administrator's session depends on: a text that changes when the session must end.
+/// Returns a fingerprint that changes whenever the administrator's sessions must end.
 ///
-/// `None` if they are no longer an administrator: they were removed, or their resolver does not belong to the admin realm.
+/// Returns `None` if the administrator was removed or their resolver is no longer in the admin realm.
 #[must_use]
 pub fn standing(
     state: &dyn StateRead,
@@ -229,19 +227,19 @@ pub fn standing(
     Some(HEXLOWER.encode(print.first_chunk::<8>()?))
 }
 
-/// Asks an administrator's user store whether they may stay.
+/// Checks with the resolver that a logged-in administrator's account is still valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StillThere(pub Administrator);
 
-/// What a user store says about an administrator who has a session.
+/// The current status of a logged-in administrator's account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Membership {
-    /// It does not know them any more, or their account is disabled or has expired.
+    /// The account was deleted, is disabled or has expired.
     Gone,
-    /// It does not answer.
+    /// The resolver is unavailable.
     Unknown,
-    /// They exist, and would be let in like this now. The session may have started with fewer rights, or under another spelling
-    /// of the login.
+    /// The account is valid. Contains what a fresh login would return; the session may have started with fewer
+    /// permissions or a different spelling of the login.
     Member(Admitted),
 }
 
@@ -254,7 +252,7 @@ impl Request for StillThere {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Membership, Stop> {
         let Administrator { login, resolver, .. } = &self.0;
         let entry = match user_by_login(cx, resolver, login) {
-            // Somebody else has the same login by now; neither of them would be let in.
+            // If the login has become ambiguous, neither user could log in.
             Ok(UserLookup::Absent) | Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => {
                 return Ok(Membership::Gone);
             }
@@ -276,17 +274,14 @@ impl Request for StillThere {
     }
 }
 
-/// A text that changes with a user's password, as far as the store can tell, and with the user behind the login.
+/// Returns a value that changes with the user ID and, if the resolver can detect it, with the password.
 fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
     let mark = cx.ask(Question::PasswordMark { resolver, user_id: owner.user_id.clone() })?.hash()?;
     Ok(mark.ok().map(|mark| SecretText::new(format!("{}\n{}", mark.expose(), owner.user_id))))
 }
 
-/// The key that signs session tokens; `None` before the cluster's first start is complete.
-///
-/// # Errors
-/// When the node's keyring does not open it.
+/// Returns the key that signs session tokens, or `None` before bootstrap has completed.
 pub fn signing_key(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -294,10 +289,7 @@ pub fn signing_key(
     cluster_secret(state, keyring, SIGNING_KEY)
 }
 
-/// A secret of the cluster by name.
-///
-/// # Errors
-/// When the node's keyring does not open it.
+/// Decrypts the cluster secret with the given name.
 pub fn cluster_secret(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -322,7 +314,7 @@ mod tests {
         AdminLogin { login: login.to_owned(), password: SecretText::from(password) }
     }
 
-    /// Local administrators first, then the directory of `staff`.
+    /// Sets up an admin realm with the local administrators followed by the resolver `staff`.
     fn state() -> TestState {
         let mut state = TestState::with_users();
         add_admins(&mut state);
@@ -368,7 +360,7 @@ mod tests {
         assert_eq!(&*state.last_audit().administrator, "root@linotp_admins (staff)");
     }
 
-    /// A store that does not answer is waited for once, not once per resolver.
+    /// Unresponsive resolvers cost one timeout in total, not one each.
     #[test]
     fn the_user_stores_of_administrators_are_asked_at_once() {
         let mut state = state();
@@ -395,7 +387,7 @@ mod tests {
         let hash = SecretText::from(NOBODYS_HASH);
         let question = Question::VerifyPasswordHash { hash, password: SecretText::from("x") };
         assert_eq!(state.asked.first(), Some(&question));
-        // Even a hash that matches lets nobody in.
+        // The login fails even if the dummy hash matches.
         state.answers.push((question, Answer::Verdict(true)));
         assert_eq!(state.run(&login("nobody", "x")), Ok(None));
     }
@@ -446,14 +438,14 @@ mod tests {
         assert!(matches!(&changed, Membership::Member(_)) && changed != member);
         state.directory.remove(place);
         assert_eq!(state.run(&alice), Ok(Membership::Gone));
-        // Somebody else got the login, with the same password.
+        // The login is reassigned to another user with the same password.
         state.add_user("staff", "alice", "u99");
         assert!(state.run(&alice).is_ok_and(|other| other != member && other != Membership::Gone));
         state.unavailable.insert(TestState::spec("staff"));
         assert_eq!(state.run(&alice), Ok(Membership::Unknown));
     }
 
-    /// Version 0.1.0 started sessions under the login as typed, even if the user store ignores case.
+    /// Version 0.1.0 started sessions under the login as typed, even if the resolver ignores case.
     #[test]
     fn the_user_store_says_whose_session_it_is() {
         let mut state = state();

@@ -1,8 +1,9 @@
 //! Ends all sessions of an administrator.
 //!
-//! These sessions are signed tokens, so there are no records to delete. Instead, a [`SignedOutV1`] invalidates the sessions that
-//! began up to its time. Its key names one administrator, or a resolver with all its administrators. Under the id of a session,
-//! the same record names the latest sign-out that this session has caused itself, and therefore survives.
+//! Administrator sessions are signed tokens, so there are no records to delete. Instead, a [`SignedOutV1`] record
+//! invalidates all sessions that started at or before its timestamp. It is keyed by administrator, or by resolver to
+//! cover all of that resolver's administrators. When keyed by session ID, it records the latest sign-out that the
+//! session itself triggered and is therefore exempt from.
 
 use std::collections::BTreeSet;
 
@@ -14,11 +15,11 @@ use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, ResolverSpec};
 
-/// The longest absolute lifetime of a session that a node can be configured with. A sign-out is kept for this long.
+/// The maximum configurable session lifetime. Sign-out records are kept for this long.
 pub const SESSION_SECONDS_MAX: u64 = 365 * 86_400;
 
-/// The most administrators that one transaction signs out one by one. Beyond that, their resolvers are signed out as a whole, so
-/// that the transaction fits into a log entry.
+/// Maximum number of individual sign-outs per transaction. Above this, whole resolvers are signed out so that the
+/// transaction fits in a log entry.
 const ONE_BY_ONE_MAX: usize = 1000;
 
 /// Reads a record, from a decision's view or from the state itself.
@@ -28,12 +29,12 @@ fn owner_key(owner: &Owner) -> Key {
     Key::SignedOut(owner.key_text())
 }
 
-/// Unlike the key of an owner, this one contains no space.
+/// Cannot collide with an owner key, which always contains a space.
 fn resolver_key(resolver: &ResolverSpec) -> Key {
     Key::SignedOut(resolver.as_str().into())
 }
 
-/// No resolver has the specification `session`.
+/// Cannot collide with an owner key, because no resolver spec is `session`.
 fn survivor_key(session: &AdminSession) -> Key {
     Key::SignedOut(format!("session {}", session.id).into())
 }
@@ -52,15 +53,15 @@ fn has_ended(read: Read<'_>, session: &AdminSession) -> bool {
     last >= Some(session.began_at) && time_under(read, &survivor_key(session)) < last
 }
 
-/// Whether the administrator was signed out after this session began.
+/// Returns true if the administrator was signed out after this session began.
 #[must_use]
 pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
     has_ended(&mut |key| state.record(key).map(|slot| slot.record), session)
 }
 
-/// The time for a sign-in or a sign-out: now, but after the last sign-out even if the clocks of two nodes differ.
+/// Returns the timestamp for a sign-in or sign-out: now, but always after the last sign-out, despite clock skew.
 pub(crate) fn next_time(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
-    // The keys that a decision reads travel in the log, so older members must know them.
+    // Keys that a decision reads are written to the log, so older members must be able to decode them.
     if format_level(cx) < GUARDS_LEVEL {
         return cx.facts.now;
     }
@@ -68,16 +69,16 @@ pub(crate) fn next_time(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
     last.map_or(cx.facts.now, |last| cx.facts.now.max(UnixMillis(last.0.saturating_add(1))))
 }
 
-/// Whether a user's resolver belongs to the administrators' realm.
+/// Returns true if a user's resolver belongs to the administrators' realm.
 pub(crate) fn may_be_administrator(cx: &mut Context<'_>, owner: &Owner) -> bool {
     let configuration = cx.view.configuration();
     let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
     realm.is_some_and(|realm| realm.resolvers.contains(&owner.resolver))
 }
 
-/// Signs out those of these users who may be administrators, except in the session that makes the request.
+/// Signs out any of `users` who could be administrators, except for the caller's own session.
 ///
-/// Returns whether any user was signed out; none can be while a member of the cluster runs an older version.
+/// Returns true if any user was signed out. Does nothing while a cluster member runs an older version.
 pub(crate) fn sign_out(cx: &mut Context<'_>, users: &BTreeSet<Owner>) -> bool {
     let owners: Vec<&Owner> = users.iter().filter(|owner| may_be_administrator(cx, owner)).collect();
     if owners.is_empty() || format_level(cx) < GUARDS_LEVEL {

@@ -1,9 +1,9 @@
-//! Taking a backup. The node streams the whole state; the decision is only that it may be sent.
+//! Backups. The node streams the state; this module only records the request.
 
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 
-/// `cluster/backup`: notes in the audit trail that the whole state is handed out.
+/// `cluster/backup`: records in the audit log that the whole state was exported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TakeBackup;
 
@@ -12,7 +12,7 @@ impl Request for TakeBackup {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         cx.audit.success = true;
-        cx.note("the whole state is sent, secrets sealed");
+        cx.note("full state exported, with secrets encrypted");
         Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! The first start of a cluster.
+//! Initializes a new cluster.
 
 use crate::decide::admins::accounts::put_admin;
 use std::sync::Arc;
@@ -18,13 +18,12 @@ use crate::settings::security;
 use crate::state::StateRead;
 use crate::user::{RealmName, ResolverName};
 
-/// Name of the cluster secret that tells a node whether it holds the right cluster key.
+/// Name of the cluster secret that nodes decrypt to verify their cluster key.
 pub const KEY_CHECK: &str = "key-check";
 
 const KEY_CHECK_TEXT: &[u8] = b"tessera";
 
-/// The settings of a new installation: LinOTP's, `DefaultLockEnds`, the safe defaults, and a limit for the audit trail, which
-/// takes about 3 GB.
+/// Initial settings: LinOTP's defaults, `DefaultLockEnds`, the secure defaults and an audit log limit of about 3 GB.
 const SETTINGS: [(&str, &str); 37] = [
     ("AutoResyncTimeout", "240"),
     ("DefaultBlockingTimeout", "0"),
@@ -65,27 +64,26 @@ const SETTINGS: [(&str, &str); 37] = [
     ("user_lookup_cache.expiration", "64800"),
 ];
 
-/// What a new cluster gives a setting; `None` if it leaves it out.
+/// Returns the value of a setting in a new cluster, if it has one.
 #[must_use]
 pub fn initial(key: &str) -> Option<&'static str> {
     SETTINGS.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)
 }
 
-/// Fills an empty cluster: settings, the admin realm with its resolver, the first administrator, the secrets all nodes share. A
-/// cluster that was filled before stays as it is.
+/// Creates the initial settings, the admin realm and its resolver, the first administrator and the cluster secrets.
+/// Does nothing if the cluster is already initialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Bootstrap {
     /// Login and password of the first administrator.
     pub admin: Option<(String, SecretText)>,
-    /// The format level the cluster starts with, if its members support a higher one than the first. Data of a new cluster
-    /// needs no upgrade.
+    /// The initial format level, if the members support more than level 1. A new cluster needs no migrations.
     pub level: Option<u32>,
     /// The setting `site_name`.
     pub site_name: Option<String>,
 }
 
 impl Request for Bootstrap {
-    /// Whether anything was done.
+    /// Whether this request initialized the cluster.
     type Reply = bool;
     const AUDITED: bool = false;
 
@@ -124,11 +122,7 @@ impl Request for Bootstrap {
     }
 }
 
-/// Checks that this node holds the cluster's key; a node without it must not serve. Before the first start is complete there is
-/// nothing to compare with.
-///
-/// # Errors
-/// When the key check does not open.
+/// Checks that this node has the cluster key, without which it must not serve. Always succeeds before bootstrap.
 pub fn check_key(state: &dyn StateRead, keyring: &Keyring) -> Result<(), SealError> {
     cluster_secret(state, keyring, KEY_CHECK).map(|_| ())
 }

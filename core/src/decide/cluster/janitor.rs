@@ -7,12 +7,11 @@ use crate::record::Key;
 /// Removes expired records. The node passes candidates it found in the state; each is checked again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RemoveExpired {
-    /// Candidates.
     pub keys: Vec<Key>,
 }
 
 impl Request for RemoveExpired {
-    /// How many were removed.
+    /// Number of records removed.
     type Reply = u32;
     const AUDITED: bool = false;
 

@@ -1,8 +1,7 @@
-//! Node ids: assigned once, bound to one data directory, retired for ever.
+//! The node registry. Each node ID is assigned once, bound to one data directory and never reused.
 //!
-//! These requests change only the record of the nodes. Voting is up to Raft's own membership, which the leader aligns with the
-//! record. The leader also checks that a majority would be left, because that depends on which nodes answer, and this is not
-//! replicated.
+//! These requests change only the registry. Voters are determined by Raft's own membership, which the leader reconciles
+//! with the registry. The leader also checks that a quorum would remain, because node reachability is not replicated.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,84 +16,74 @@ use crate::secret::{SecretText, equal};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
-/// How long a join token is valid unless said otherwise, in seconds.
 pub const TOKEN_LIFETIME_SECONDS: u64 = 3600;
-/// The longest a join token may be valid, in seconds.
 pub const TOKEN_LIFETIME_SECONDS_MAX: u64 = 7 * 24 * 3600;
 /// Random bytes of a join token.
 const TOKEN_BYTES: usize = 20;
-/// The most members a cluster can have; also limits the size of the record.
+/// Maximum cluster size. This also bounds the size of the registry record.
 const MEMBERS_MAX: usize = 64;
 
-/// Creates the record of the nodes of a new cluster. An existing record is kept.
+/// Creates the node registry of a new cluster, unless it already exists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundCluster {
-    /// The node that created the cluster, as it registers.
+    /// The registration of the bootstrap node.
     pub founder: Register,
-    /// The other first nodes; they register without a token.
+    /// The other initial nodes, which register without a join token.
     pub expected: Vec<u64>,
 }
 
-/// `cluster/token`: assigns the next node id to a node that is to join, with a token that works once.
+/// `cluster/token`: reserves the next node ID and issues a single-use join token for it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Invite {
     /// The member that the new node replaces.
     pub replaces: Option<u64>,
-    /// How long the token is valid; [`TOKEN_LIFETIME_SECONDS`] unless given.
+    /// Defaults to [`TOKEN_LIFETIME_SECONDS`].
     pub lifetime_seconds: Option<u64>,
 }
 
-/// An id and the token that goes with it. The token is shown only now; only its hash is stored.
+/// A node ID and its join token. The token is returned only once, because only its hash is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invited {
-    /// The id of the new node.
     pub node: u64,
-    /// The token.
     pub token: SecretText,
-    /// When the token expires.
     pub expires_at: UnixMillis,
 }
 
-/// A node registers with its data directory. The node calls this itself, not an administrator; other nodes know it by its
-/// certificate.
+/// Registers a node and its data directory. Sent by the node itself, which authenticates with its certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Register {
     /// The id in the node's certificate.
     pub node: u64,
-    /// Drawn when its data directory was created.
+    /// Generated randomly when the data directory was created.
     pub incarnation: [u8; 16],
-    /// The token, if the node has one.
+    /// The join token, if any.
     pub token: Option<SecretText>,
-    /// `host:port` where the other nodes reach it.
+    /// The node's cluster address as `host:port`.
     pub raft_addr: String,
-    /// Base URL of its web API.
+    /// Base URL of the node's HTTP API.
     pub api_url: String,
 }
 
-/// The answer to a node that registers and is not refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Registered {
-    /// It belongs to the cluster.
     Member,
-    /// The cluster is still being created; ask again.
+    /// The cluster is still bootstrapping; retry later.
     NotYet,
 }
 
-/// `cluster/remove`, `cluster/leave`: retires a node id for ever. The caller has made sure that a majority is left.
+/// `cluster/remove`, `cluster/leave`: permanently retires a node ID. The caller must check that a quorum remains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retire {
-    /// The node.
     pub node: u64,
 }
 
-/// An administrator's order that does not change the state, such as a hand-over. It is only written to the audit trail.
+/// Writes an audit row for a cluster command that does not change the state, such as a leadership transfer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ordered {
-    /// The order, for the audit trail.
     pub what: String,
 }
 
-/// The record of the nodes; empty before the first start of the cluster is complete.
+/// Returns the node registry, which is empty until bootstrap has completed.
 #[must_use]
 pub fn nodes(state: &dyn StateRead) -> Arc<NodesV1> {
     match state.record(&Key::Nodes).map(|slot| slot.record) {
@@ -103,7 +92,7 @@ pub fn nodes(state: &dyn StateRead) -> Arc<NodesV1> {
     }
 }
 
-/// Ids as they read in a sentence: `1`, `1 and 2`, `1, 2 and 3`.
+/// Formats IDs as an English list: `1`, `1 and 2`, `1, 2 and 3`.
 #[must_use]
 pub fn enumerated(ids: impl IntoIterator<Item = u64>) -> String {
     let ids: Vec<String> = ids.into_iter().map(|id| id.to_string()).collect();
@@ -138,7 +127,7 @@ fn token_hash(token: &SecretText) -> [u8; 32] {
 }
 
 impl Request for FoundCluster {
-    /// Whether the record was created now.
+    /// Whether this request created the registry.
     type Reply = bool;
     const AUDITED: bool = false;
 
@@ -162,12 +151,12 @@ impl Request for Invite {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Invited, Stop> {
         let lifetime = self.lifetime_seconds.unwrap_or(TOKEN_LIFETIME_SECONDS);
         if lifetime == 0 || lifetime > TOKEN_LIFETIME_SECONDS_MAX {
-            let problem = format!("a token is valid for 1 to {TOKEN_LIFETIME_SECONDS_MAX} seconds");
+            let problem = format!("must be between 1 and {TOKEN_LIFETIME_SECONDS_MAX} seconds");
             return Err(Refusal::InvalidParameter { name: "lifetime".to_owned(), problem }.into());
         }
         let now = cx.facts.now;
         let mut nodes =
-            load(cx).ok_or_else(|| other("the first start of the cluster is not complete; try again"))?;
+            load(cx).ok_or_else(|| other("the cluster is still bootstrapping; try again"))?;
         if let Some(old) = self.replaces
             && !matches!(nodes.nodes.get(&old), Some(NodeEntry::Member(_)))
         {
@@ -177,7 +166,7 @@ impl Request for Invite {
         nodes.forget_invitations(now, self.replaces);
         if nodes.nodes.values().filter(|entry| !matches!(entry, NodeEntry::Retired(_))).count() >= MEMBERS_MAX
         {
-            return Err(other(format!("a cluster has at most {MEMBERS_MAX} nodes")));
+            return Err(other(format!("a cluster can have at most {MEMBERS_MAX} nodes")));
         }
         let node = nodes.last_id.checked_add(1).ok_or_else(|| other("there are no node ids left"))?;
         let text = BASE32_NOPAD.encode(&cx.random.bytes::<TOKEN_BYTES>()).to_ascii_lowercase();
@@ -218,7 +207,7 @@ impl Register {
         }
     }
 
-    /// The new entry; `None` when nothing changes.
+    /// Returns the node's new registry entry, or `None` if it is unchanged.
     fn entry(
         &self,
         known: Option<&NodeEntry>,
@@ -237,19 +226,19 @@ impl Register {
                 Ok((fresh != *member).then_some(fresh))
             }
             Some(NodeEntry::Member(_)) => Err(other(format!(
-                "node {id} belongs to the cluster with another data directory, and what is here now is an empty or \
-                 different one: a node that lost its data must not come back under its old id; run `tessera cluster \
-                 replace {id}` and let this machine join as the new node it names"
+                "node {id} is registered with a different data directory; a node that lost its data must not rejoin \
+                 under its old id; run `tessera cluster replace {id}` and join with the new node id that it prints"
             ))),
             Some(NodeEntry::Retired(_)) => Err(retired(id)),
             None if id <= last_id => Err(retired(id)),
             None => Err(other(format!(
-                "node id {id} was never given out: `tessera cluster token` gives the next id and a token to join with"
+                "node id {id} was never issued; run `tessera cluster token` to get an id and a join token"
             ))),
         }
     }
 
-    /// A node that would be sent its own log must not get in. An emptied node has the address of the member it replaces.
+    /// Rejects an address that another member uses, since a node could then replicate to itself. A replacement node may
+    /// reuse the address of the member it replaces.
     fn check_address(&self, nodes: &NodesV1, replaces: Option<u64>) -> Result<(), Stop> {
         let same = |id: &u64, entry: &NodeEntry| {
             let taken = matches!(entry, NodeEntry::Member(member) if *member.raft_addr == *self.raft_addr);
@@ -258,8 +247,8 @@ impl Register {
         match nodes.nodes.iter().find(|(id, entry)| same(id, entry)) {
             None => Ok(()),
             Some((taken, _)) => Err(other(format!(
-                "node {taken} has the address {} already: remove it first (`tessera cluster remove {taken}`), or let \
-                 this node take its place (`tessera cluster replace {taken}`)",
+                "node {taken} already uses the address {}; remove it with `tessera cluster remove {taken}` or \
+                 replace it with `tessera cluster replace {taken}`",
                 self.raft_addr
             ))),
         }
@@ -269,16 +258,15 @@ impl Register {
         let id = self.node;
         let Some(token) = &self.token else {
             return Err(other(format!(
-                "node {id} needs the token that was made for it: give it with `tessera cluster join`, or in \
-                 TESSERA_CLUSTER_JOIN_TOKEN"
+                "node {id} needs its join token; pass it to `tessera cluster join` or set TESSERA_CLUSTER_JOIN_TOKEN"
             )));
         };
         if !equal(&token_hash(token), &invitation.token_hash) {
-            return Err(other(format!("this is not the join token that was made for node {id}")));
+            return Err(other(format!("invalid join token for node {id}")));
         }
         if invitation.expires_at <= now {
             return Err(other(format!(
-                "the join token of node {id} has expired; `tessera cluster token` makes a new one, for a new id"
+                "the join token for node {id} has expired; run `tessera cluster token` to get a new id and token"
             )));
         }
         Ok(())
@@ -287,8 +275,8 @@ impl Register {
 
 fn retired(id: u64) -> Stop {
     other(format!(
-        "node id {id} was removed from the cluster and is never used again: `tessera cluster token` gives a new id and \
-         a token to join with, and the data directory has to be empty"
+        "node id {id} was removed from the cluster and cannot be reused; empty the data directory and run `tessera \
+         cluster token` to get a new id and join token"
     ))
 }
 
@@ -310,7 +298,7 @@ impl Request for Register {
 }
 
 impl Request for Retire {
-    /// Whether the node was retired by this request, and not before.
+    /// False if the node was already retired.
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
@@ -399,7 +387,7 @@ mod tests {
         assert_eq!(state.run(&node(2, 2)), Ok(Registered::NotYet));
         let mut state = founded();
         assert_eq!(state.run(&node(2, 2)), Ok(Registered::Member));
-        assert_eq!(state.run(&node(2, 2)), Ok(Registered::Member), "asked again after a lost answer");
+        assert_eq!(state.run(&node(2, 2)), Ok(Registered::Member), "retry after a lost response");
         refused(&mut state, &node(2, 5), "tessera cluster replace 2");
         refused(&mut state, &node(1, 5), "tessera cluster replace 1");
     }
@@ -412,9 +400,9 @@ mod tests {
         assert_eq!((first.node, second.node), (4, 5));
         assert!(first.token.expose().starts_with("4-") && first.token.expose().len() == 34);
         assert_ne!(first.token.expose()[2..], second.token.expose()[2..]);
-        refused(&mut state, &node(4, 4), "needs the token");
-        refused(&mut state, &with_token(4, 4, &second.token), "not the join token");
-        refused(&mut state, &with_token(6, 4, &second.token), "never given out");
+        refused(&mut state, &node(4, 4), "needs its join token");
+        refused(&mut state, &with_token(4, 4, &second.token), "invalid join token");
+        refused(&mut state, &with_token(6, 4, &second.token), "never issued");
         assert_eq!(state.run(&with_token(4, 4, &first.token)), Ok(Registered::Member));
         assert_eq!(state.run(&with_token(4, 4, &first.token)), Ok(Registered::Member));
         refused(&mut state, &with_token(4, 8, &first.token), "tessera cluster replace 4");
@@ -431,7 +419,7 @@ mod tests {
         state.now = state.now.plus_seconds(60);
         refused(&mut state, &with_token(4, 4, &invited.token), "has expired");
         assert_eq!(state.run(&Invite::default()).unwrap().node, 5);
-        refused(&mut state, &with_token(4, 4, &invited.token), "never used again");
+        refused(&mut state, &with_token(4, 4, &invited.token), "cannot be reused");
     }
 
     #[test]
@@ -450,8 +438,8 @@ mod tests {
         state.run(&with_token(4, 4, &invited.token)).unwrap();
         assert_eq!(state.run(&Retire { node: 4 }), Ok(true));
         assert_eq!(state.run(&Retire { node: 4 }), Ok(false));
-        refused(&mut state, &with_token(4, 4, &invited.token), "never used again");
-        refused(&mut state, &node(4, 9), "never used again");
+        refused(&mut state, &with_token(4, 4, &invited.token), "cannot be reused");
+        refused(&mut state, &node(4, 9), "cannot be reused");
         assert_eq!(state.run(&Invite::default()).unwrap().node, 5);
         assert!(matches!(state.run(&Retire { node: 9 }), Err(Refusal::Other(text)) if text.contains("is 1")
             || text.contains("are 1")));
@@ -463,8 +451,8 @@ mod tests {
         assert!(
             matches!(state.run(&Retire { node: 1 }), Err(Refusal::Other(text)) if text.contains("only member"))
         );
-        assert_eq!(state.run(&Retire { node: 2 }), Ok(true), "an expected node that never came");
-        refused(&mut state, &node(2, 2), "never used again");
+        assert_eq!(state.run(&Retire { node: 2 }), Ok(true), "an initial node that never registered");
+        refused(&mut state, &node(2, 2), "cannot be reused");
     }
 
     #[test]
@@ -477,7 +465,7 @@ mod tests {
         state.run(&node(2, 2)).unwrap();
         let first = state.run(&replacing(2)).unwrap();
         let second = state.run(&replacing(2)).unwrap();
-        refused(&mut state, &with_token(first.node, 4, &first.token), "never used again");
+        refused(&mut state, &with_token(first.node, 4, &first.token), "cannot be reused");
         state.run(&with_token(second.node, 5, &second.token)).unwrap();
         let nodes = nodes(&state);
         let Some(NodeEntry::Member(member)) = nodes.nodes.get(&second.node) else { panic!("{nodes:?}") };

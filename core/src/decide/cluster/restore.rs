@@ -1,9 +1,8 @@
-//! Prepares a state that is restored from a backup for a new cluster.
+//! Prepares state restored from a backup for use in a new cluster.
 //!
-//! Counters stay as they are in the backup unless the operator asks for a margin. Without one, an OTP that was accepted after
-//! the backup would be accepted again, because nobody knows of it any more. What would always be dangerous is not restored:
-//! open challenges, which may have been answered since, and administrators' sessions and API keys, some of which may have been
-//! logged out or revoked since.
+//! Counters keep their values unless the operator requests a margin. Without one, an OTP used after the backup was
+//! taken can be replayed. Data that is always unsafe is not restored: open challenges may have been answered since, and
+//! administrator sessions and API keys may have been revoked.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -18,25 +17,23 @@ use crate::record::{ApiKeyV1, Key, Record, TokenV1, UsageV1};
 use crate::token::Spent;
 use crate::user::Serial;
 
-/// Adapts a state from a backup to a new cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restore {
-    /// Where the state comes from, for the audit trail.
+    /// Describes the backup in the audit log.
     pub origin: String,
     /// How many OTPs of each token to skip, along with all time steps up to now; `None` leaves all counters alone.
     pub advance: Option<u64>,
 }
 
-/// What a [`Restore`] did.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Restored {
-    /// Challenges, revocations and kept replies that were left out.
+    /// Number of challenges, revocations and cached replies that were dropped.
     pub left_out: u64,
     /// Tokens whose counter was advanced.
     pub advanced: u64,
     /// Tokens whose counter should have been advanced but that are unusable anyway.
     pub unusable: u64,
-    /// API keys that have ended; their names and scopes stay listed, so that replacements can be made.
+    /// Number of API keys invalidated. Their names and scopes stay listed so that they can be recreated.
     pub ended_keys: u64,
 }
 
@@ -46,7 +43,7 @@ impl Request for Restore {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Restored, Stop> {
         let state = cx.view.unrecorded();
         if state.record(&Key::ClusterSecret(KEY_CHECK.into())).is_none() {
-            let problem = "the backup is of a cluster whose first start was not complete";
+            let problem = "the backup was taken before the cluster finished bootstrapping";
             return Err(Refusal::Other(problem.to_owned()).into());
         }
         let mut restored = Restored::default();
@@ -70,7 +67,7 @@ impl Request for Restore {
             cx.view.delete(key);
         }
         for (key, record) in api_keys {
-            // The hash of a secret that nobody can know.
+            // A random hash, which no known secret matches.
             let record = ApiKeyV1 { secret_hash: cx.random.bytes(), ..ApiKeyV1::clone(&record) };
             cx.view.put(key, Record::ApiKey(Arc::new(record)));
             restored.ended_keys += 1;
@@ -92,7 +89,7 @@ impl Request for Restore {
     }
 }
 
-/// Whether a record is kept in the new cluster.
+/// Returns true if a record is kept in the new cluster.
 const fn survives(key: &Key) -> bool {
     match key {
         Key::Token(_)
@@ -108,7 +105,7 @@ const fn survives(key: &Key) -> bool {
         | Key::ApiKey(_)
         | Key::Gateway(_)
         | Key::Upgrades => true,
-        // The new cluster has its own nodes and audit trail.
+        // The new cluster has its own nodes and audit log.
         Key::Challenge(_)
         | Key::Session(_)
         | Key::CachedLogin(_)
@@ -127,7 +124,7 @@ const fn survives(key: &Key) -> bool {
 fn advance(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1, counters: u64, restored: &mut Restored) {
     let configuration = cx.view.configuration();
     let spent = Spent { counters, now: cx.facts.now, settings: &configuration.settings };
-    // Nothing can overtake this decision, so a hundred thousand reads need not be recorded.
+    // Nothing runs concurrently with a restore, so the many reads need not be recorded as preconditions.
     let mut usage = UsageV1::clone(&cx.view.unrecorded().usage(serial));
     match token.token_type.rules().give_up(token, &mut usage, spent) {
         Ok(()) => {
@@ -224,10 +221,10 @@ mod tests {
         assert!(!check(&mut state, "T1", "081804"), "the step of the restore");
         state.now = UnixMillis::from_seconds(1_111_111_111);
         assert!(check(&mut state, "T1", "050471"), "the step after it");
-        assert!(check(&mut state, "H1", "755224"), "a margin of 0 leaves counters of uses alone");
+        assert!(check(&mut state, "H1", "755224"), "a margin of 0 does not change HOTP counters");
     }
 
-    /// The OTPs of two slots of ten seconds.
+    /// Uses OTPs from two ten-second slots.
     #[test]
     fn all_slots_of_a_motp_token_up_to_the_restore_are_spent() {
         let mut state = TestState::with_users();
@@ -247,8 +244,8 @@ mod tests {
         assert!(check(&mut state, "M1", "502a59"), "a later one");
     }
 
-    /// The OTPs at the counters 256, 512 and 513. The one used after the backup may have been the first after the key was
-    /// plugged in.
+    /// Uses the OTPs for counters 256, 512 and 513. An OTP used after the backup may have been the first since the key
+    /// was plugged in.
     #[test]
     fn a_yubikey_gives_up_whole_uses() {
         let mut state = TestState::with_users();
@@ -319,6 +316,6 @@ mod tests {
     fn a_state_without_a_finished_first_start_is_refused() {
         let mut state = TestState::with_users();
         let refusal = state.run(&restore(None)).unwrap_err();
-        assert!(refusal.to_string().contains("first start"), "{refusal}");
+        assert!(refusal.to_string().contains("bootstrapping"), "{refusal}");
     }
 }

@@ -1,13 +1,12 @@
-//! Replaces the cluster key while the cluster runs.
+//! Online rotation of the cluster key.
 //!
-//! Which key is current is replicated: it is the one that seals the key check. [`SwitchKey`] seals the check under the next
-//! key. From its revision on, no transaction with a sealed secret of an earlier decision is applied ([`crate::decide::decide`]
-//! ensures that). Then [`Reseal`] seals everything else again in batches, each an ordinary transaction that conflicts with any
-//! other change of the same records. The records themselves show the progress, so any node can continue after a crash.
+//! The current key is the one that encrypts the replicated key check. [`SwitchKey`] re-encrypts the check with the new
+//! key. From that revision on, [`crate::decide::decide`] ensures that earlier decisions that write an encrypted secret
+//! conflict. [`Reseal`] then re-encrypts all other secrets in batches, each an ordinary transaction that conflicts with
+//! concurrent changes to its records. Progress is visible in the records, so any node can resume after a crash.
 //!
-//! A PIN hash cannot be computed again without the PIN. Its PIN key is derived one-way from the cluster key, and is stored as a
-//! cluster secret when that key is replaced. It is sealed like every other secret, so the former cluster key is no longer
-//! needed.
+//! PIN hashes cannot be recomputed without the PIN. Their key is derived one-way from the cluster key, so on rotation
+//! the old PIN key is stored as an encrypted cluster secret. The old cluster key is then no longer needed.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -24,25 +23,25 @@ use crate::txn::Revision;
 /// Prefix of the names of stored PIN keys; the number of the cluster key follows.
 const PIN_KEY: &str = "pin-key-";
 
-/// Where the key check is stored.
+/// Returns the record key of the key check.
 pub(crate) fn key_check() -> Key {
     Key::ClusterSecret(KEY_CHECK.into())
 }
 
-/// `cluster/keys/rotate`: from now on secrets are sealed under this key.
+/// `cluster/keys/rotate`: switches to a new key for encrypting secrets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SwitchKey {
-    /// The key. All nodes must hold it, which the node has checked.
+    /// The caller must check that all nodes have this key.
     pub to: KeyId,
 }
 
 impl Request for SwitchKey {
-    /// The key that was current before; the same one if there was nothing to do.
+    /// The previous key, which equals `to` if nothing changed.
     type Reply = KeyId;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<KeyId, Stop> {
         let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check()) else {
-            return Err(Refusal::Other("the first start of the cluster is not complete".to_owned()).into());
+            return Err(Refusal::Other("the cluster is still bootstrapping".to_owned()).into());
         };
         let from = check.secret.key;
         cx.audit.action_detail = format!("key {} -> {}", from.0, self.to.0).into();
@@ -73,20 +72,17 @@ impl SwitchKey {
     }
 }
 
-/// Seals the secrets of some records again under the current key. The node passes candidates it found in the state; each is
-/// checked again.
+/// Re-encrypts the secrets in the given records with the current key. The keys are only candidates and are rechecked.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reseal {
-    /// Candidates.
     pub keys: Vec<Key>,
 }
 
-/// What a [`Reseal`] did.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Resealed {
-    /// Secrets sealed again.
+    /// Number of secrets re-encrypted.
     pub done: u64,
-    /// Secrets that no key of this node opens, and that stay as they are.
+    /// Number of secrets left unchanged because this node cannot decrypt them.
     pub unreadable: u64,
 }
 
@@ -122,7 +118,7 @@ impl Request for Reseal {
     }
 }
 
-/// The key that seals secrets, and the revision of the key check; `None` before the first start is complete.
+/// Returns the current key and the revision of the key check, or `None` before bootstrap.
 #[must_use]
 pub fn current_key(state: &dyn StateRead) -> Option<(KeyId, Revision)> {
     let slot = state.record(&key_check())?;
@@ -130,19 +126,18 @@ pub fn current_key(state: &dyn StateRead) -> Option<(KeyId, Revision)> {
     Some((check.secret.key, slot.revision))
 }
 
-/// The revision of [`current_key`] alone; 0 before the first start is complete.
+/// Returns only the revision from [`current_key`], or 0 before bootstrap.
 #[must_use]
 pub fn key_revision(state: &dyn StateRead) -> Revision {
     state.record_revision(&key_check())
 }
 
-/// Prepares the keys of a node for a state: makes the current key active and adds the PIN keys the state keeps.
+/// Syncs a keyring with the state by activating the current key and loading the stored PIN keys.
 ///
-/// # Errors
-/// When the keyring lacks the current key, or a stored PIN key does not open.
+/// Fails if the keyring lacks the current key or a PIN key cannot be decrypted.
 pub fn prepare(state: &dyn StateRead, keyring: &mut Keyring) -> Result<(), SealError> {
     let Some((current, _)) = current_key(state) else { return Ok(()) };
-    // Even if the key is missing: then nothing may be sealed under another one.
+    // Activate the key even if it is missing, so that nothing gets encrypted with another one.
     keyring.activate(current);
     if keyring.check_value(current).is_none() {
         return Err(SealError::UnknownKey(current));
@@ -170,8 +165,8 @@ fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> 
     found
 }
 
-/// The keys of at most `limit` records after `after` that have a secret sealed under a key other than `current`, in order.
-/// Scans all records if there are none.
+/// Returns, in order, up to `limit` keys after `after` whose records have a secret not encrypted with `current`. This
+/// is a full scan if there are none.
 #[must_use]
 pub fn stale(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: usize) -> Vec<Key> {
     let mut found = Vec::new();
@@ -192,7 +187,7 @@ pub fn stale(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: 
     found
 }
 
-/// How much of a state depends on which key.
+/// Counts how many secrets depend on each key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyUse {
     /// Number of sealed secrets by key.
@@ -204,7 +199,7 @@ pub struct KeyUse {
 }
 
 impl KeyUse {
-    /// Counts. Scans all records.
+    /// Computes key usage with a full scan.
     #[must_use]
     pub fn of(state: &dyn StateRead) -> Self {
         let mut found = Self {
@@ -228,7 +223,7 @@ impl KeyUse {
         found
     }
 
-    /// The keys that are needed to use everything in the state.
+    /// Returns the keys that the state still depends on.
     pub fn needed(&self) -> impl Iterator<Item = KeyId> {
         let hashed = self.pins.keys().filter(|id| !self.pin_keys.contains(id));
         let mut needed: Vec<KeyId> = self.sealed.keys().chain(hashed).copied().collect();

@@ -1,4 +1,4 @@
-//! The key that signs the audit trail, and the signatures.
+//! The audit log's signing key and signatures.
 
 use zeroize::Zeroizing;
 
@@ -15,10 +15,7 @@ use crate::state::StateRead;
 /// Name of the cluster secret: the 32 bytes an Ed25519 key pair is derived from (RFC 8032 section 5.1.5).
 const SEAL_KEY: &str = "audit-signing-key";
 
-/// The secret the audit trail is signed with; `None` before the first start of the cluster is complete.
-///
-/// # Errors
-/// When it does not open with the keys of this node.
+/// Returns the audit log's signing secret, or `None` before bootstrap has completed.
 pub fn signing_secret(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -26,13 +23,13 @@ pub fn signing_secret(
     cluster_secret(state, keyring, SEAL_KEY)
 }
 
-/// Draws the signing secret of a new cluster.
+/// Generates the signing secret for a new cluster.
 pub(crate) fn draw_secret(cx: &mut Context<'_>) -> Result<(), Stop> {
     let secret = Zeroizing::new(cx.random.bytes::<32>());
     put_cluster_secret(cx, SEAL_KEY, secret.as_slice())
 }
 
-/// Adds a signature, made by the leader's node, to the history.
+/// Appends a signature made by the leader to the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddSeal(pub SealV1);
 
@@ -41,9 +38,9 @@ impl Request for AddSeal {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        // A precondition: a signature with a secret that has been replaced since is useless.
+        // This read is a precondition, because the signature is useless if the secret has since been replaced.
         if cx.view.get(&Key::ClusterSecret(SEAL_KEY.into())).is_none() {
-            return Err(Refusal::Other("the audit trail has no signing key".to_owned()).into());
+            return Err(Refusal::Other("the audit log has no signing key".to_owned()).into());
         }
         cx.history.push(HistoryRow::Seal(self.0.clone()));
         Ok(())

@@ -4,10 +4,9 @@ use super::bootstrap::check_key;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 
-/// The name of the module.
 pub const MODULE: &str = "default";
 
-/// Asks for the state of the security module, or to unlock it. Needs no right: it has to work before anything else.
+/// Queries or unlocks the security module. Requires no permission, because it must work before anything else does.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetupSecurityModule {
     /// `hsm_id`: the module to unlock.
@@ -15,7 +14,7 @@ pub struct SetupSecurityModule {
 }
 
 impl Request for SetupSecurityModule {
-    /// Whether the node can open what is sealed under the cluster key.
+    /// Whether the node can decrypt secrets with its cluster key.
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {

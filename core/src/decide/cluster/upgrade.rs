@@ -1,7 +1,7 @@
-//! Repairs data that earlier versions stored.
+//! Migrations for data stored by earlier versions.
 //!
-//! The leader runs each repair once, when no member of the cluster stores data the old way any more. The record under
-//! [`Key::Upgrades`] names the completed ones.
+//! The leader runs each migration once, when no member writes the old format any more. [`Key::Upgrades`] lists the
+//! completed ones.
 
 mod realms;
 
@@ -19,19 +19,17 @@ use crate::record::{IndexKey, Key, PolicyV1, Record, TokenType, UpgradesV1};
 use crate::state::StateRead;
 use crate::token::with_sealed_server;
 
-/// The name of the repair of the realms of tokens.
+/// The migration that fixes token realms.
 pub const TOKEN_REALMS: &str = "token-realms";
 
-/// The name of the repair of passwords in URLs.
+/// The migration that encrypts passwords in URLs.
 pub const URL_PASSWORDS: &str = "url-passwords";
 
-/// The name of the report on rights that administrators could do without.
+/// The one-time report on operations that now require a permission.
 pub const RIGHTS: &str = "rights";
 
-/// All repairs.
 pub const ALL: [&str; 3] = [TOKEN_REALMS, URL_PASSWORDS, RIGHTS];
 
-/// Whether a repair is complete.
 #[must_use]
 pub fn is_done(state: &dyn StateRead, name: &str) -> bool {
     matches!(
@@ -40,10 +38,9 @@ pub fn is_done(state: &dyn StateRead, name: &str) -> bool {
     )
 }
 
-/// Records that a repair is complete.
+/// Marks a migration as complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Complete {
-    /// Its name.
     pub name: &'static str,
 }
 
@@ -57,13 +54,13 @@ impl Request for Complete {
     }
 }
 
-/// For a cluster that starts with data of this version.
+/// Marks all migrations as complete, for a cluster created by this version.
 pub(crate) fn complete_all(cx: &mut Context<'_>) {
     let done = ALL.into_iter().map(Into::into).collect();
     cx.view.put(Key::Upgrades, Record::Upgrades(Arc::new(UpgradesV1 { done })));
 }
 
-/// Whether it was still to be done.
+/// Marks a migration as complete. Returns false if it already was.
 fn complete(cx: &mut Context<'_>, name: &str) -> bool {
     let mut upgrades = match cx.view.get(&Key::Upgrades) {
         Some(Record::Upgrades(upgrades)) => UpgradesV1::clone(&upgrades),
@@ -76,16 +73,16 @@ fn complete(cx: &mut Context<'_>, name: &str) -> bool {
     is_new
 }
 
-/// Seals passwords in the URLs of servers that check logins. At format level 1, tokens of type `remote` and policies stored
-/// them in the clear.
+/// Encrypts passwords in upstream server URLs, which `remote` tokens and policies stored in plaintext at format level
+/// 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SealUrls {
-    /// Records that may contain one.
+    /// Records that may contain such a password.
     pub keys: Vec<Key>,
 }
 
 impl Request for SealUrls {
-    /// How many contained one.
+    /// Number of records changed.
     type Reply = u64;
     const AUDITED: bool = false;
 
@@ -103,7 +100,7 @@ impl Request for SealUrls {
                         let action = action.into();
                         Some(Record::Policy(Arc::new(PolicyV1 { action, ..PolicyV1::clone(&policy) })))
                     }
-                    // Text that cannot be parsed has no effect, and is left for somebody to fix.
+                    // A policy that cannot be parsed has no effect and is left for an administrator to fix.
                     Ok(_) | Err(Stop::Refuse(_)) => None,
                     Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
                 },
@@ -118,7 +115,7 @@ impl Request for SealUrls {
     }
 }
 
-/// The records that [`SealUrls`] has to check.
+/// Returns the records that [`SealUrls`] has to check.
 #[must_use]
 pub fn with_urls(state: &dyn StateRead) -> Vec<Key> {
     let (_, mut keys) = state.index(&IndexKey::TokensOfType(TokenType::Remote));
@@ -126,7 +123,7 @@ pub fn with_urls(state: &dyn StateRead) -> Vec<Key> {
     keys
 }
 
-/// Notes in the audit trail, once, what administrators could do without a right until now, and how to grant it to them.
+/// Reports once in the audit log which operations now require a permission, and how to grant it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TellRights;
 
@@ -190,7 +187,7 @@ mod tests {
         };
         assert_eq!(is_clear(&state), [true, true]);
         let request = SealUrls { keys: with_urls(&state) };
-        assert_eq!(request.keys.len(), 3, "tokens of other types have none");
+        assert_eq!(request.keys.len(), 3, "other token types have no URL");
         assert_eq!(state.run(&request), Ok(2));
         assert_eq!(is_clear(&state), [false, false]);
         assert_eq!(state.run(&request), Ok(0));

@@ -8,10 +8,10 @@ use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead};
 use crate::state::StateRead;
 use crate::user::{Owner, RealmName};
 
-/// Which tokens are counted.
+/// A category of tokens to count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TokenStatus {
-    /// Their owners instead of the tokens themselves.
+    /// Count owners instead of tokens.
     users: bool,
     active: Option<bool>,
     assigned: Option<bool>,
@@ -66,7 +66,7 @@ impl TokenStatus {
         Some(status)
     }
 
-    /// Whether a text combines states that no token can have at once, such as `active&inactive`.
+    /// Returns true if `text` combines mutually exclusive states, such as `active&inactive`.
     #[must_use]
     pub fn is_contradiction(text: &str) -> bool {
         let words: Vec<&str> = text.split('&').map(str::trim).collect();
@@ -75,7 +75,7 @@ impl TokenStatus {
             && (has(["active", "inactive"]) || has(["assigned", "unassigned"]))
     }
 
-    /// The name, with the activity first.
+    /// Returns the canonical name, with `active` or `inactive` first.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match (self.users, self.active, self.assigned) {
@@ -98,7 +98,6 @@ impl TokenStatus {
     }
 }
 
-/// Numbers by state.
 pub type Counts = BTreeMap<TokenStatus, u64>;
 
 /// Counts tokens one by one.
@@ -119,7 +118,7 @@ impl Tally {
         }
     }
 
-    /// The numbers of all requested states, zeros included.
+    /// Returns the count for each requested status, including zeros.
     pub(crate) fn counts(self, statuses: &BTreeSet<TokenStatus>) -> Counts {
         let users = u64::try_from(self.owners.len()).unwrap_or(u64::MAX);
         let number = |status: &TokenStatus| {
@@ -129,7 +128,7 @@ impl Tally {
     }
 }
 
-/// Whether a token is counted under a realm, or under [`NO_REALM`].
+/// Returns true if a token is counted under a realm, or under [`NO_REALM`].
 pub(crate) fn belongs(token: &TokenHead<'_>, realm: &RealmName) -> bool {
     token.realms.contains(&realm.as_str().into()) || (token.realms.is_empty() && realm.as_str() == NO_REALM)
 }

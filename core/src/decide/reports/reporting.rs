@@ -1,7 +1,6 @@
-//! Reports: how many tokens there were at which time.
+//! Historical token counts.
 //!
-//! Whatever a decision writes, this module notices a change in the number of tokens once the decision is complete, so no
-//! request has to take care of it.
+//! Changes in the counts are detected from a decision's writes once it is complete, so requests need not report them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,8 +22,8 @@ use crate::record::{IndexKey, Key, Record, ReportFloorsV1, TokenHead, TokenType,
 use crate::user::RealmName;
 use crate::view::TokenChange;
 
-/// Notes the number of tokens if a request changed it: `tokennum` in the audit row of administrative calls, and the reports
-/// that policies ask for.
+/// Records token counts if a request changed them: `tokennum` in the audit row of administrative calls, and the report
+/// rows that policies require.
 pub(crate) fn note_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let changes: Vec<TokenChange> = cx.view.token_changes().into_iter().filter(is_counted).collect();
     if changes.is_empty() {
@@ -63,7 +62,7 @@ pub(crate) fn note_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Whether a change can change a number.
+/// Returns true if a change can affect any count.
 fn is_counted(change: &TokenChange) -> bool {
     match (&change.before, &change.after) {
         (Some(before), Some(after)) => {
@@ -74,18 +73,18 @@ fn is_counted(change: &TokenChange) -> bool {
     }
 }
 
-/// The realms a token is counted under.
+/// Returns the realms a token is counted under.
 fn places(token: &TokenV1) -> Vec<RealmName> {
     if token.realms.is_empty() { vec![RealmName::from(NO_REALM)] } else { token.realms.clone() }
 }
 
-/// The number of all stored tokens, as far as this node knows.
+/// Returns the number of all stored tokens, as far as this node knows.
 pub(crate) fn stored_tokens(cx: &Context<'_>) -> usize {
     let state = cx.view.unrecorded();
     TokenType::ALL.iter().map(|known| state.index_len(&IndexKey::TokensOfType(*known))).sum()
 }
 
-/// A number of tokens as audit rows show it.
+/// Formats a token count for an audit row.
 pub(crate) fn described(tokens: usize) -> String {
     format!("tokennum = {tokens}")
 }
@@ -101,8 +100,7 @@ fn note_number(cx: &mut Context<'_>, changes: &[TokenChange]) {
         if detail.is_empty() { number.into() } else { format!("{detail}, {number}").into() };
 }
 
-/// The numbers of a realm after the request. Not a precondition: of two requests at the same moment, the later one may miss
-/// what the earlier one changed.
+/// Returns a realm's counts after the request. The reads are not preconditions, so a concurrent change may be missed.
 fn count(
     cx: &Context<'_>,
     realm: &RealmName,
@@ -135,11 +133,9 @@ fn count(
     tally.counts(statuses)
 }
 
-/// The numbers that policies want recorded for a realm, or for [`NO_REALM`]. Policies for the realm itself take precedence over
-/// those for all realms; several of the same kind add up.
+/// Returns the statuses that policies report for a realm or [`NO_REALM`].
 ///
-/// # Errors
-/// A refusal if a policy cannot be parsed.
+/// Policies for the realm take precedence over wildcard policies. Policies with equal precedence are combined.
 pub(crate) fn reported_statuses(
     cx: &mut Context<'_>,
     realm: &RealmName,
@@ -177,7 +173,7 @@ pub(crate) fn reported_statuses(
     Ok(statuses)
 }
 
-/// `system/getReportedStatuses`: which numbers policies want recorded, by realm.
+/// `system/getReportedStatuses`: lists the reported statuses by realm.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReportedStatuses {
     /// Parameter `realms`.
@@ -195,20 +191,20 @@ impl Request for ReportedStatuses {
     }
 }
 
-/// Which reports were deleted.
+/// Watermarks up to which report rows count as deleted.
 pub type Deleted = Arc<ReportFloorsV1>;
 
-/// What the caller may see of the reports: the right to a call, and its realms. The node reads the rows themselves.
+/// Authorizes a read of the reports and returns the visible realms. The node reads the rows itself.
 #[derive(Clone, Debug)]
 pub struct ViewReports {
-    /// The right, of scope `reporting.access`.
+    /// The required permission, in scope `reporting.access`.
     pub action: &'static Action<bool>,
     /// Parameter `realms`.
     pub realms: String,
 }
 
 impl Request for ViewReports {
-    /// The realms, and what must not be shown.
+    /// The visible realms and the deletion watermarks.
     type Reply = (Vec<RealmName>, Deleted);
     const LISTS: bool = true;
 
@@ -228,15 +224,14 @@ fn deleted(cx: &mut Context<'_>) -> Deleted {
 
 /// `reporting/delete_all`, `reporting/delete_before`.
 ///
-/// Rows cannot be taken out of the history, so deleted ones are noted and no longer shown. The rows themselves go with the
-/// retention of the audit trail.
+/// The history is append-only, so deleted rows are only hidden. Audit log retention removes them eventually.
 #[derive(Clone, Debug)]
 pub struct DeleteReports {
-    /// The right, of scope `reporting.access`.
+    /// The required permission, in scope `reporting.access`.
     pub action: &'static Action<bool>,
     /// Parameter `realms`.
     pub realms: String,
-    /// The numbers of the rows to delete, by realm and state, without gaps. Realms that are not the caller's are left alone.
+    /// Row numbers to delete, by realm and status, without gaps. Realms that the caller cannot access are skipped.
     pub rows: BTreeMap<(RealmName, Box<str>), Vec<u64>>,
 }
 
@@ -322,7 +317,7 @@ mod tests {
         enroll(&mut state, "H4", "");
         assert_eq!(reports(&state), [owned("lab", "total", 1), owned(NO_REALM, "total", 1)]);
         state.reports.clear();
-        // The same token again changes no number.
+        // Re-enrolling the same token does not change any count.
         enroll(&mut state, "H4", "");
         assert_eq!(reports(&state), []);
     }

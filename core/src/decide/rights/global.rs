@@ -1,5 +1,4 @@
-//! Rights that apply as a whole and not to realms: to the configuration, the audit trail, the tools, some numbers, and the
-//! cluster itself.
+//! Global permissions, which are independent of realms: configuration, audit log, tools, monitoring and cluster.
 
 use super::super::policies::{Who, subject};
 use crate::context::{Context, Request};
@@ -9,19 +8,19 @@ use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Action, access, cluster, definitions};
 
-/// What an administrator needs for a call. Each line of the web interface's route table names one.
+/// The permission that a call requires. Every entry in the API route table specifies one.
 #[derive(Clone, Copy, Debug)]
 pub enum Right {
-    /// No right: the call is about the callers themselves, or returns nothing confidential.
+    /// A session is enough, because the call affects only the caller or returns nothing confidential.
     Session,
-    /// The decision determines and checks the right. Mostly it applies to realms, and only the decision knows which ones.
+    /// The request checks the permission itself, usually because only it knows the realms involved.
     Decided,
-    /// A right that applies as a whole. [`Permission`] checks it before anything is done for the call.
+    /// A global permission, checked by [`Permission`] before the call is processed.
     To(&'static Action<bool>),
 }
 
 impl Right {
-    /// Whether this is what a request needs that declares a right to the configuration.
+    /// Returns true if this is consistent with the system permission that a request declares.
     #[must_use]
     pub fn covers(self, needed: SystemRight) -> bool {
         match self {
@@ -32,7 +31,7 @@ impl Right {
     }
 }
 
-/// Asks whether the caller has a right that applies as a whole, and changes nothing.
+/// Checks that the caller has a global permission.
 #[derive(Clone, Copy, Debug)]
 pub struct Permission(pub &'static Action<bool>);
 
@@ -46,7 +45,7 @@ impl Request for Permission {
     }
 }
 
-/// Refuses an administrator without a right that applies as a whole.
+/// Requires a global permission.
 pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(), Stop> {
     if is_granted(cx, action)? {
         return Ok(());
@@ -54,14 +53,14 @@ pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(),
     Err(Refusal::NotAllowed(format!("you do not have the right to {}", purpose(action))).into())
 }
 
-/// What an action allows, in the words of a refusal.
+/// Describes an action for a permission error.
 fn purpose(action: &Action<bool>) -> String {
     let Action { scope, name, .. } = action;
     match scope {
         Scope::System => format!("{name} the system configuration"),
-        Scope::Audit => "see the audit trail".to_owned(),
+        Scope::Audit => "view the audit log".to_owned(),
         Scope::Tools => format!("use the tool '{name}'"),
-        Scope::Cluster if *name != cluster::READ.name => format!("command the cluster: {scope}/{name}"),
+        Scope::Cluster if *name != cluster::READ.name => format!("manage the cluster: {scope}/{name}"),
         Scope::Admin
         | Scope::Authentication
         | Scope::Authorization
@@ -74,11 +73,11 @@ fn purpose(action: &Action<bool>) -> String {
         | Scope::Ocra2
         | Scope::Reporting
         | Scope::ReportingAccess
-        | Scope::Selfservice => format!("see this: {scope}/{name}"),
+        | Scope::Selfservice => format!("view {scope}/{name}"),
     }
 }
 
-/// Whether the caller has a right that applies as a whole. In a scope without active policies everybody has all of them.
+/// Returns true if the caller has a global permission. A scope with no active policies grants everything.
 fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     if action.scope == Scope::Cluster {
@@ -93,11 +92,11 @@ fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop>
     configuration.policies.is_set(action.scope, action.name, &subject, cx)
 }
 
-/// Whether the caller has a right of scope `cluster`.
+/// Returns true if the caller has a permission in scope `cluster`.
 ///
-/// Administrators who were limited before this scope existed must stay limited. So any policy about administrators closes the
-/// scope, whatever its own scope, and those who may read and write the configuration, policies included, need no further
-/// policy. An API key was created for its part of the interface, and does not get into another one.
+/// Administrators who were restricted before this scope existed must stay restricted, so an active policy in any
+/// administrator scope also restricts this one. Administrators who can read and write the configuration, and thus the
+/// policies, need no further policy. API keys are limited by their own scopes instead.
 pub(crate) fn commands_cluster(cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
@@ -140,7 +139,7 @@ mod tests {
         state
     }
 
-    /// The orders that `root` may give.
+    /// Returns the cluster actions that the caller may perform.
     fn orders(state: &mut TestState) -> Vec<&'static str> {
         let all: [&'static Action<bool>; 5] =
             [&cluster::READ, &cluster::BACKUP, &cluster::MEMBERS, &cluster::KEYS, &cluster::MAINTENANCE];
@@ -190,7 +189,7 @@ mod tests {
         }
     }
 
-    /// A policy about people does not stop a program that takes backups with its own key.
+    /// Policies for human administrators must not break a backup job that uses an API key.
     #[test]
     fn an_api_key_is_limited_by_its_own_scopes() {
         let mut state = state();
@@ -203,7 +202,7 @@ mod tests {
             resolver: crate::facts::API_KEYS.into(),
         };
         state.caller.administrator = Some(Administrator { resolver: root().resolver, ..key.clone() });
-        assert!(orders(&mut state).is_empty(), "a realm of this name makes no key");
+        assert!(orders(&mut state).is_empty(), "the realm name alone does not make the caller an API key");
         state.caller.administrator = Some(key);
         assert_eq!(orders(&mut state), ALL);
     }
@@ -213,11 +212,11 @@ mod tests {
         let mut state = state();
         for (action, text) in [
             (&access::WRITE, "write the system configuration"),
-            (&access::VIEW, "see the audit trail"),
+            (&access::VIEW, "view the audit log"),
             (&access::IMPORT_USERS, "use the tool 'import_users'"),
-            (&access::CONFIG, "see this: monitoring/config"),
-            (&cluster::READ, "see this: cluster/read"),
-            (&cluster::BACKUP, "command the cluster: cluster/backup"),
+            (&access::CONFIG, "view monitoring/config"),
+            (&cluster::READ, "view cluster/read"),
+            (&cluster::BACKUP, "manage the cluster: cluster/backup"),
         ] {
             add_policy_for(&mut state, "p", action.scope.name(), "*", "somebody");
             let refusal = Refusal::NotAllowed(format!("you do not have the right to {text}"));

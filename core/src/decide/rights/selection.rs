@@ -1,4 +1,4 @@
-//! Which tokens a request is about.
+//! Selects tokens by serial, wildcard or owner.
 
 use crate::pattern::matches_pattern;
 use std::ops::ControlFlow;
@@ -13,7 +13,7 @@ use crate::policy::catalogue::Action;
 use crate::record::{TokenHead, TokenV1};
 use crate::user::{RealmName, Serial};
 
-/// How many tokens one transaction changes: their definitions, and the proof that they were read, fit into a log entry.
+/// Tokens changed per transaction, chosen so that their records and preconditions fit in one log entry.
 const PART_TOKENS: usize = 4000;
 
 /// The parameters that select tokens.
@@ -23,7 +23,7 @@ pub struct Selection {
     pub serial: Option<String>,
     /// The owner.
     pub user: UserParams,
-    /// Limits the tokens that a wild card matches to these.
+    /// Restricts wildcard matches to this range.
     pub part: Option<Part>,
 }
 
@@ -32,23 +32,22 @@ pub struct Selection {
 pub struct Part {
     /// `None` to start at the beginning.
     pub after: Option<Serial>,
-    /// `None` to go on to the end.
+    /// `None` to continue to the end.
     pub last: Option<Serial>,
 }
 
-/// A change of the selected tokens.
+/// A request that modifies the selected tokens.
 pub trait ChangesTokens: Request {
-    /// The rights it needs for each of them.
+    /// Returns the permissions required for each token.
     fn actions(&self) -> Vec<&'static Action<bool>>;
 }
 
-/// Divides a selection into parts that one transaction can change: a wild card may match all tokens of the cluster.
+/// Splits a selection into batches that each fit in a transaction, since a wildcard may match every token.
 #[derive(Clone, Debug)]
 pub struct InParts {
-    /// The whole.
     pub selection: Selection,
-    /// As in [`ChangesTokens`]. If the right is missing for any token, that token is the only part, so that no other is changed
-    /// before the refusal.
+    /// See [`ChangesTokens`]. If a permission is missing for any token, that token becomes the only batch, so that the
+    /// request fails before anything is changed.
     pub actions: Vec<&'static Action<bool>>,
 }
 
@@ -57,20 +56,18 @@ pub struct InParts {
 pub struct Selected {
     /// Serials of existing tokens; a token selected by serial and by user occurs twice.
     pub serials: Vec<Serial>,
-    /// The user of the request.
     pub user: Identified,
 }
 
-/// Tells the caller of an operation that counts tokens why the count is 0.
+/// The number of tokens that an operation changed, with an explanation if it is 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Count {
-    /// How many tokens were changed.
     pub tokens: u32,
-    /// Set if the count is 0 and something was asked for.
+    /// Set if a serial or user was given but no token was changed.
     pub missing: Option<Missing>,
 }
 
-/// What had no tokens; becomes `detail.message`.
+/// The selector that matched no tokens, reported in `detail.message`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Missing {
     /// No token with this serial.
@@ -80,7 +77,7 @@ pub enum Missing {
 }
 
 impl Count {
-    /// The result of a change made in parts.
+    /// Adds up the results of several batches.
     #[must_use]
     pub fn sum(parts: Vec<Self>) -> Self {
         let tokens = parts.iter().fold(0, |sum: u32, part| sum.saturating_add(part.tokens));
@@ -89,7 +86,7 @@ impl Count {
 }
 
 impl Request for InParts {
-    /// The parts, which together are the selection.
+    /// Batches that together cover the selection.
     type Reply = Vec<Selection>;
     const AUDITED: bool = false;
     const LISTS: bool = true;
@@ -126,7 +123,7 @@ impl Request for InParts {
         let parts = foreign.map_or(parts, |foreign| vec![foreign]);
         let selection = |(place, part)| Selection {
             part: Some(part),
-            // The user's tokens are changed once.
+            // Only the first batch includes the user's tokens.
             user: if place == 0 { whole.user.clone() } else { UserParams::default() },
             ..whole.clone()
         };
@@ -135,41 +132,39 @@ impl Request for InParts {
 }
 
 impl Selection {
-    /// A single token, or a pattern.
+    /// Selects by serial or wildcard pattern.
     #[must_use]
     pub fn serial(serial: &str) -> Self {
         Self { serial: Some(serial.to_owned()), ..Self::default() }
     }
 
-    /// The serial parameter, if it was sent and not empty.
+    /// Returns the serial parameter, if it was sent and not empty.
     #[must_use]
     pub fn wanted_serial(&self) -> Option<&str> {
         self.serial.as_deref().filter(|serial| !serial.is_empty())
     }
 
-    /// A serial without wild card.
+    /// Returns the serial if it contains no wildcard.
     #[must_use]
     pub fn exact_serial(&self) -> Option<&str> {
         self.wanted_serial().filter(|serial| !serial.contains('*'))
     }
 
-    /// Concurrent changes of very many tokens would only conflict.
+    /// Returns a shared queue key for wildcard changes, which would conflict if they ran concurrently.
     #[must_use]
     pub fn lane(&self) -> Option<String> {
         self.has_wild_card().then(|| "many tokens".to_owned())
     }
 
-    /// Whether the serial may match many tokens.
     #[must_use]
     pub fn has_wild_card(&self) -> bool {
         self.wanted_serial().is_some_and(|serial| serial.contains('*'))
     }
 
-    /// Selects the tokens. If both parameters are given, the selections follow one another, with the user's tokens limited to
-    /// the serial. The tokens are recorded as read, and named in the audit row.
+    /// Resolves the selection, records the tokens as read and adds them to the audit row.
     ///
-    /// # Errors
-    /// To ask a resolver, or if the login belongs to several users.
+    /// If both parameters are given, the result is the serial's matches followed by the user's tokens that match the
+    /// serial. Fails if the login is ambiguous.
     pub fn resolve(&self, cx: &mut Context<'_>) -> Result<Selected, Stop> {
         let user = identify(cx, &self.user)?;
         let known = user.clone().known()?;
@@ -187,7 +182,7 @@ impl Selection {
         Ok(Selected { serials, user })
     }
 
-    /// The count to report for a selection that changed this many tokens.
+    /// Builds the reply for an operation that changed `tokens` tokens.
     #[must_use]
     pub fn count(&self, tokens: usize) -> Count {
         let missing = match (tokens, self.wanted_serial(), self.user.user.as_str()) {
@@ -199,7 +194,7 @@ impl Selection {
     }
 }
 
-/// Existing tokens with this serial; `*` matches any text.
+/// Returns the existing tokens that match a serial, in which `*` is a wildcard.
 fn by_serial(cx: &mut Context<'_>, wanted: &str, part: Option<&Part>) -> Vec<Serial> {
     let mut candidates = Vec::new();
     if wanted.contains('*') {
@@ -210,7 +205,8 @@ fn by_serial(cx: &mut Context<'_>, wanted: &str, part: Option<&Part>) -> Vec<Ser
     candidates.into_iter().filter(|serial| cx.view.token(serial).is_some()).collect()
 }
 
-/// Candidates for a pattern, in order. Unrecorded; the caller reads each one again through the view.
+/// Visits the tokens that match a pattern, in order. The reads are not recorded, so the caller must reread each token
+/// through the view.
 fn scan(cx: &Context<'_>, pattern: &str, part: Option<&Part>, found: &mut dyn FnMut(&str, &TokenHead<'_>)) {
     let prefix = pattern.split('*').next().unwrap_or_default();
     let after = part.and_then(|part| part.after.as_ref()).map(Serial::as_str);
@@ -228,8 +224,8 @@ fn scan(cx: &Context<'_>, pattern: &str, part: Option<&Part>, found: &mut dyn Fn
 
 /// Adds the affected tokens to the audit row.
 ///
-/// Unless the request names a user, their owner and realms are added too, so that a search of the trail for the owner finds the
-/// row. Tokens of several owners have none in common, and a user store that does not answer leaves the owner out.
+/// Unless the request names a user, the owner and realms are added too, so that searching the audit log by owner finds
+/// the row. They are omitted if they differ between tokens. The owner is also omitted if the resolver is unavailable.
 pub(crate) fn note_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
     note_serials(cx, serials);
     if !cx.audit.user.is_empty() {
@@ -257,7 +253,7 @@ pub(crate) fn note_realms(row: &mut AuditRowV1, token: &TokenV1) {
     }
 }
 
-/// Adds the affected tokens and their types to the audit row, separated by blanks and without duplicates.
+/// Adds the serials and token types to the audit row, space-separated and deduplicated.
 pub(crate) fn note_serials(cx: &mut Context<'_>, serials: &[Serial]) {
     let mut names: Vec<&str> = Vec::new();
     let mut types: Vec<&str> = Vec::new();
@@ -403,7 +399,7 @@ mod tests {
     }
 
     proptest! {
-        /// The definition: a text matches if the pattern's pieces occur in it one after the other.
+        /// By definition, a string matches if it contains the pattern's literal parts in order.
         #[test]
         fn a_pattern_made_from_a_text_matches_it(pieces in prop::collection::vec("[ab]{0,3}", 1..5), gap in "[abc]{0,4}") {
             let text = pieces.join(&gap);

@@ -1,4 +1,4 @@
-//! What administrators could do before there were rights for it, and no longer can.
+//! Reports operations that used to need no permission and are denied after an upgrade.
 
 use std::collections::BTreeSet;
 
@@ -6,12 +6,11 @@ use crate::policy::catalogue::{access, admin};
 use crate::policy::{Policy, PolicySet, Scope};
 use crate::user::PolicyName;
 
-/// What an upgrade from a version without the scope `cluster` takes away under these policies, in sentences.
+/// Returns messages that describe the access lost by upgrading from a version without the `cluster` scope.
 ///
-/// It covers orders to the cluster, and changes of tokens that needed no right. Each policy whose administrators lose something
-/// gets a sentence with the command that restores it; there are none if no policy limits administrators, or all of them have
-/// what they need. Administrators whom no policy names are not listed; if nobody at all could command the cluster, an extra
-/// sentence says so.
+/// This covers cluster operations and token changes that needed no permission. There is one message per affected
+/// policy, with the command that restores access. Administrators who appear in no policy are not listed. An extra
+/// message is added if no administrator could manage the cluster.
 #[must_use]
 pub fn lost_by_upgrade(policies: &PolicySet) -> Vec<String> {
     let mut sentences = lost_orders(policies);
@@ -19,7 +18,7 @@ pub fn lost_by_upgrade(policies: &PolicySet) -> Vec<String> {
     sentences
 }
 
-/// The orders: administrators who neither have the whole scope `system` nor are named in the scope `cluster`.
+/// Reports administrators who have neither full `system` access nor a `cluster` policy.
 fn lost_orders(policies: &PolicySet) -> Vec<String> {
     if !policies.limits_administrators() {
         return Vec::new();
@@ -33,8 +32,8 @@ fn lost_orders(policies: &PolicySet) -> Vec<String> {
     if commanders.0.is_empty() {
         let command = command(policies, "cluster", &["--scope cluster", "--action '*'", "--admin '*'"]);
         sentences.push(format!(
-            "no administrator may give orders to the cluster any more, such as backups and new nodes; to let all of them \
-             as before: {command}"
+            "no administrator can run cluster operations such as backups or adding nodes any more; to allow all of \
+             them as before: {command}"
         ));
     }
     let mut told = BTreeSet::new();
@@ -47,7 +46,7 @@ fn lost_orders(policies: &PolicySet) -> Vec<String> {
         let wanted = format!("{}_cluster", policy.name);
         let command = command(policies, &wanted, &["--scope cluster", "--action '*'", &admin]);
         sentences.push(format!(
-            "policy {}: {users} may not give orders to the cluster any more, such as backups and new nodes; to allow it: \
+            "policy {}: {users} can no longer run cluster operations such as backups or adding nodes; to allow it: \
              {command}",
             policy.name
         ));
@@ -55,7 +54,7 @@ fn lost_orders(policies: &PolicySet) -> Vec<String> {
     sentences
 }
 
-/// The changes of tokens: administrators who have rights in realms, but not `set`.
+/// Reports administrators who have realm permissions but lack `set`.
 fn lost_changes(policies: &PolicySet) -> Vec<String> {
     let mut sentences = Vec::new();
     for policy in about_administrators(policies).filter(|policy| policy.scope == Some(Scope::Admin)) {
@@ -66,7 +65,7 @@ fn lost_changes(policies: &PolicySet) -> Vec<String> {
             theirs.contains("*") || theirs.is_superset(&realms)
         });
         let Some(users) = Holders::of(here).missing(&policy.fields.user) else { continue };
-        // A policy that names somebody hides those for everybody, so it has to repeat them where they apply.
+        // A policy for specific users shadows wildcard policies, so it must include their realms too.
         let everybody = setting().filter(|other| names(&other.fields.user).contains("*"));
         let realms: BTreeSet<&str> =
             realms.into_iter().chain(everybody.flat_map(|other| names(&other.fields.realm))).collect();
@@ -76,7 +75,7 @@ fn lost_changes(policies: &PolicySet) -> Vec<String> {
         let wanted = format!("{}_set", policy.name);
         let command = command(policies, &wanted, &["--scope admin", "--action set", &realm, &admin]);
         sentences.push(format!(
-            "policy {}: {users} may not change descriptions, phone numbers, validity and counters of tokens any more; to \
+            "policy {}: {users} can no longer change token descriptions, phone numbers, validity or counters; to \
              allow it: {command}",
             policy.name
         ));
@@ -84,13 +83,13 @@ fn lost_changes(policies: &PolicySet) -> Vec<String> {
     sentences
 }
 
-/// The active policies that grant administrators something.
+/// Returns the active policies that grant administrators something.
 fn about_administrators(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
     let scopes = Scope::ALL.into_iter().filter(|scope| scope.is_about_administrators());
     scopes.flat_map(|scope| granting(policies, scope, None))
 }
 
-/// The active policies of a scope that grant an action, or any.
+/// Returns the active policies in a scope that grant `action`, or any action if it is `None`.
 fn granting<'a>(
     policies: &'a PolicySet,
     scope: Scope,
@@ -107,7 +106,7 @@ fn granting<'a>(
         .filter(grants)
 }
 
-/// The administrators that policies name. A list with exceptions counts as one name.
+/// The administrators listed in a set of policies. A list with exclusions counts as a single name.
 struct Holders<'a>(BTreeSet<&'a str>);
 
 impl<'a> Holders<'a> {
@@ -128,19 +127,19 @@ impl<'a> Holders<'a> {
         self.0.contains("*") || self.0.contains(name)
     }
 
-    /// The names in a user column that are not among these.
+    /// Returns the names in `users` that are not in this set.
     fn missing(&self, users: &str) -> Option<String> {
         let missing: Vec<&str> = Self::named(users).into_iter().filter(|name| !self.has(name)).collect();
         (!missing.is_empty()).then(|| missing.join(", "))
     }
 }
 
-/// The names in a column, which commas separate.
+/// Splits a comma-separated policy field.
 fn names(column: &str) -> BTreeSet<&str> {
     column.split(',').map(str::trim).filter(|name| !name.is_empty()).collect()
 }
 
-/// The command that creates a policy. Its name is the wanted one, or a similar one that is not taken.
+/// Builds the command that creates a policy, adjusting the name if it is taken.
 fn command(policies: &PolicySet, wanted: &str, columns: &[&str]) -> String {
     let allowed = |c: char| if c.is_ascii_alphanumeric() { c } else { '_' };
     let mut name: String = wanted.chars().map(allowed).collect();
@@ -150,7 +149,7 @@ fn command(policies: &PolicySet, wanted: &str, columns: &[&str]) -> String {
     format!("tessera policy set {name} {}", columns.join(" "))
 }
 
-/// A text quoted as one word for a shell.
+/// Quotes a string as a single shell argument.
 fn quoted(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '@');
     if text.chars().all(is_plain) { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
@@ -163,7 +162,7 @@ mod tests {
     use super::*;
     use crate::record::PolicyV1;
 
-    /// Policies as name, scope, action, realm, user.
+    /// Compiles policies given as `[name, scope, action, realm, user]`.
     fn compile(policies: &[[&str; 5]]) -> PolicySet {
         PolicySet::compile(policies.iter().map(|[name, scope, action, realm, user]| {
             let record = PolicyV1 {
@@ -177,7 +176,7 @@ mod tests {
         }))
     }
 
-    /// The proposed commands.
+    /// Returns the proposed commands.
     fn commands(policies: &[[&str; 5]]) -> Vec<String> {
         let sentences = lost_by_upgrade(&compile(policies));
         let command = |text: String| text.split_once(": tessera policy set ").unwrap().1.to_owned();
@@ -230,7 +229,7 @@ mod tests {
         );
     }
 
-    /// A policy that names somebody for one realm would hide what everybody has in another.
+    /// A user-specific policy for one realm would shadow the wildcard policy for another.
     #[test]
     fn a_proposal_keeps_what_everybody_has() {
         let all = ["all", "admin", "set", "lab", "*"];
@@ -242,7 +241,7 @@ mod tests {
         );
     }
 
-    /// The proposals are valid policies, and after them nothing is missing.
+    /// The suggested policies are valid and restore all access.
     #[test]
     fn the_commands_do_what_they_promise() {
         let before = [

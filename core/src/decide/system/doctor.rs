@@ -1,7 +1,7 @@
-//! The checks of `tessera doctor`: weaknesses of a live configuration, as typed findings.
+//! The checks behind `tessera doctor`, which report weaknesses in the live configuration.
 //!
-//! [`CheckConfiguration`] covers what is replicated and small. [`check_tokens`] reads every token, so the node runs it on a
-//! blocking thread. [`check_cluster`] judges what the node has found out about the members.
+//! [`CheckConfiguration`] covers the replicated configuration. [`check_tokens`] reads every token, so the node runs it
+//! on a blocking thread. [`check_cluster`] evaluates the member status that the node has collected.
 
 mod administrators;
 mod cluster;
@@ -23,7 +23,7 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 
-/// `system/doctor`: writes the audit row for a look at the findings. The checks write none, because every page repeats them.
+/// `system/doctor`: audits a request for the findings. The checks are not audited, because they run for every page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ViewFindings;
 
@@ -45,7 +45,7 @@ impl Request for CheckConfiguration {
     type Reply = Vec<Finding>;
     const AUDITED: bool = false;
     const LISTS: bool = true;
-    /// Resolvers in the realm of administrators list their users.
+    /// Slow because it lists the users of every resolver in the admin realm.
     const SLOW: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
@@ -66,7 +66,7 @@ fn open_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding>
     unknown.into_iter().chain(without_token).collect()
 }
 
-/// TLS authenticates every packet, so the exception does no harm there.
+/// Skips TLS clients, because TLS authenticates every packet anyway.
 fn unsigned_radius_clients(configuration: &Configuration) -> impl Iterator<Item = Finding> {
     let clients = configuration.gateways.iter();
     clients

@@ -1,4 +1,4 @@
-//! Adding, changing, listing, trying and removing RADIUS clients.
+//! Management and testing of RADIUS clients.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -16,28 +16,27 @@ use crate::record::{GatewayCredential, GatewayV1, Key, Record};
 use crate::secret::{Purpose, SecretText};
 use crate::user::{GatewayName, RealmName, TransactionId};
 
-/// Each packet is compared with all networks of all gateways.
+/// Limited because each packet is matched against every network of every client.
 const GATEWAYS_MAX: usize = 1000;
 const NETWORKS_MAX: usize = 32;
 const NAME_MAX: usize = 64;
 const HOST_NAME_MAX: usize = 253;
-/// One overheard packet is enough to try secrets at leisure (RFC 2865 section 3 asks for 16 bytes).
+/// One captured packet allows offline guessing of the secret. RFC 2865 section 3 recommends 16 bytes.
 const SECRET_BYTES: std::ops::RangeInclusive<usize> = 16..=128;
-/// Letters and digits of a secret that is made here. Some devices take no more than 31.
+/// Length of a generated secret. Some devices accept at most 31 characters.
 const MADE_LENGTH: u32 = 28;
 
-/// Adds or changes a RADIUS client. What is `None` stays as it is.
+/// Adds or updates a RADIUS client. Fields that are `None` are left unchanged.
 #[derive(Clone, Debug, Default)]
 pub struct SetGateway {
-    /// Its name.
     pub name: String,
-    /// Whether it has to be a new one, or has to exist.
+    /// If `Some(true)`, the client must not exist yet. If `Some(false)`, it must exist.
     pub is_new: Option<bool>,
-    /// Addresses and networks, separated by commas or blanks.
+    /// Addresses and networks, separated by commas or spaces.
     pub addresses: Option<String>,
-    /// The shared secret; one is made for a client that has neither this nor a certificate.
+    /// The shared secret. Generated if the client has neither a secret nor a certificate.
     pub secret: Option<SecretText>,
-    /// The host name in its certificate; empty for a client that asks over UDP.
+    /// The host name in the client's certificate. Empty for a UDP client.
     pub certificate: Option<String>,
     /// The realm of its users; empty for none.
     pub realm: Option<String>,
@@ -55,7 +54,7 @@ fn is_name(text: &str, length_max: usize) -> bool {
 }
 
 impl Request for SetGateway {
-    /// The secret, if one was made. It cannot be shown again.
+    /// The generated secret, if any. It cannot be retrieved later.
     type Reply = Option<SecretText>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
@@ -83,7 +82,7 @@ impl Request for SetGateway {
                 && other.networks.iter().any(|network| new.networks.contains(network))
         };
         if let Some(twin) = configuration.gateways.iter().find(is_twin) {
-            return Err(invalid("address", format!("the RADIUS client {} has it already", twin.name)).into());
+            return Err(invalid("address", format!("already used by RADIUS client {}", twin.name)).into());
         }
         cx.audit.success = true;
         let exception = if allows_unsigned { ", without Message-Authenticator" } else { "" };
@@ -94,7 +93,7 @@ impl Request for SetGateway {
 }
 
 impl SetGateway {
-    /// What is stored under the name, if the name may be written.
+    /// Checks that the name may be written and returns the existing client, if any.
     fn former(&self, cx: &mut Context<'_>, name: &GatewayName) -> Result<Option<Arc<GatewayV1>>, Refusal> {
         if format_level(cx) < GATEWAYS_LEVEL {
             return Err(Refusal::Other(
@@ -104,22 +103,22 @@ impl SetGateway {
         if !is_name(name.as_str(), NAME_MAX) {
             return Err(invalid(
                 "name",
-                format!("1 to {NAME_MAX} letters, digits, '-', '_' and '.' are needed"),
+                format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'"),
             ));
         }
         let configuration = cx.view.configuration();
         match (gateway(&configuration, name.as_str()), self.is_new) {
-            (Ok(_), Some(true)) => Err(invalid("name", format!("there is a RADIUS client {name} already"))),
+            (Ok(_), Some(true)) => Err(invalid("name", format!("RADIUS client {name} already exists"))),
             (Ok(former), _) => Ok(Some(former.record.clone())),
             (Err(unknown), Some(false)) => Err(unknown),
             (Err(_), _) if configuration.gateways.len() < GATEWAYS_MAX => Ok(None),
             (Err(_), _) => Err(Refusal::Other(format!(
-                "there can be {GATEWAYS_MAX} RADIUS clients; one can stand for a network"
+                "at most {GATEWAYS_MAX} RADIUS clients are allowed; one client can cover a whole network"
             ))),
         }
     }
 
-    /// The credential, and the secret if it is made here.
+    /// Returns the credential to store, and the secret if it was generated.
     fn credential(
         &self,
         cx: &mut Context<'_>,
@@ -136,17 +135,17 @@ impl SetGateway {
             }
             (Some(given), None | Some(""), _) => given.clone(),
             (Some(_), Some(_), _) => {
-                return Err(invalid("secret", "a client with a certificate has none").into());
+                return Err(invalid("secret", "not allowed together with a certificate").into());
             }
             (None, Some(host), _) if is_name(host, HOST_NAME_MAX) => {
                 return Ok((GatewayCredential::Certificate(host.to_lowercase().into()), None));
             }
-            (None, Some(_), _) => return Err(invalid("certificate", "a host name is needed").into()),
+            (None, Some(_), _) => return Err(invalid("certificate", "must be a host name").into()),
         };
         let bytes = secret.expose().as_bytes();
         if !SECRET_BYTES.contains(&bytes.len()) {
             let (least, most) = SECRET_BYTES.into_inner();
-            return Err(invalid("secret", format!("{least} to {most} characters are needed")).into());
+            return Err(invalid("secret", format!("must be {least} to {most} characters long")).into());
         }
         let sealed = cx.facts.keyring.seal(Purpose::Gateway, name.as_str(), bytes, cx.random.bytes())?;
         Ok((GatewayCredential::Secret(sealed), self.secret.is_none().then_some(secret)))
@@ -156,7 +155,7 @@ impl SetGateway {
 fn networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
     let words: Vec<&str> = text.split([',', ';']).flat_map(str::split_whitespace).collect();
     if !(1..=NETWORKS_MAX).contains(&words.len()) {
-        return Err(invalid("address", format!("1 to {NETWORKS_MAX} addresses or networks are needed")));
+        return Err(invalid("address", format!("expected 1 to {NETWORKS_MAX} addresses or networks")));
     }
     let read = |word: &str| {
         let single = word.parse::<IpAddr>().map(|address| IpNet::from(address.to_canonical()));
@@ -202,12 +201,12 @@ impl Request for RemoveGateway {
     }
 }
 
-/// A real login that an administrator makes as if it came from the first address of a gateway.
+/// Lets an administrator perform a real login as if it came from a RADIUS client's first address.
 #[derive(Clone, Debug)]
 pub struct TryGateway(pub RadiusLogin);
 
 impl Request for TryGateway {
-    /// The verdict, and the reason in the words of the audit trail.
+    /// The login result and the reason recorded in the audit log.
     type Reply = (Verdict, String);
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 

@@ -1,4 +1,4 @@
-//! What the cluster decides about itself: how much history it keeps, and which format level it writes.
+//! Cluster maintenance: history retention, format level and log levels.
 
 use crate::context::format_level;
 use crate::context::{Context, Request};
@@ -6,7 +6,7 @@ use crate::decide::stored::settings::{remove_setting, set_plain};
 use crate::decision::{Refusal, Stop};
 use crate::record::{HistoryAnchorV1, Key, Record};
 
-/// Removes the rows of the history up to a given one, on every node. The leader's node has verified the chain up to there.
+/// Removes history rows up to the given one on every node. The leader has verified the hash chain up to that row.
 ///
 /// That row's number and hash are kept, so that the rest of the chain can still be verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,11 +38,10 @@ impl Request for TrimHistory {
     }
 }
 
-/// Raises the format level: from now on every node may write data that needs that level. The leader's node has checked that all
-/// members support it.
+/// Raises the format level, allowing all nodes to write data at that level. The leader has checked that all members
+/// support it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RaiseFormatLevel {
-    /// The level.
     pub level: u32,
 }
 
@@ -53,7 +52,7 @@ impl Request for RaiseFormatLevel {
         let active = format_level(cx);
         if self.level <= active {
             return Err(
-                Refusal::Other(format!("the format level is {active} already and never falls")).into()
+                Refusal::Other(format!("the format level is already {active} and can only be raised")).into()
             );
         }
         cx.view.put(Key::FormatLevel, Record::FormatLevel(self.level));
@@ -63,15 +62,15 @@ impl Request for RaiseFormatLevel {
     }
 }
 
-/// Prefix of the settings with log levels; a dot and the part of the program follow, or nothing for all of it.
+/// Key of the global log level setting. Per-target settings append a dot and the log target.
 pub const LOG_LEVEL: &str = "log_level";
 
-/// `maintenance/setLogLevel`: how much all nodes log, in addition to their own configuration.
+/// `maintenance/setLogLevel`: sets a log level on all nodes, on top of their local configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetLogLevel {
-    /// The part of the program, as the log names it; empty for all of it.
+    /// The log target, or empty for all targets.
     pub logger: String,
-    /// The level in Python's numbers: 10 debug, 20 info, 30 warning, 40 error; 0 removes the setting.
+    /// A Python log level: 10 debug, 20 info, 30 warning, 40 error. 0 removes the setting.
     pub level: u32,
 }
 

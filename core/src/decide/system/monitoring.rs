@@ -1,4 +1,4 @@
-//! `/monitoring`: numbers about tokens, users and the configuration.
+//! `/monitoring`: token, user and configuration statistics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use crate::secret::Purpose;
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName};
 
-/// `monitoring/tokens`: how many tokens there are in which state.
+/// `monitoring/tokens`: counts tokens by status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountTokens {
     /// Parameter `realms`.
@@ -26,19 +26,14 @@ pub struct CountTokens {
     pub status: String,
 }
 
-/// The numbers of [`CountTokens`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TokenNumbers {
     /// All realms together; a token in several of them counts once.
     pub summary: Counts,
-    /// By realm.
     pub realms: Vec<(RealmName, Counts)>,
 }
 
-/// Reads a list of states separated by commas. Those that no token can have are left out.
-///
-/// # Errors
-/// A refusal that names the unknown state.
+/// Parses a comma-separated list of statuses, skipping contradictory ones.
 pub fn statuses(text: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
     let words = text.split(',').map(str::trim).filter(|word| !word.is_empty());
     words
@@ -47,8 +42,8 @@ pub fn statuses(text: &str) -> Result<BTreeSet<TokenStatus>, Refusal> {
             TokenStatus::parse(word).ok_or_else(|| Refusal::InvalidParameter {
                 name: "status".to_owned(),
                 problem: format!(
-                    "'{word}' is no state: total, total users, active, inactive, assigned, unassigned, or two of the \
-                     last four joined by & are"
+                    "unknown status '{word}'; expected total, total users, active, inactive, assigned, unassigned, \
+                     or two of the last four joined by &"
                 ),
             })
         })
@@ -84,28 +79,22 @@ impl Request for CountTokens {
     }
 }
 
-/// `monitoring/config`: how much is configured.
+/// `monitoring/config`: counts configuration entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CountConfig;
 
-/// The numbers of [`CountConfig`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConfigNumbers {
-    /// The time of these numbers.
     pub now: UnixMillis,
     /// Entries that `system/getConfig` lists.
     pub total: usize,
-    /// LDAP resolvers.
     pub ldap: usize,
-    /// SQL resolvers, the local administrators and imported users among them.
+    /// SQL resolvers, including those for local administrators and imported users.
     pub sql: usize,
-    /// Passwd resolvers.
     pub passwd: usize,
-    /// Policies.
     pub policies: usize,
-    /// Realms.
     pub realms: usize,
-    /// Entries that belong to none of these.
+    /// Entries that are not part of a resolver, policy or realm. LinOTP calls this `netto`.
     pub netto: usize,
 }
 
@@ -139,7 +128,7 @@ impl Request for CheckEncryption {
     type Reply = bool;
     const LISTS: bool = true;
 
-    /// Seals a text twice, in memory: both results must differ from it and open again.
+    /// Encrypts a test value twice in memory, and checks that the ciphertexts differ and that decryption works.
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         const TEXT: &[u8] = b"testkey";
         require(cx, &STORAGE_ENCRYPTION)?;
@@ -161,11 +150,11 @@ pub struct CheckLicense;
 /// The state of the subscription.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LicenseUse {
-    /// There is none, and none is needed.
+    /// No licence is installed, and none is required.
     None,
-    /// The file is not valid, for this reason.
+    /// The licence is invalid for the given reason.
     Invalid(String),
-    /// What it covers, and how much of that is used; `None` if it names no number.
+    /// The licensed volume and its usage, or `None` if the licence has no limit.
     Valid(Option<(Volume, u64)>),
 }
 
@@ -186,11 +175,11 @@ impl Request for CheckLicense {
     }
 }
 
-/// Numbers of users by realm and resolver.
+/// User counts by realm and resolver.
 pub type UserNumbers = Vec<(RealmName, BTreeMap<String, u64>)>;
 
-/// `monitoring/userinfo`: how many users the resolvers of the realms have. A resolver that does not answer counts 0, and is
-/// named in the audit row.
+/// `monitoring/userinfo`: counts the users of each realm's resolvers. An unavailable resolver counts as 0 and is named
+/// in the audit row.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountUsers {
     /// Parameter `realms`.
@@ -227,7 +216,7 @@ pub struct CountActiveUsers {
 }
 
 impl Request for CountActiveUsers {
-    /// By realm and resolver, and how many different users there are altogether.
+    /// Counts by realm and resolver, and the total number of distinct users.
     type Reply = (UserNumbers, u64);
     const LISTS: bool = true;
 
@@ -297,7 +286,7 @@ mod tests {
         assert!(matches!(state.run(&unknown), Err(Refusal::NotAllowed(_))));
     }
 
-    /// As in LinOTP, which joins the conditions: no token meets both.
+    /// LinOTP combines the conditions with AND, so no token matches.
     #[test]
     fn states_that_exclude_each_other_are_counted_as_none() {
         for status in ["assigned&unassigned", "active & inactive&assigned"] {

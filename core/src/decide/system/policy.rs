@@ -1,8 +1,8 @@
 //! Writing policies: `setPolicy`, `delPolicy`, `importPolicy`.
 //!
-//! Every change goes through [`Writer::write`], which checks in a fixed order. It reads the whole configuration, which is a
-//! precondition of the transaction: if two changes would lock everybody out only together, the second is decided again and
-//! refused.
+//! Every change goes through [`Writer::write`], which runs its checks in a fixed order. The whole configuration is a
+//! precondition of the transaction, so if two changes would together lock out all administrators, the second is retried
+//! and rejected.
 
 mod applying;
 mod explain;
@@ -35,13 +35,12 @@ pub use show::{CheckPolicy, Checked, GetPolicy, GetPolicyDef, ListPolicies, Sort
 pub use trial::{Effect, Reach, Trial, TryPolicy};
 pub use writers::Writers;
 
-/// The longest text of a column, in bytes.
+/// Maximum length of a policy field.
 const FIELD_BYTES_MAX: usize = 64 * 1024;
 
-/// The longest name, in bytes.
 const NAME_BYTES_MAX: usize = 255;
 
-/// `system/setPolicy`: creates or replaces a policy. The parameters as sent.
+/// `system/setPolicy`: creates or replaces a policy. The fields are the raw request parameters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetPolicy {
     /// `name`.
@@ -60,7 +59,7 @@ pub struct SetPolicy {
     pub time: Option<String>,
     /// `active`.
     pub active: Option<String>,
-    /// `enforce`: skips even the refusal of a possible lockout.
+    /// Skips the lockout check.
     pub enforce: bool,
 }
 
@@ -69,43 +68,39 @@ pub struct SetPolicy {
 pub struct DelPolicy {
     /// `name`: names, separated by commas.
     pub name: Option<String>,
-    /// `enforce`: skips even the refusal of a possible lockout.
+    /// Skips the lockout check.
     pub enforce: bool,
 }
 
-/// `system/importPolicy`: writes all policies of a file, or none.
+/// `system/importPolicy`: atomically imports all policies in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ImportPolicy {
-    /// The file's text.
     pub file: Option<String>,
-    /// Says what would happen, and changes nothing.
+    /// Reports what would happen without changing anything.
     pub dry_run: bool,
 }
 
-/// The policies of a file, by what an import does to them.
+/// The policies in an imported file, grouped by outcome.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ImportedPolicies {
-    /// New ones.
     pub created: Vec<PolicyName>,
-    /// Those that existed in another form.
     pub changed: Vec<PolicyName>,
-    /// Those that existed exactly as in the file.
     pub unchanged: Vec<PolicyName>,
-    /// The file as it is stored: with its secrets sealed.
+    /// The file in its stored form, with secrets encrypted.
     pub stored: String,
-    /// Who could change policies then; only for a dry run.
+    /// The administrators who could edit policies after the import. Set only for a dry run.
     pub writers: Option<Writers>,
 }
 
 impl ImportedPolicies {
-    /// How many the file has.
+    /// Returns the number of policies in the file.
     #[must_use]
     pub const fn count(&self) -> usize {
         self.created.len() + self.changed.len() + self.unchanged.len()
     }
 }
 
-/// Policies being written. Later ones are checked against earlier ones of the same request.
+/// Writes policies, checking each one against the earlier changes in the same request.
 struct Writer {
     configuration: Arc<Configuration>,
     changed: Changes,
@@ -123,7 +118,7 @@ impl Writer {
         }
     }
 
-    /// All policies except one, with the changes so far.
+    /// Returns all policies except `name`, including pending changes.
     fn others<'a>(&'a self, name: &'a PolicyName) -> impl Iterator<Item = &'a Policy> {
         let unchanged = self
             .configuration
@@ -168,7 +163,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Deletes a policy; `false` if none has this name.
+    /// Deletes a policy. Returns false if it does not exist.
     fn delete(&mut self, cx: &mut Context<'_>, name: &str, enforce: bool) -> Result<bool, Stop> {
         let name = PolicyName::from(name);
         let Some(policy) = self.get(&name).cloned() else { return Ok(false) };
@@ -184,20 +179,20 @@ impl Writer {
         match lockout(self.others(name), policy, remains) {
             None => Ok(()),
             Some(reason) => Err(Refusal::Other(format!(
-                "policy {name}: administrators might lock themselves out: {reason}; send enforce=true to change it \
-                 nevertheless"
+                "policy {name}: administrators might lock themselves out: {reason}; send enforce=true to apply the \
+                 change anyway"
             ))),
         }
     }
 }
 
-/// An error for the administrator. A comma in a secret may have turned its end into an action.
+/// Formats an error without leaking secrets: the part of a secret after a comma would be parsed as an action name.
 fn shown(error: &InvalidAction, action: &str) -> String {
     let names_user = action.contains("://") && action.contains('@');
     match error {
         InvalidAction::Unknown { scope, .. } if action.contains("secret") || names_user => {
             format!(
-                "an action does not exist in scope {scope}; a secret with a comma has to be written with %2C"
+                "unknown action in scope {scope}; if a secret contains a comma, encode it as %2C"
             )
         }
         InvalidAction::Unknown { .. }
@@ -207,7 +202,6 @@ fn shown(error: &InvalidAction, action: &str) -> String {
     }
 }
 
-/// Whether this can be the name of a policy.
 fn is_name(name: &str) -> bool {
     name.len() <= NAME_BYTES_MAX && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
 }
@@ -238,12 +232,12 @@ fn check_texts(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
         &record.time,
     ];
     if texts.iter().any(|text| text.len() > FIELD_BYTES_MAX) {
-        return wrong(format!("policy {name}: a text may have at most {FIELD_BYTES_MAX} bytes"));
+        return wrong(format!("policy {name}: a field must not exceed {FIELD_BYTES_MAX} bytes"));
     }
     Ok(())
 }
 
-/// The action with its secrets sealed.
+/// Encrypts the secrets in an action string.
 pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
     let passwords = seals_urls(cx);
     let keyring = cx.facts.keyring;
@@ -259,7 +253,7 @@ pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
 }
 
 impl SetPolicy {
-    /// The texts to be stored; what was not sent is empty.
+    /// Builds the record to store. Missing parameters become empty fields.
     fn record(&self) -> PolicyV1 {
         let text = |text: &Option<String>| -> Box<str> { text.as_deref().unwrap_or_default().into() };
         PolicyV1 {
@@ -275,7 +269,6 @@ impl SetPolicy {
 }
 
 impl Request for SetPolicy {
-    /// The name.
     type Reply = String;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
@@ -297,7 +290,7 @@ impl Request for SetPolicy {
 }
 
 impl Request for DelPolicy {
-    /// The names of those that existed.
+    /// The names of the deleted policies.
     type Reply = Vec<String>;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
@@ -354,7 +347,7 @@ impl Request for ImportPolicy {
             cx.view.discard_writes();
             cx.view.suppose(Arc::new(writer.configuration.supposing(&writer.changed)));
             imported.writers = Some(writers::writers(cx)?);
-            cx.audit.info = format!("{} policies could be imported", imported.count()).into();
+            cx.audit.info = format!("dry run: {} policies would be imported", imported.count()).into();
         } else {
             stamp(cx);
         }
@@ -363,7 +356,7 @@ impl Request for ImportPolicy {
     }
 }
 
-/// Replaces former names of actions by the current ones.
+/// Replaces legacy action names with the current ones.
 fn renamed(record: PolicyV1) -> PolicyV1 {
     if &*record.scope != Scope::Selfservice.name() {
         return record;

@@ -1,4 +1,4 @@
-//! Message providers: `system/setProvider` and its relatives.
+//! Message providers: `system/setProvider` and related calls.
 
 mod imported;
 mod listed;
@@ -25,12 +25,12 @@ use crate::sealed_places::{managed_place, provider_place};
 use crate::secret::{Purpose, Sealed, SecretText, equal};
 use crate::user::{ProviderName, SettingKey};
 
-/// The longest name of a provider, in bytes.
+/// Maximum length of a provider name in bytes.
 const NAME_MAX: usize = 255;
-/// The longest settings, in bytes.
+/// Maximum size of a provider configuration in bytes.
 const CONFIG_MAX: usize = 64 * 1024;
 
-/// The provider a request names, as sent.
+/// The request parameters that identify a provider.
 #[derive(Clone, Debug, Default)]
 pub struct Named {
     /// `type`.
@@ -50,7 +50,7 @@ pub struct SetProvider {
     pub class: Option<String>,
     /// `timeout` in seconds, or two numbers for connection and reply.
     pub timeout: Option<String>,
-    /// `config`: a JSON object. Passwords sent back as they were shown stay unchanged.
+    /// A JSON object. Masked passwords keep their stored values.
     pub config: Option<SecretText>,
     /// `default`: makes it the default provider of its type.
     pub default: bool,
@@ -67,7 +67,7 @@ pub struct ProviderView {
     pub class: String,
     /// `Timeout`.
     pub timeout: String,
-    /// `Config`, with stars for passwords; `None` if a password protects the definition.
+    /// `Config`, with passwords masked. `None` for a managed provider.
     pub config: Option<String>,
     /// `Default`.
     pub is_default: bool,
@@ -81,12 +81,10 @@ pub struct DelProvider(pub Named);
 #[derive(Clone, Debug, Default)]
 pub struct SetDefaultProvider(pub Named);
 
-/// The answer to a change that may be impossible.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Changed {
-    /// Done.
     Yes,
-    /// Not done, for this reason.
+    /// Contains the reason.
     No(String),
 }
 
@@ -95,7 +93,7 @@ impl Named {
         let name = self.channel.as_deref().ok_or(Refusal::MissingParameter("type"))?;
         Channel::find(name).ok_or_else(|| Refusal::InvalidParameter {
             name: "type".to_owned(),
-            problem: format!("'{name}' is none of sms, email, voice, push"),
+            problem: format!("unknown type '{name}'; expected sms, email, voice or push"),
         })
     }
 
@@ -109,7 +107,7 @@ impl Named {
         Ok(ProviderName::from(name))
     }
 
-    /// The stored definition, if the caller may change it.
+    /// Returns the stored definition. Fails if it is managed and the password is wrong.
     fn stored(&self, cx: &mut Context<'_>) -> Result<Option<Arc<ProviderV1>>, Stop> {
         let (channel, name) = (self.channel()?, self.name()?);
         let Some(stored) = cx.view.configuration().providers.get(&(channel, name.clone())).cloned() else {
@@ -120,7 +118,7 @@ impl Named {
             let opened = cx.facts.keyring.open(Purpose::Provider, &place, password)?;
             let sent = self.managed.as_ref().map(|sent| sent.expose().as_bytes()).unwrap_or_default();
             if !equal(sent, &opened) {
-                let text = format!("provider {name} is managed: its password is needed as 'managed'");
+                let text = format!("provider {name} is managed; pass its password in 'managed'");
                 return Err(Refusal::Other(text).into());
             }
         }
@@ -139,7 +137,7 @@ impl Request for SetProvider {
             set_plain(cx, channel.config_key(), &definition.class);
         }
         cx.view.put(Key::Provider(channel, name.clone()), Record::Provider(definition));
-        // The first of its type is used if no policy names one.
+        // The first provider of a type becomes its default.
         if self.default || cx.view.configuration().providers_of(channel).names.is_empty() {
             choose(cx, channel, &name);
         }
@@ -150,7 +148,7 @@ impl Request for SetProvider {
 }
 
 impl SetProvider {
-    /// The definition in its stored form.
+    /// Validates and encrypts the definition.
     fn definition(&self, cx: &mut Context<'_>) -> Result<ProviderV1, Stop> {
         let (name, channel) = (self.named.name()?, self.named.channel()?);
         let class = self.class.as_deref().ok_or(Refusal::MissingParameter("class"))?;
@@ -172,7 +170,7 @@ impl SetProvider {
         Ok(ProviderV1 { class: class.into(), timeout: timeout.trim().into(), config, managed })
     }
 
-    /// The settings in their stored form.
+    /// Validates the configuration and restores masked passwords from `before`.
     fn config(&self, before: Option<&[u8]>) -> Result<SecretText, Refusal> {
         let text = self.config.as_ref().map_or("{}", SecretText::expose);
         let invalid = |problem: &str| Refusal::InvalidParameter {
@@ -180,14 +178,14 @@ impl SetProvider {
             problem: problem.to_owned(),
         };
         if text.len() > CONFIG_MAX {
-            return Err(invalid("it is longer than 64 KiB"));
+            return Err(invalid("must not exceed 64 KiB"));
         }
         let mut config: Value = serde_json::from_str(if text.trim().is_empty() { "{}" } else { text })
             .map_err(|error| {
-                invalid(&format!("it is no JSON (line {}, column {})", error.line(), error.column()))
+                invalid(&format!("invalid JSON (line {}, column {})", error.line(), error.column()))
             })?;
         if !config.is_object() {
-            return Err(invalid("it has to be a JSON object"));
+            return Err(invalid("must be a JSON object"));
         }
         let before = before.and_then(|before| serde_json::from_slice(before).ok()).unwrap_or(Value::Null);
         unmask(&mut config, &before).map_err(|needed| invalid(&needed.to_string()))?;
@@ -199,18 +197,18 @@ fn check_class(channel: Channel, class: &str) -> Result<(), Refusal> {
     if ProviderClass::find(channel, class).is_some() {
         return Ok(());
     }
-    let problem = format!("'{class}' is no {} provider", channel.name());
+    let problem = format!("'{class}' is not a valid {} provider", channel.name());
     Err(Refusal::InvalidParameter { name: "class".to_owned(), problem })
 }
 
-/// One number of seconds, or two: for connection and reply.
+/// Accepts a timeout in seconds, or separate connect and response timeouts.
 fn check_timeout(text: &str) -> Result<(), Refusal> {
     let parts: Vec<Option<f64>> = text.split(',').map(|part| part.trim().parse().ok()).collect();
     let usable = |part: &Option<f64>| part.is_some_and(|seconds| seconds > 0.0 && seconds <= 600.0);
     if (1..=2).contains(&parts.len()) && parts.iter().all(usable) {
         return Ok(());
     }
-    let problem = "a number of seconds, or two such as '3,30' to connect and to reply".to_owned();
+    let problem = "expected a number of seconds, or connect and response timeouts such as '3,30'".to_owned();
     Err(Refusal::InvalidParameter { name: "timeout".to_owned(), problem })
 }
 
@@ -255,7 +253,7 @@ impl Request for GetProvider {
     }
 }
 
-/// What administrators see of a definition; whether it is the default one stands elsewhere.
+/// Builds the masked view of a provider. The caller sets `is_default`.
 fn view(
     cx: &Context<'_>,
     channel: Channel,
@@ -294,7 +292,7 @@ impl Request for DelProvider {
         let all = configuration.providers_of(channel);
         if all.default_provider() == Some(&name) {
             if all.names.len() > 1 {
-                let text = format!("provider {name} is the default one: make another one the default first");
+                let text = format!("provider {name} is the default; set another default first");
                 return Ok(Changed::No(text));
             }
             cx.view.delete(Key::Setting(SettingKey::from(channel.default_key())));

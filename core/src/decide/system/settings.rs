@@ -23,7 +23,6 @@ use crate::user::SettingKey;
 use crate::zone::Moment;
 use crate::zone::Zone;
 
-/// Longest key.
 const KEY_MAX: usize = 255;
 
 /// Replaces a secret value in replies and audit rows.
@@ -32,22 +31,22 @@ const MASK: &str = "XXXXXXXX";
 /// Parameters every call understands; they are never configuration entries.
 const CONTROL_PARAMETERS: [&str; 4] = ["session", "httperror", "client", "csrf_token"];
 
-/// Prefixes of keys that the configuration calls show but do not change, and what to do instead.
+/// Key prefixes that are read-only in the configuration calls, each with a hint for the error message.
 const RESERVED: [(&[&str], &str); 5] = [
-    (&["useridresolver."], "realms are changed by system/setRealm and system/delRealm"),
+    (&["useridresolver."], "use system/setRealm or system/delRealm to change realms"),
     (
         &["passwdresolver.", "ldapresolver.", "sqlresolver.", "httpresolver."],
-        "resolvers are changed by system/setResolver and system/delResolver",
+        "use system/setResolver or system/delResolver to change resolvers",
     ),
-    (&["Policy."], "policies are changed by system/setPolicy and system/delPolicy"),
+    (&["Policy."], "use system/setPolicy or system/delPolicy to change policies"),
     (
         &["SMSProvider.", "EmailProvider.", "VoiceProvider.", "PushProvider."],
-        "providers are changed by system/setProvider and system/delProvider",
+        "use system/setProvider or system/delProvider to change providers",
     ),
-    (&["sql_data_model_version"], "it can only be read"),
+    (&["sql_data_model_version"], "this setting is read-only"),
 ];
 
-/// The zone of the policies' times.
+/// The time zone for time conditions in policies.
 const TIME_ZONE: &str = "policy_time_zone";
 
 /// The keys of `system/setDefault`.
@@ -77,19 +76,18 @@ pub enum SetConfig {
     Bulk(BTreeMap<String, String>),
 }
 
-/// What [`SetConfig`] has stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Configured {
-    /// The names of the reply's members, all of which are `true`.
+    /// The keys of the reply object, whose values are all `true`.
     pub names: Vec<String>,
-    /// The policies' current local time if their time zone was set, because it is easy to choose a wrong one.
+    /// The current local time if the policy time zone was set, so that a wrong zone is easy to spot.
     pub policy_clock: Option<Moment>,
 }
 
 /// `system/setDefault`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetDefault {
-    /// All parameters; names in any case, unknown ones are ignored.
+    /// All request parameters. Names are case-insensitive and unknown ones are ignored.
     pub parameters: BTreeMap<String, String>,
 }
 
@@ -102,16 +100,15 @@ pub struct GetConfig {
     pub other_parameters: bool,
 }
 
-/// What [`GetConfig`] found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ConfigView {
     /// All entries, sorted, without the `linotp.` prefix.
     All(BTreeMap<String, String>),
-    /// The entry asked for, by the name in the request.
+    /// The requested entry, with its key spelled as in the request.
     One(String, Option<String>),
 }
 
-/// `system/delConfig`; unknown keys are no error.
+/// `system/delConfig`. Unknown keys are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DelConfig {
     /// `key`.
@@ -124,12 +121,12 @@ struct Entry<'a> {
     value: &'a str,
     kind: &'a str,
     description: &'a str,
-    /// What is stored under the key so far.
+    /// The currently stored value.
     stored: Option<&'a SettingValue>,
 }
 
 impl Entry<'_> {
-    /// What was sealed once stays sealed, even if a client does not ask for it again.
+    /// A value that was stored encrypted stays encrypted, even if the client no longer requests it.
     fn is_secret(&self) -> bool {
         matches!(self.kind, "password" | "encrypted_data")
             || is_always_secret(self.key)
@@ -137,13 +134,13 @@ impl Entry<'_> {
             || matches!(self.stored, Some(SettingValue::Secret(_)))
     }
 
-    /// The value as it may be shown.
+    /// Returns the value, masked if it is a secret.
     fn shown(&self) -> &str {
         if self.is_secret() { MASK } else { self.value }
     }
 
-    /// Whether the new value of a secret is empty or what the configuration shows of it. Forms send back what they were given,
-    /// and the stored secret stays as it is, or absent.
+    /// Returns true if a secret is set to an empty string or to its displayed form. Forms resubmit these values, so
+    /// they leave the secret unchanged.
     fn repeats(&self) -> bool {
         let shown = |value: &SettingValue| {
             matches!(value, SettingValue::Secret(_)) && self.value == shown_value(value)
@@ -162,7 +159,7 @@ impl Entry<'_> {
         let value = stored_value(key, self.value);
         check(key, &value).map_err(|rule| Refusal::InvalidParameter {
             name: self.key.to_owned(),
-            problem: format!("{rule} is expected"),
+            problem: format!("expected {rule}"),
         })?;
         if self.repeats() {
             return Ok(());
@@ -180,15 +177,15 @@ impl Entry<'_> {
     }
 }
 
-/// The stored spelling of a key that the configuration calls may write.
+/// Normalizes a key and checks that it is writable.
 fn writable_key(key: &str) -> Result<&str, Refusal> {
     let stored = stored_key(key);
     let reserved =
         RESERVED.iter().find(|(beginnings, _)| beginnings.iter().any(|text| stored.starts_with(text)));
     let problem = if stored.is_empty() {
-        "a key may not be empty"
+        "the key must not be empty"
     } else if stored.len() > KEY_MAX {
-        "a key may have at most 255 characters"
+        "the key must not exceed 255 characters"
     } else if let Some((_, instead)) = reserved {
         instead
     } else {
@@ -202,7 +199,7 @@ impl Request for SetConfig {
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Configured, Stop> {
-        // A secret must not reach the audit row of a refusal either, so only masked text is noted.
+        // Rejected requests are audited too, so only masked values are added to the audit row.
         let names = match self {
             Self::Single { key, value, kind, description } => {
                 let key = required(Some(key), "key")?;
@@ -228,7 +225,7 @@ impl Request for SetConfig {
 }
 
 impl SetConfig {
-    /// The value that is given to a key.
+    /// Returns the value that this request sets for a key.
     fn value_of(&self, wanted: &str) -> Option<&str> {
         match self {
             Self::Single { key, value, .. } => value.as_deref().filter(|_| stored_key(key) == wanted),
@@ -243,7 +240,7 @@ impl SetConfig {
 fn set_all(cx: &mut Context<'_>, parameters: &BTreeMap<String, String>) -> Result<Vec<String>, Stop> {
     let configuration = cx.view.configuration();
     let mut names = Vec::new();
-    // A field that says where a password goes removes the stored password, so passwords come last.
+    // Changing a connection target clears the stored password, so set passwords last.
     let is_secret = |name: &str| Field::of(name).is_some_and(|field| field.is_secret());
     let (last, first): (Vec<_>, Vec<_>) = parameters.iter().partition(|(name, _)| is_secret(name));
     for (name, value) in first.into_iter().chain(last) {
@@ -308,7 +305,7 @@ impl Request for DelConfig {
     }
 }
 
-/// Removes what is stored under a key; there need not be anything.
+/// Removes an entry if it exists.
 fn remove(cx: &mut Context<'_>, key: &str) -> Result<(), Stop> {
     if let Some(field) = Field::of(key) {
         field.delete(cx)?;
@@ -403,7 +400,7 @@ mod tests {
         assert_eq!(state.run(&other), Err(Refusal::MissingParameter("key")));
     }
 
-    /// Forms send back what they were given.
+    /// Forms resubmit the displayed value.
     #[test]
     fn what_is_shown_of_a_secret_does_not_replace_it() {
         let mut state = TestState::with_users();
@@ -412,7 +409,7 @@ mod tests {
             settings.opened("radius.secret", &state.keyring).unwrap().unwrap().expose().to_owned()
         };
         state.run(&single("radius.secret", "", "password")).unwrap();
-        assert_eq!(get(&mut state, "radius.secret"), None, "nothing is no secret");
+        assert_eq!(get(&mut state, "radius.secret"), None, "an empty secret is not stored");
         state.run(&single("radius.secret", "hidden", "")).unwrap();
         let shown = get(&mut state, "radius.secret").unwrap();
         for sent in [shown.as_str(), ""] {
@@ -421,10 +418,9 @@ mod tests {
         }
         state.run(&single("radius.secret", "other", "")).unwrap();
         assert_eq!(opened(&state), "other");
-        assert!(!state.last_audit().info.contains("other"), "it stays sealed");
+        assert!(!state.last_audit().info.contains("other"), "the value stays secret");
     }
 
-    /// Secrets are masked.
     #[test]
     fn bulk_replies_name_every_parameter_and_mask_secrets() {
         let mut state = TestState::new();
@@ -456,7 +452,7 @@ mod tests {
         assert_eq!(state.run(&bulk(&[])), Ok(Configured::default()));
     }
 
-    /// The state's clock shows 20:30 UTC.
+    /// The test clock is at 20:30 UTC.
     #[test]
     fn a_new_time_zone_tells_what_time_it_is() {
         let mut state = TestState::new();
@@ -470,7 +466,7 @@ mod tests {
         }
         assert_eq!(state.run(&single("other", "UTC+1", "")).unwrap().policy_clock, None);
         state.run(&single("policy_time_zone", "UTC+1", "")).unwrap();
-        assert_eq!(all(&mut state)["policy_time_zone"], "<+01>-1", "as nodes of every version read it");
+        assert_eq!(all(&mut state)["policy_time_zone"], "<+01>-1", "stored in a format that all versions can read");
         let refusal = state.run(&single("policy_time_zone", "UTC+25", "")).unwrap_err().to_string();
         assert!(refusal.contains("a time zone such as UTC, UTC+1"), "{refusal}");
     }
@@ -532,7 +528,7 @@ mod tests {
             ("useridresolver.group.corp", "system/delRealm"),
             ("Policy.p.action", "system/delPolicy"),
             ("linotp.SMSProvider.smsA", "system/delProvider"),
-            ("sql_data_model_version", "only be read"),
+            ("sql_data_model_version", "read-only"),
         ] {
             for refusal in [
                 state.run(&DelConfig { key: Some(key.to_owned()) }).unwrap_err(),

@@ -1,7 +1,7 @@
 //! `system/getSupportInfo`, `isSupportValid`, `setSupport`: the subscription file.
 //!
-//! The file is stored, shown and counted. Its signature is verified if the operator has given the vendor's public key; none is
-//! built in.
+//! The file is stored, displayed and compared with actual usage. Its signature is verified only if the operator has
+//! configured the vendor's public key, as none is built in.
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 
@@ -14,14 +14,14 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
 use crate::time::{DateTime, UnixMillis};
 
-/// The file, in hexadecimal digits.
+/// Setting that holds the hex-encoded file.
 const LICENCE: &str = "license";
-/// When a file that is valid for a number of days was installed: the beginning of its signature and the day.
+/// Setting that holds the file's signature prefix and installation date, for licences that last a number of days.
 const INSTALLED: &str = "license_duration";
-/// The public keys that may sign files, in PEM form; without any, signatures are not verified.
+/// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
 const PUBLIC_KEY: &str = "license.public_key";
 
-/// This much of a signature is enough to tell files apart.
+/// Length of the signature prefix that identifies a file.
 const SIGNATURE_PART: usize = 500;
 
 /// Installs a subscription file.
@@ -31,32 +31,30 @@ pub struct SetSupport {
     pub licence: Option<String>,
 }
 
-/// Asks what the subscription file says.
+/// Returns the contents of the subscription file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GetSupportInfo;
 
-/// Asks whether the subscription is valid.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct IsSupportValid;
 
-/// Asks for everything that a page about the subscription tells.
+/// Returns the subscription details for the admin UI.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ShowSubscription;
 
 /// A subscription and how much of it is used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Subscription {
-    /// The file.
     pub licence: Licence,
-    /// What it covers and how much of that there is; `None` if it names no number.
+    /// The licensed volume and its usage, or `None` if there is no limit.
     pub used: Option<(Volume, u64)>,
-    /// The beginning of its last day; `None` if it has no end.
+    /// The start of the last valid day, or `None` if the subscription never expires.
     pub last_day: Option<UnixMillis>,
-    /// Why it is not valid; `None` if it is.
+    /// The reason the subscription is invalid, if any.
     pub problem: Option<String>,
 }
 
-/// The installed file; `None` if there is none, or it can no longer be read.
+/// Returns the installed file, or `None` if there is none, or it can no longer be read.
 #[must_use]
 pub fn installed(settings: &Settings) -> Option<Licence> {
     let bytes = HEXLOWER_PERMISSIVE.decode(settings.text(LICENCE)?.trim().as_bytes()).ok()?;
@@ -76,7 +74,7 @@ impl Request for GetSupportInfo {
 }
 
 impl Request for IsSupportValid {
-    /// Why it is not valid; `None` if it is, or if there is no file.
+    /// The reason the subscription is invalid. `None` if it is valid or not installed.
     type Reply = Option<String>;
     const LISTS: bool = true;
 
@@ -114,7 +112,7 @@ impl Request for ShowSubscription {
 impl Request for SetSupport {
     type Reply = ();
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
-    /// Tokens are counted.
+    /// Validation scans the tokens.
     const LISTS: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -135,7 +133,7 @@ impl Request for SetSupport {
     }
 }
 
-/// Why a file is not valid now.
+/// Returns the reason a licence is currently invalid, if any.
 pub(crate) fn problem(cx: &mut Context<'_>, licence: &Licence) -> Result<Option<String>, Stop> {
     let configuration = cx.view.configuration();
     if let Some(public_key) = configuration.settings.text(PUBLIC_KEY).filter(|key| !key.trim().is_empty()) {
@@ -158,7 +156,7 @@ fn part_of(licence: &Licence) -> String {
     signature
 }
 
-/// The day a file was installed: today, unless the same file was installed before.
+/// Returns the day a file was installed: today, unless the same file was installed before.
 fn day(cx: &mut Context<'_>, licence: &Licence) -> Result<UnixMillis, Stop> {
     let configuration = cx.view.configuration();
     let known = configuration.settings.opened(INSTALLED, cx.facts.keyring)?;
@@ -169,7 +167,7 @@ fn day(cx: &mut Context<'_>, licence: &Licence) -> Result<UnixMillis, Stop> {
     Ok(day.unwrap_or(cx.facts.now))
 }
 
-/// `DDMMYY`.
+/// Formats a date as `DDMMYY`.
 fn written(day: UnixMillis) -> String {
     day.format("%d%m%y")
 }
@@ -211,7 +209,7 @@ mod tests {
         for serial in ["A1", "A2", "A3"] {
             add_token(&mut state, serial, None, &[]);
         }
-        assert_eq!(state.run(&IsSupportValid), Ok(None), "two more are let pass");
+        assert_eq!(state.run(&IsSupportValid), Ok(None), "two extra tokens are tolerated");
         add_token(&mut state, "A4", None, &[]);
         let problem = "there are 4 active tokens, the subscription is for 1".to_owned();
         assert_eq!(state.run(&IsSupportValid), Ok(Some(problem.clone())));
@@ -224,7 +222,7 @@ mod tests {
         assert_eq!(state.run(&IsSupportValid), Ok(Some("the subscription has expired".to_owned())));
         assert!(
             set(&mut state, "token-num=1\nexpire=10 days").is_err(),
-            "the same file does not begin again"
+            "reinstalling the same file does not extend it"
         );
         set(&mut state, "user-num=1\nexpire=never").unwrap();
     }

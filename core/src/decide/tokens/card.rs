@@ -1,7 +1,8 @@
-//! The PINs of an eToken NG-OTP: smart card and OTP device in one.
+//! Smart card PINs of the eToken NG-OTP, a combined smart card and OTP device.
 //!
-//! They open the card and have nothing to do with OTPs. They are kept with the token because the operator who initialised the
-//! cards cannot remember hundreds of PINs. A record has room for one device PIN, so both are sealed as one text.
+//! The PINs unlock the card and are unrelated to OTPs. They are stored with the token because the operator who
+//! initializes the cards cannot remember hundreds of them. The record has one device PIN field, so both are encrypted
+//! as a single string.
 
 use crate::context::Context;
 use crate::decide::pin::store_device_pin;
@@ -15,19 +16,17 @@ use crate::user::Serial;
 const SEPARATOR: char = '\n';
 
 impl CardPins {
-    /// The user's PIN alone.
     #[must_use]
     pub const fn of_user(pin: SecretText) -> Self {
         Self { user: Some(pin), officer: None }
     }
 
-    /// Whether there is none.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.user.is_none() && self.officer.is_none()
     }
 
-    /// The text that holds both, to be sealed.
+    /// Joins both PINs into one string for encryption.
     pub(crate) fn joined(&self) -> SecretText {
         let text = |pin: &Option<SecretText>| {
             pin.as_ref().map_or_else(String::new, |pin| pin.expose().replace(SEPARATOR, ""))
@@ -53,10 +52,7 @@ impl CardPins {
         Ok(store_device_pin(cx, serial, &all.joined())?)
     }
 
-    /// The PINs kept with a token.
-    ///
-    /// # Errors
-    /// When they cannot be opened.
+    /// Decrypts the PINs stored with a token.
     pub fn of(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Self, Stop> {
         let Some(sealed) = &token.user_pin else { return Ok(Self::default()) };
         let opened = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;

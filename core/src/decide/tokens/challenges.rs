@@ -14,7 +14,7 @@ use crate::policy::catalogue::admin;
 use crate::record::ChallengeV1;
 use crate::user::{Serial, TransactionId};
 
-/// Asks for challenges. At least one of the three is required; the results of several are combined.
+/// Lists challenges. At least one of `transaction`, `serial` and `user` is required, and their results are combined.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckStatus {
     /// `transactionid` or `state`.
@@ -23,7 +23,7 @@ pub struct CheckStatus {
     pub serial: Option<String>,
     /// `user`: the open challenges of all tokens of a user.
     pub user: UserParams,
-    /// `open`, which LinOTP misnamed: closed challenges are included as well.
+    /// Includes closed challenges. LinOTP misleadingly calls this parameter `open`.
     pub closed: bool,
 }
 
@@ -39,11 +39,9 @@ pub struct Challenged {
 /// A challenge as administrators see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChallengeView {
-    /// Grows with every record created, which gives the order of age.
+    /// Increases with every record created, so it orders challenges by age.
     pub id: u64,
-    /// The id to answer.
     pub transaction_id: TransactionId,
-    /// The rest.
     pub record: Arc<ChallengeV1>,
 }
 
@@ -54,7 +52,7 @@ impl From<StoredChallenge> for ChallengeView {
 }
 
 impl Request for CheckStatus {
-    /// By serial; tokens without such challenges are left out.
+    /// Sorted by serial. Tokens without a matching challenge are omitted.
     type Reply = Vec<Challenged>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Challenged>, Stop> {
@@ -78,8 +76,8 @@ impl Request for CheckStatus {
 }
 
 impl CheckStatus {
-    /// The right is needed in the realms of the challenged tokens. Callers who have it nowhere do not even learn that there is
-    /// no such transaction.
+    /// Returns a transaction's challenges. Requires permission in their tokens' realms; callers who have it in no realm
+    /// cannot even learn whether the transaction exists.
     fn of_transaction(&self, cx: &mut Context<'_>, transaction: &str) -> Result<Vec<StoredChallenge>, Stop> {
         if granted(cx, &[admin::CHECK_STATUS.name])?.is_nothing() {
             return Err(denied(admin::CHECK_STATUS.name, "any realm"));

@@ -23,12 +23,12 @@ pub struct FromTo {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyPin(pub FromTo);
 
-/// Copies the owner and the realms of one token to another. The right is needed in every realm the target leaves or enters.
+/// Copies a token's owner and realms to another. Requires permission in every realm that the target leaves or enters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyUser(pub FromTo);
 
 impl FromTo {
-    /// Both serials, which must exist and be within the caller's reach.
+    /// Returns both serials after checking that the tokens exist and that the caller may manage them.
     fn serials(&self, cx: &mut Context<'_>, right: &Action<bool>) -> Result<[Serial; 2], Stop> {
         let from = required(self.from.as_deref(), "from")?;
         let to = required(self.to.as_deref(), "to")?;

@@ -1,4 +1,4 @@
-//! `admin/init`: creates a token, or sets one up again.
+//! `admin/init`: enrolls or re-enrolls a token.
 
 use crate::token::init::{Init, Shown};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,20 +26,19 @@ use crate::time::UnixMillis;
 use crate::token::{Draft, UriNames};
 use crate::user::{RealmName, Serial};
 
-/// What `admin/init` returns about the token.
+/// The reply to `admin/init`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Enrolled {
-    /// Its serial.
     pub serial: Serial,
     /// The seed as typed or generated (`seed://…`), for the types that show it.
     pub seed_text: Option<SecretText>,
     /// The `otpauth://` URI, which contains the seed, for the types that have one.
     pub otpauth_url: Option<SecretText>,
-    /// What else some types return, by its name in the reply.
+    /// Type-specific reply fields, by name.
     pub detail: Vec<(&'static str, Shown)>,
 }
 
-/// The longest description, in characters; longer ones are cut.
+/// Maximum description length in characters. Longer descriptions are truncated.
 const DESCRIPTION_MAX: usize = 80;
 const ROLLOUT_SCOPE: &str = r#"{"path":["userservice"]}"#;
 
@@ -61,7 +60,7 @@ impl Request for Init {
     }
 }
 
-/// Stores a token, and returns what its device needs.
+/// Stores a token and returns the data needed to provision its device.
 pub(crate) fn store_and_show(cx: &mut Context<'_>, mut draft: Draft) -> Result<Enrolled, Stop> {
     let names = UriNames { issuer: &draft.issuer, account: &draft.account };
     let otpauth_url = match &draft.seed {
@@ -75,7 +74,7 @@ pub(crate) fn store_and_show(cx: &mut Context<'_>, mut draft: Draft) -> Result<E
 }
 
 impl Init {
-    /// Enrols the token for a user. The caller has checked the right to, and that a given serial is free.
+    /// Enrolls a token for a user. The caller must check permissions and that any given serial is unused.
     pub(crate) fn for_owner(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<Enrolled, Stop> {
         let token_type = self.possible_type(cx)?;
         let serial = match self.serial.as_deref() {
@@ -116,7 +115,7 @@ impl Init {
         store_and_show(cx, draft)
     }
 
-    /// Sets up everything: owner, realms, PIN, and what the type needs.
+    /// Sets the owner, realms, PIN and type-specific data.
     fn set_up(
         &self,
         cx: &mut Context<'_>,
@@ -163,7 +162,7 @@ impl Init {
         Ok(serial::generate(&mut cx.view, &mut cx.random, token_type, self.prefix.as_deref())?)
     }
 
-    /// The stored token with this serial, which must be of the same type, or a new one.
+    /// Returns a draft of the stored token, which must have the same type, or of a new token.
     pub(crate) fn draft(
         &self,
         cx: &mut Context<'_>,
@@ -185,7 +184,8 @@ impl Init {
         Ok(draft_of(serial, Arc::unwrap_or_clone(stored), usage))
     }
 
-    /// Whether the token counts only from its first right code on; possible if it has codes without being asked for one.
+    /// Returns true if the token stays disabled until its first valid OTP. This applies only to types that need no
+    /// challenge.
     fn awaits_code(
         &self,
         cx: &mut Context<'_>,
@@ -198,7 +198,7 @@ impl Init {
         Ok(self.verify == Some(true) || place.first(cx, &VERIFY_ENROLLMENT)?.unwrap_or(false))
     }
 
-    /// The PIN: the given one, or a random one if a policy says so.
+    /// Sets the given PIN, or a random one if a policy requires it.
     fn set_pin(
         &self,
         cx: &mut Context<'_>,
@@ -214,7 +214,7 @@ impl Init {
         Ok(())
     }
 
-    /// Sets what all types have: description, scope, whether the token is enabled.
+    /// Sets the fields common to all types: description, scope and enabled state.
     pub(crate) fn set_common(&self, token: &mut TokenV1) -> Result<(), Stop> {
         if let Some(description) = &self.description {
             token.description = cut(description);
@@ -234,11 +234,11 @@ impl Init {
         Ok(())
     }
 
-    /// The realm where the request finds the user, or the one it names. It replaces the token's realms.
+    /// Returns the token's new realms: the realm in which the user was found, or else the requested one.
     ///
-    /// Other realms that share the user store do not count: the token does not concern their administrators, limits and logins.
-    /// A realm that does not exist is ignored, as in `admin/tokenrealm`. A token without owner and realm is put where the
-    /// administrator may enrol.
+    /// Other realms that share the resolver are excluded, so that the token does not affect their administrators,
+    /// limits or logins. An unknown realm is ignored, as in `admin/tokenrealm`. A token with neither owner nor realm
+    /// goes into the realms in which the administrator may enroll.
     fn realms(&self, cx: &mut Context<'_>, user: Option<&KnownUser>, granted: &Granted) -> Vec<RealmName> {
         if let Some(user) = user {
             return vec![user.realm.clone()];
@@ -253,7 +253,7 @@ impl Init {
     }
 }
 
-/// The user who is to own the token, who must exist.
+/// Returns the token's new owner. Fails if the user is unknown or ambiguous.
 pub(super) fn owner(identified: Identified) -> Result<Option<KnownUser>, Stop> {
     match identified {
         Identified::NoUser => Ok(None),
@@ -266,7 +266,7 @@ pub(super) fn owner(identified: Identified) -> Result<Option<KnownUser>, Stop> {
     }
 }
 
-/// A token that does not exist yet.
+/// Creates a draft of a new token with default settings.
 pub(crate) fn new_draft(
     serial: &Serial,
     token_type: TokenType,
@@ -309,7 +309,7 @@ fn draft_of(serial: &Serial, token: TokenV1, usage: UsageV1) -> Draft {
     }
 }
 
-/// Seals a new seed, which also resets the counters, and a new device PIN, and stores the token.
+/// Stores the token, encrypting any new seed or device PIN. A new seed also resets the counters.
 pub(crate) fn store(cx: &mut Context<'_>, draft: Draft) -> Result<Arc<TokenV1>, Stop> {
     let Draft { serial, mut token, mut usage, seed, device_pin, .. } = draft;
     if let Some(seed) = seed {
@@ -330,7 +330,6 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: Draft) -> Result<Arc<TokenV1>, 
     Ok(token)
 }
 
-/// A description as it is stored.
 pub(crate) fn cut(description: &str) -> Box<str> {
     description.chars().take(DESCRIPTION_MAX).collect::<String>().into()
 }

@@ -1,4 +1,4 @@
-//! What policies of scope `enrollment` say about a new token: how many there may be, which PIN it gets, and its name in apps.
+//! Applies policies of scope `enrollment` to new tokens: token limits, PINs and authenticator app labels.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,18 +22,21 @@ use crate::secret::SecretText;
 use crate::state::StateRead;
 use crate::user::{RealmName, Serial};
 
-/// Up to this many tokens of a realm are counted as separate preconditions.
+/// In realms up to this size, every counted token becomes a precondition.
 ///
-/// So two nodes cannot exceed a limit together by enabling tokens. In larger realms only new and removed tokens are noticed.
+/// This stops two nodes from exceeding a limit by enabling tokens concurrently. In larger realms, only concurrent
+/// additions and removals cause a conflict.
 const EXACT_COUNT_MAX: usize = 512;
 
 /// The longest random PIN.
 const PIN_LENGTH_MAX: i64 = 99;
-/// The shortest PIN that is sent by e-mail.
+/// The shortest PIN that is sent by email.
 const MAILED_PIN_LENGTH: i64 = 6;
 
-/// The user a token is for, and the realms whose policies apply: the user's, or without a user the named one, those of the
-/// named resolver, or the default realm.
+/// The user and realms that enrollment policies are evaluated for.
+///
+/// The realms are the first available of: the user's realm, the requested realm, the realms of the requested resolver,
+/// the default realm.
 #[derive(Clone, Debug)]
 pub(crate) struct TokenPlace {
     user: Option<KnownUser>,
@@ -41,7 +44,7 @@ pub(crate) struct TokenPlace {
 }
 
 impl TokenPlace {
-    /// The place of a request.
+    /// Derives the scope from request parameters.
     pub(crate) fn of(cx: &mut Context<'_>, user: Option<&KnownUser>, params: &UserParams) -> Self {
         let configuration = cx.view.configuration();
         let realms = match (user, params.realm(), params.resolver()) {
@@ -58,8 +61,8 @@ impl TokenPlace {
         Self { user: user.cloned(), realms }
     }
 
-    /// The place of an existing token: its owner and its realms. The user store is not asked about the owner unless a policy
-    /// could depend on it.
+    /// Derives the scope from a token's owner and realms. The resolver is queried only if a policy could depend on the
+    /// owner.
     pub(crate) fn of_token(cx: &mut Context<'_>, token: &TokenV1) -> Result<Self, Stop> {
         let configuration = cx.view.configuration();
         let realms = match token.realms.as_slice() {
@@ -71,12 +74,11 @@ impl TokenPlace {
         Ok(Self { user, realms })
     }
 
-    /// The same user in other realms.
     fn moved(&self, realms: &[RealmName]) -> Self {
         Self { user: self.user.clone(), realms: realms.to_vec() }
     }
 
-    /// The subject of lookups in the policies of a realm.
+    /// Returns the subject for policy lookups in `realm`.
     pub(crate) fn who<'w>(&'w self, realm: &'w RealmName) -> Who<'w> {
         match &self.user {
             Some(user) => Who { realm: Some(realm), ..Who::user(user) },
@@ -84,7 +86,7 @@ impl TokenPlace {
         }
     }
 
-    /// The value of the first realm that has one.
+    /// Returns the action's value in the first realm that sets it.
     pub(crate) fn first<T: ActionValue>(
         &self,
         cx: &mut Context<'_>,
@@ -93,7 +95,7 @@ impl TokenPlace {
         Ok(self.values(cx, action)?.into_iter().next())
     }
 
-    /// The values of those realms that have one.
+    /// Returns the action's value in each realm that sets it.
     fn values<T: ActionValue>(&self, cx: &mut Context<'_>, action: &Action<T>) -> Result<Vec<T>, Stop> {
         let mut values = Vec::new();
         for realm in &self.realms {
@@ -103,8 +105,7 @@ impl TokenPlace {
     }
 }
 
-/// Refuses tokens that would be too many for their owner: `maxtoken` and `maxtoken<TYPE>`. A token the owner already has does
-/// not count twice.
+/// Checks `maxtoken` and `maxtoken<TYPE>` for the owner of the incoming tokens. Tokens already owned are counted once.
 pub(crate) fn limit_owned(
     cx: &mut Context<'_>,
     place: &TokenPlace,
@@ -127,7 +128,7 @@ pub(crate) fn limit_owned(
     check_owned(cx, place, all.len(), types)
 }
 
-/// Refuses an owner this many tokens, or this many of some types.
+/// Checks an owner's total and per-type token counts against the limits.
 pub(crate) fn check_owned(
     cx: &mut Context<'_>,
     place: &TokenPlace,
@@ -136,19 +137,19 @@ pub(crate) fn check_owned(
 ) -> Result<(), Stop> {
     let login = place.user.as_ref().map_or("", |user| &user.login);
     if exceeds(cx, place, MAXTOKEN.name, total)? {
-        return Err(Refusal::TooManyTokens(format!("user {login} may not have more tokens")).into());
+        return Err(Refusal::TooManyTokens(format!("user {login} has reached the token limit")).into());
     }
     for (token_type, count) in of_types {
         let name = token_type.name();
         if exceeds(cx, place, &max_token_of_type(name), count)? {
-            let text = format!("user {login} may not have more {name} tokens");
+            let text = format!("user {login} has reached the limit for {name} tokens");
             return Err(Refusal::TooManyTokensOfType(text).into());
         }
     }
     Ok(())
 }
 
-/// Whether a number is above the lowest limit of the realms; a negative limit means none.
+/// Returns true if `count` exceeds the lowest limit among the realms. A negative limit means unlimited.
 fn exceeds(cx: &mut Context<'_>, place: &TokenPlace, action: &str, count: usize) -> Result<bool, Stop> {
     let mut limit: Option<i64> = None;
     for realm in &place.realms {
@@ -158,8 +159,7 @@ fn exceeds(cx: &mut Context<'_>, place: &TokenPlace, action: &str, count: usize)
     Ok(limit.is_some_and(|most| i64::try_from(count).unwrap_or(i64::MAX) > most))
 }
 
-/// Refuses active tokens that would be too many for one of their realms: `tokencount`. A token that already counts does not
-/// count twice.
+/// Checks `tokencount` in each realm for the incoming active tokens. Tokens already in the realm are counted once.
 pub(crate) fn limit_realms(
     cx: &mut Context<'_>,
     place: &TokenPlace,
@@ -184,7 +184,7 @@ pub(crate) fn realm_is_full(realm: &RealmName, most: i64) -> Refusal {
     Refusal::NotAllowed(format!("no more active tokens are allowed in realm {realm}: the limit is {most}"))
 }
 
-/// The number of active tokens in a realm, except some.
+/// Counts the active tokens in a realm that are not in `excluded`.
 pub(crate) fn active_tokens(cx: &mut Context<'_>, realm: &RealmName, beside: &BTreeSet<Serial>) -> usize {
     let members = cx.view.index(&IndexKey::TokensInRealm(realm.clone()));
     let exact = members.len() <= EXACT_COUNT_MAX;
@@ -208,13 +208,13 @@ fn is_active(state: &dyn StateRead, key: &Key) -> bool {
     matches!(state.record(key).map(|slot| slot.record), Some(Record::Token(token)) if token.active)
 }
 
-/// The PIN that replaces the given one: random, if a policy says so.
+/// Returns a random PIN if a policy requires one. It overrides any PIN in the request.
 pub(crate) fn random_pin(cx: &mut Context<'_>, place: &TokenPlace) -> Result<Option<SecretText>, Stop> {
     let length = place.values(cx, &OTP_PIN_RANDOM)?.into_iter().max().unwrap_or(0);
     if length > 0 { drawn_pin(cx, place, length).map(Some) } else { Ok(None) }
 }
 
-/// The PIN of a token that its user is told about: always random.
+/// Generates a random PIN to be emailed to the user.
 pub(crate) fn mailed_pin(cx: &mut Context<'_>, place: &TokenPlace) -> Result<SecretText, Stop> {
     let length = place.values(cx, &OTP_PIN_RANDOM)?.into_iter().max().unwrap_or(0);
     drawn_pin(cx, place, length.max(MAILED_PIN_LENGTH))
@@ -227,7 +227,8 @@ fn drawn_pin(cx: &mut Context<'_>, place: &TokenPlace, length: i64) -> Result<Se
     Ok(random_text::make(&mut cx.random, length, &alphabet))
 }
 
-/// The stored form of a PIN: sealed if the request asks for it, or a policy of the token's realms, or else of the place.
+/// Hashes a PIN, or encrypts it if the request or a policy asks for that. Uses the policies of the token's realms,
+/// falling back to `policy_scope`.
 pub(crate) fn stored_pin(
     cx: &mut Context<'_>,
     place: &TokenPlace,
@@ -240,16 +241,14 @@ pub(crate) fn stored_pin(
     Ok(store_pin(cx, serial, pin.expose(), stored_as.reversible || by_policy)?)
 }
 
-/// What determines how a PIN is stored.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct StoredAs<'a> {
     /// The request asks for the reversible form.
     pub(crate) reversible: bool,
-    /// The token's realms.
     pub(crate) realms: &'a [RealmName],
 }
 
-/// The name of a token in apps: issuer and account.
+/// Returns the issuer and account name shown in authenticator apps.
 pub(crate) fn names_in_apps(
     cx: &mut Context<'_>,
     place: &TokenPlace,

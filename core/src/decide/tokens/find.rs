@@ -1,4 +1,4 @@
-//! Finds the token or the time of an OTP.
+//! Finds the token that generated an OTP, or the time at which it did.
 //!
 //! `admin/getSerialByOtp` and `admin/totp_lookup` only read: the OTP stays valid for a login.
 
@@ -18,14 +18,14 @@ use crate::settings::parse_duration;
 use crate::token::{Attempt, TokenFault, Verification};
 use crate::user::{RealmName, ResolverSpec, Serial};
 
-/// How many values of each token are compared.
+/// Number of upcoming OTPs compared per token.
 const WINDOW: u32 = 10;
 /// The default window of a look-up.
 const LOOKUP_WINDOW: &str = "24h";
 /// The widest window of a look-up, in seconds: 31 days are 89,280 steps.
 const LOOKUP_WINDOW_MAX: u64 = 31 * 86_400;
 
-/// `admin/getSerialByOtp`: which token shows this OTP next?
+/// `admin/getSerialByOtp`: finds the token that generates an OTP.
 #[derive(Clone, Debug, Default)]
 pub struct SerialByOtp {
     /// `otp`.
@@ -38,10 +38,9 @@ pub struct SerialByOtp {
     pub assigned: Option<bool>,
 }
 
-/// The token of an OTP.
+/// The token that generated an OTP, and its owner.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtpOwner {
-    /// Its serial.
     pub serial: Serial,
     /// Login of its owner, if there is one.
     pub login: String,
@@ -62,7 +61,7 @@ impl Request for SerialByOtp {
         let searched = realm.clone().or_else(|| cx.view.configuration().settings.default_realm());
         let granted = require_realm(cx, &admin::GET_SERIAL, searched.as_ref())?;
         let mut hits = self.hits(cx, otp.expose(), wanted, realm.as_ref());
-        // Tokens out of reach count as absent: a refusal would reveal that they exist, and their serials.
+        // Ignore tokens that the caller cannot access. An error would reveal their existence and serials.
         hits.retain(|(_, token)| granted.has_token(token));
         let serials: Vec<Serial> = hits.iter().map(|(serial, _)| serial.clone()).collect();
         note_tokens(cx, &serials)?;
@@ -91,7 +90,7 @@ impl SerialByOtp {
         TokenType::find(name).map(Some).ok_or_else(|| Refusal::UnknownTokenType(name.to_owned()))
     }
 
-    /// The tokens with this OTP. The scan is not recorded, because nothing is written based on it.
+    /// Returns the tokens that accept `otp`. The scan is not recorded, because no write depends on it.
     pub(crate) fn hits(
         &self,
         cx: &mut Context<'_>,
@@ -134,7 +133,7 @@ impl SerialByOtp {
     }
 }
 
-/// `admin/totp_lookup`: when did a time-based token show this OTP?
+/// `admin/totp_lookup`: finds the time at which a TOTP token generated an OTP.
 #[derive(Clone, Debug, Default)]
 pub struct TotpLookup {
     /// `serial`.
@@ -145,16 +144,15 @@ pub struct TotpLookup {
     pub window: Option<String>,
 }
 
-/// The time of an OTP.
+/// The time step in which an OTP was generated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtpMoment {
-    /// The token.
     pub serial: Serial,
     /// The time step.
     pub counter: u64,
-    /// When it began, in seconds since 1970.
+    /// Start of the time step in Unix seconds.
     pub seconds: u64,
-    /// Its length in seconds.
+    /// Length of the time step in seconds.
     pub span: u64,
 }
 
@@ -171,7 +169,7 @@ impl Request for TotpLookup {
             name: "window".to_owned(),
             problem: problem.to_owned(),
         };
-        let window = parse_duration(window).ok_or_else(|| refuse("a duration is needed, for example 2h"))?;
+        let window = parse_duration(window).ok_or_else(|| refuse("expected a duration such as 2h"))?;
         if window > LOOKUP_WINDOW_MAX {
             return Err(refuse("at most 31 days can be searched").into());
         }

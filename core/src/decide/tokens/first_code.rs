@@ -1,7 +1,7 @@
-//! Tokens that count only from their first right code on.
+//! Enrollment verification: a token stays disabled until its first valid OTP is entered.
 //!
-//! A seed that never reached a phone locks nobody out then: until somebody has shown that the device works, its owner counts as
-//! somebody without this token.
+//! Until then the owner is treated as not having the token, so a seed that never reached the phone cannot lock them
+//! out.
 
 use std::sync::Arc;
 
@@ -18,36 +18,35 @@ use crate::secret::SecretText;
 use crate::token::{Attempt, Verification};
 use crate::user::Serial;
 
-/// The mark of a token that waits for its first code.
+/// Token info key that marks an unverified token.
 const AWAITED: &str = "first_code";
 
-/// Whether a token still waits for its first right code. It is disabled until then.
+/// Returns true if the token is disabled pending its first valid OTP.
 #[must_use]
 pub fn is_awaited(info: &TokenInfo) -> bool {
     info.contains_key(AWAITED)
 }
 
-/// Lets a new token wait for its first right code.
+/// Disables a new token until its first valid OTP is entered.
 pub(crate) fn wait(token: &mut TokenV1) {
     token.active = false;
     token.info.insert(AWAITED.into(), InfoValue::Text("awaited".into()));
 }
 
-/// Lets a token count: its device works, or an administrator says so.
+/// Activates a token after verification, or when an administrator enables it.
 pub(crate) fn begin(token: &mut TokenV1) {
     token.active = true;
     token.info.remove(AWAITED);
 }
 
-/// Stops waiting for the first code: the token stays disabled until an administrator enables it.
+/// Cancels verification. The token stays disabled until an administrator enables it.
 pub(crate) fn give_up(token: &mut TokenV1) {
     token.info.remove(AWAITED);
 }
 
-/// `admin/verify`: the first code of a new token. The reply is whether it is right.
+/// `admin/verify`: checks the first OTP of a new token and returns whether it is valid.
 #[derive(Clone, Debug, Default)]
 pub struct FirstCode {
-    /// The token.
     pub serial: Option<String>,
     /// The code that the device shows, without PIN.
     pub otp: SecretText,
@@ -66,14 +65,14 @@ impl Request for FirstCode {
             cx.audit.serial = serial.as_str().into();
             return Err(Refusal::UnknownSerial(serial.to_string()).into());
         };
-        // Whoever may make such a token may finish it.
+        // Permission to enroll this token type includes permission to verify it.
         let action = admin::init(token.token_type.name());
         if !granted(cx, &[&action])?.has_token(&token) {
             return Err(denied(&action, &format!("token {serial}")));
         }
         note_tokens(cx, std::slice::from_ref(&serial))?;
         if !is_awaited(&token.info) {
-            return Err(Refusal::Other(format!("token {serial} does not wait for its first code")).into());
+            return Err(Refusal::Other(format!("token {serial} is not awaiting verification")).into());
         }
         let configuration = cx.view.configuration();
         let (rules, mut usage) = (token.token_type.rules(), cx.view.usage(&serial));
@@ -144,7 +143,7 @@ mod tests {
         assert_eq!(show(&mut state, CODES[0]), Ok(true));
         assert!(!log_in(&mut state, "anything") && !log_in(&mut state, CODES[0]), "the code is spent");
         assert!(log_in(&mut state, CODES[1]));
-        assert!(show(&mut state, CODES[2]).is_err(), "it does not wait any more");
+        assert!(show(&mut state, CODES[2]).is_err(), "the token is already verified");
     }
 
     #[test]

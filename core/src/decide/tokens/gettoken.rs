@@ -1,9 +1,9 @@
-//! `/gettoken`: future values of a token, for printed lists and daily passwords.
+//! `/gettoken`: returns a token's future OTPs, for printed lists and daily passwords.
 //!
-//! Anyone who has a value can log in with it. So values are only returned if the configuration enables it, the caller has the
-//! right `getotp`, and a policy of the token's realm says how many values they may have. No value is used up.
+//! These OTPs can be used to log in. They are therefore returned only if the feature is enabled, the caller has the
+//! `getotp` permission, and a policy in the token's realm sets how many may be read. Reading does not consume them.
 //!
-//! LinOTP's parameter `curTime` is not supported: it would turn a limit of one value into access to all future values.
+//! LinOTP's `curTime` parameter is not supported, because it would turn a limit of one OTP into access to all of them.
 
 use crate::token::Foretold;
 use std::sync::Arc;
@@ -20,37 +20,34 @@ use crate::secret::{Purpose, SecretText};
 use crate::token::{Attempt, TokenFault};
 use crate::user::Serial;
 
-/// The most values returned at once, whatever a policy allows.
+/// Maximum number of OTPs per request, regardless of policy.
 const VALUES_MAX: u32 = 10_000;
 
-/// `gettoken/getotp`: the value a token shows now.
+/// `gettoken/getotp`: returns a token's current OTP.
 #[derive(Clone, Debug, Default)]
 pub struct GetOtp {
     /// The token, or a user with exactly one.
     pub selection: Selection,
 }
 
-/// The reply to [`GetOtp`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OneOtp {
-    /// The value.
     Told {
-        /// The value alone.
         otp: SecretText,
         /// The PIN, if it is stored reversibly.
         pin: Option<SecretText>,
-        /// What the user would type, as far as it is known.
+        /// The OTP combined with the PIN, if the PIN is available.
         pass: SecretText,
     },
-    /// The selection is not exactly one token, but these.
+    /// The selection matched these tokens instead of exactly one.
     NotOne(Vec<Serial>),
-    /// No policy allows the caller any value.
+    /// No policy allows the caller to read any OTPs.
     NoneAllowed,
 }
 
 impl Request for GetOtp {
     type Reply = OneOtp;
-    /// A wild card lists tokens.
+    /// A wildcard requires a token scan.
     const LISTS: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<OneOtp, Stop> {
@@ -90,23 +87,19 @@ impl Request for GetOtp {
     }
 }
 
-/// `gettoken/getmultiotp`: the next values of a token.
+/// `gettoken/getmultiotp`: returns a token's next OTPs.
 #[derive(Clone, Debug, Default)]
 pub struct GetOtps {
-    /// The token.
     pub serial: Option<String>,
-    /// How many; fewer are returned if the policy allows fewer.
+    /// Number of OTPs, capped by policy.
     pub count: Option<u32>,
 }
 
-/// The reply to [`GetOtps`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedOtps {
-    /// The token.
     pub serial: Serial,
-    /// Its type as clients know it.
+    /// The type name used in the API.
     pub token_type: &'static str,
-    /// The values.
     pub values: Foretold,
 }
 
@@ -132,7 +125,7 @@ impl Request for GetOtps {
     }
 }
 
-/// `linotpGetotp.active`, which is off unless set.
+/// Requires the setting `linotpGetotp.active`, which is off by default.
 fn require_active(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if cx.view.configuration().settings.tells_otps() {
         return Ok(());
@@ -140,12 +133,11 @@ fn require_active(cx: &mut Context<'_>) -> Result<(), Refusal> {
     Err(Refusal::Other("getotp is not activated: linotpGetotp.active is not true".to_owned()))
 }
 
-/// How many values of a token the caller may have: the lowest number among the token's realms. It is none for a token without a
-/// realm, or if its realms say nothing.
+/// Returns how many OTPs the caller may read: the lowest limit among the token's realms, or -1 if none sets one.
 fn allowed(cx: &mut Context<'_>, token: &TokenV1) -> Result<i64, Stop> {
     let Some(action) = token.token_type.rules().profile().listing_limit else {
         let name = token.token_type.stored_name();
-        return Err(Refusal::NotAllowed(format!("the values of {name} tokens cannot be told")).into());
+        return Err(Refusal::NotAllowed(format!("reading OTPs is not supported for {name} tokens")).into());
     };
     let facts = cx.facts;
     let caller = facts.caller.administrator.as_ref().map(Who::administrator).unwrap_or_default();

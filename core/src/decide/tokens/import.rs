@@ -1,7 +1,7 @@
-//! `admin/loadtokens`: enrols the tokens of a file, one batch per transaction.
+//! `admin/loadtokens`: imports tokens from a file, one batch per transaction.
 //!
-//! Batches can be repeated: a token that already has the seed of the file stays as it is, including counter, owner and PIN. An
-//! interrupted import is therefore repeated as a whole, and no one-time password becomes valid again.
+//! Batches are idempotent: a token that already has the file's seed keeps its counter, owner and PIN. An interrupted
+//! import can therefore be rerun in full without making any OTP valid again.
 
 mod coming;
 mod naming;
@@ -31,74 +31,67 @@ pub use coming::Coming;
 use coming::{Arrival, Limits};
 use owners::{FoundOwners, Rights};
 
-/// Tokens of a file, one after the other.
+/// Token rows in file order.
 pub type Rows = Arc<[Row]>;
 
-/// Enrols some of the tokens of a file.
+/// Imports one batch of tokens.
 #[derive(Clone, Debug, Default)]
 pub struct ImportBatch {
-    /// The tokens.
     pub rows: Rows,
-    /// The realm they are put in; it must exist.
+    /// The target realm, which must exist.
     pub realm: Option<RealmName>,
-    /// Whether they are enabled.
+    /// Whether to enable the tokens.
     pub enable: bool,
-    /// Tells what would happen, and changes nothing.
+    /// Reports what would happen without changing anything.
     pub dry_run: bool,
-    /// What earlier batches would have added: a dry run leaves no trace of it in the state.
+    /// Tokens added by earlier batches of a dry run, which are not in the state.
     pub before: Arc<Coming>,
 }
 
-/// What became of a batch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BatchReport {
     /// A row for each token.
     pub rows: Vec<RowReport>,
-    /// What it has added.
+    /// Tokens added by this batch.
     pub coming: Coming,
 }
 
-/// Where the tokens of a batch go, and what the caller may do there.
+/// The target realm, owners and permissions for a batch.
 struct Target<'r> {
     /// The realm of tokens without an owner.
     realm: Option<RealmName>,
-    /// The users of the rows.
     owners: FoundOwners<'r>,
     import: Granted,
 }
 
-/// What became of a token of a file.
+/// The outcome of importing one token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// It is new.
     Created,
-    /// There was a token with this serial and type but another seed: it was set up again.
+    /// A token with this serial and type had a different seed and was re-enrolled.
     Replaced,
     /// There was a token with this serial, type and seed; nothing was changed.
     Unchanged,
-    /// It cannot be enrolled; the text says why.
+    /// Contains the reason.
     Failed(String),
 }
 
-/// A row of the report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowReport {
-    /// The line of the file.
+    /// The line number in the file.
     pub place: usize,
-    /// The serial.
     pub serial: String,
-    /// What became of it.
     pub fate: Fate,
 }
 
 impl Request for ImportBatch {
     type Reply = BatchReport;
-    /// Each token has a row of its own instead of one row for the request.
+    /// Each token gets its own audit row instead.
     const AUDITED: bool = false;
-    /// Every row may name a user, and each resolver of the realm may know them by two spellings.
+    /// Each row may name a user, who is looked up in every resolver of the realm in up to two spellings.
     const QUESTIONS_MAX: usize = 100_000;
 
-    /// Imports do not overtake each other on a node; with so many preconditions they would only conflict.
+    /// Serializes imports on a node. With so many preconditions, concurrent imports would conflict.
     fn lane(&self) -> Option<String> {
         Some("import".to_owned())
     }
@@ -129,7 +122,7 @@ impl ImportBatch {
                 Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
             };
             stored += usize::from(fate == Fate::Created);
-            // Text that is not a serial may be a seed, from a file with other columns.
+            // Do not echo an invalid serial: if the columns are mixed up, it may be a seed.
             let shown = serial::parse(serial).map_or("", |_| serial);
             let report = RowReport { place: row.place, serial: shown.to_owned(), fate };
             if !self.dry_run {
@@ -144,7 +137,7 @@ impl ImportBatch {
         Ok(BatchReport { rows: reports, coming: limits.coming() })
     }
 
-    /// The realm the tokens are put in. If none is given, they go where the administrator may import.
+    /// Returns the target realm. For a restricted administrator, it defaults to the first realm they may import into.
     fn target(&self, cx: &mut Context<'_>, granted: &Granted) -> Result<Option<RealmName>, Refusal> {
         let refuse = |problem| Refusal::Other(format!("target realm could not be assigned: {problem}"));
         let configuration = cx.view.configuration();
@@ -153,7 +146,7 @@ impl ImportBatch {
             None if *granted == Granted::Everywhere => Ok(None),
             None => match realms.find(|realm| granted.has_realm(realm)) {
                 Some(realm) => Ok(Some(realm.clone())),
-                None => Err(refuse("you may import into no realm that exists".to_owned())),
+                None => Err(refuse("you do not have the right to import into any existing realm".to_owned())),
             },
             Some(realm) if !configuration.realms.contains_key(realm) => {
                 Err(refuse(format!("there is no realm '{realm}'")))
@@ -165,8 +158,8 @@ impl ImportBatch {
         }
     }
 
-    /// Everything that can be refused is checked before anything is written. The administrator must have the right to handle an
-    /// existing token: anyone who gives it a seed can log in as its owner.
+    /// Imports one token, running all checks before any write. Overwriting a token requires permission on it, because
+    /// whoever sets its seed can log in as its owner.
     fn enroll(
         &self,
         cx: &mut Context<'_>,
@@ -213,8 +206,8 @@ impl ImportBatch {
     }
 }
 
-/// The PIN: a random one if a policy says so, as in LinOTP, or that of the file. Without one, anybody who finds the device can
-/// log in.
+/// Sets a random PIN if a policy requires it, as LinOTP does, or else the PIN from the file. Without a PIN, anyone who
+/// finds the device can log in.
 ///
 /// A token with a PIN or an owner keeps its PIN unless the file has another one, or a policy sets one for a new owner.
 fn set_pin(
@@ -234,18 +227,17 @@ fn set_pin(
     Ok(())
 }
 
-/// Whether the realm's limit (`tokencount`) already counts this token.
+/// Returns true if the realm's limit (`tokencount`) already counts this token.
 fn is_counted(stored: Option<&TokenV1>, realm: &RealmName) -> bool {
     stored.is_some_and(|stored| stored.active && stored.realms.contains(realm))
 }
 
-/// The audit row of a token.
 fn audit_row(row: &Row, report: &RowReport, target: &Target<'_>) -> AuditRowV1 {
     let token_type = TokenType::find(&row.token.token_type);
     let info = match &report.fate {
         Fate::Created => "imported".to_owned(),
-        Fate::Replaced => "imported, replaces the seed of a token".to_owned(),
-        Fate::Unchanged => "was imported before".to_owned(),
+        Fate::Replaced => "imported, replacing the existing seed".to_owned(),
+        Fate::Unchanged => "already imported".to_owned(),
         Fate::Failed(problem) => format!("line {}: {problem}", row.place),
     };
     // An existing token keeps its owner.
@@ -262,7 +254,7 @@ fn audit_row(row: &Row, report: &RowReport, target: &Target<'_>) -> AuditRowV1 {
     }
 }
 
-/// Refuses a seed with which nobody could ever log in, as the enrolment of a single token does when it shows its QR code.
+/// Rejects an unusable seed. Single enrollments do the same check when they build the QR code.
 fn check_seed(token_type: TokenType, draft: &Draft) -> Result<(), Refusal> {
     let Some(seed) = &draft.seed else { return Ok(()) };
     if !matches!(token_type, TokenType::Hmac | TokenType::Totp | TokenType::Ocra2) {
@@ -271,14 +263,14 @@ fn check_seed(token_type: TokenType, draft: &Draft) -> Result<(), Refusal> {
     key_bytes(seed.expose().as_bytes()).map(drop).map_err(|problem| Refusal::Other(problem.to_string()))
 }
 
-/// Whether a stored token has this seed already.
+/// Returns true if a stored token has this seed already.
 fn has_seed(cx: &Context<'_>, serial: &Serial, stored: &TokenV1, seed: &SecretText) -> Result<bool, Stop> {
     let Some(sealed) = &stored.seed else { return Ok(false) };
     let opened = cx.facts.keyring.open(Purpose::Seed, serial.as_str(), sealed)?;
     Ok(equal(&opened, seed.expose().as_bytes()))
 }
 
-/// Sets an event-based token to the counter of its device. LinOTP reads the counter and forgets it.
+/// Sets the initial counter of an HOTP token. LinOTP parses this counter but ignores it.
 fn start_at(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType, counter: Option<u64>) {
     let Some(counter) = counter.filter(|counter| *counter > 0 && token_type == TokenType::Hmac) else {
         return;

@@ -1,4 +1,4 @@
-//! One-time links by which people set up a token that was prepared for them.
+//! One-time links that let users set up a token prepared for them.
 
 use super::pending;
 use crate::context::{Context, Request};
@@ -17,31 +17,28 @@ use crate::time::UnixMillis;
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, TransactionId};
 
-/// How long an administrator's link is good: over a weekend.
+/// Lifetime of an administrator's link, long enough to span a weekend.
 const HOURS: u64 = 72;
-/// The types whose devices people connect themselves.
+/// Token types that users can set up themselves.
 const TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Hmac, TokenType::Fido2, TokenType::Push, TokenType::Qr];
 
-/// `admin/invite`: prepares a token as `admin/init` does, and makes a link instead of showing its seed.
+/// `admin/invite`: prepares a token like `admin/init`, but returns a link instead of the seed.
 #[derive(Clone, Debug)]
 pub struct Invite {
-    /// The token, of type `totp` unless it names one. It has to name a user; serial and seed are always generated.
+    /// The token to prepare. A user is required, the type defaults to `totp`, and serial and seed are always generated.
     pub token: Init,
-    /// Whether the link is sent to the user's address.
+    /// Whether to email the link to the user.
     pub sends: bool,
 }
 
-/// A link for somebody.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invitation {
-    /// The token that waits. Deleting it takes the link back.
+    /// The pending token. Deleting it revokes the link.
     pub serial: Serial,
-    /// The link.
     pub link: SecretText,
-    /// When it ends.
     pub expires_at: UnixMillis,
-    /// The address for which a provider has taken it.
+    /// The recipient, if a provider accepted the message.
     pub sent_to: Option<String>,
 }
 
@@ -82,7 +79,7 @@ impl Request for Invite {
     }
 }
 
-/// Makes a link to a token that waits. Its address comes from a setting: that of a request is whatever its sender likes.
+/// Creates a link to a pending token. The base URL comes from a setting, because the request's host is untrusted.
 pub(crate) fn link_to(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -91,7 +88,7 @@ pub(crate) fn link_to(
 ) -> Result<Invitation, Refusal> {
     let configuration = cx.view.configuration();
     let Some(site) = configuration.settings.selfservice_site() else {
-        let text = "links need the setting selfservice.url: where people reach this cluster, such as https://otp.example.com";
+        let text = "set selfservice.url to this cluster's public URL, such as https://otp.example.com, to use links";
         return Err(Refusal::Other(text.to_owned()));
     };
     let session = SessionV1 {

@@ -1,4 +1,4 @@
-//! What administrators do to existing tokens.
+//! Removing, enabling, disabling, assigning and resetting tokens.
 
 use crate::decide::stored::quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
@@ -25,7 +25,7 @@ use crate::user::{RealmName, Serial};
 /// `admin/remove`: removes tokens with their usage and challenges.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Remove {
-    /// Serials, without wild cards.
+    /// Serials, without wildcards.
     pub serials: Vec<String>,
     /// Removes this user's tokens as well, and ends the user's sessions and links.
     pub user: UserParams,
@@ -33,20 +33,18 @@ pub struct Remove {
 
 /// `admin/enable` and `admin/disable`. The count includes tokens that were already in that state.
 ///
-/// Disabling by user blocks the user: all sessions and links end, even if there is no token to disable.
+/// Disabling by user also ends all of the user's sessions and links, even if the user has no tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetActive {
-    /// The tokens.
     pub selection: Selection,
-    /// `true` enables.
     pub active: bool,
 }
 
-/// `admin/assign`: assigns tokens to a user. Without a serial nothing happens; without a user the tokens lose their owner and
-/// realms.
+/// `admin/assign`: assigns tokens to a user. If no user is given, the tokens lose their owner and realms. If no serial
+/// is given, nothing happens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Assign {
-    /// Serials, without wild cards.
+    /// Serials, without wildcards.
     pub serials: Vec<String>,
     /// The new owner.
     pub user: UserParams,
@@ -57,23 +55,20 @@ pub struct Assign {
 /// `admin/unassign`: removes a token's owner; the token stays in its realms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Unassign {
-    /// The token.
     pub serial: Option<String>,
-    /// The new OTP PIN; without one the PIN stays.
+    /// The new OTP PIN. If `None`, the PIN is unchanged.
     pub pin: Option<SecretText>,
 }
 
 /// `admin/reset`: sets the fail counter to 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reset {
-    /// The tokens.
     pub selection: Selection,
 }
 
 /// `admin/setPin`: sets the device PIN of token types that have one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetPin {
-    /// The token.
     pub serial: Option<String>,
     /// `userpin`, and `sopin` of a smart card.
     pub pins: CardPins,
@@ -115,7 +110,7 @@ impl Request for Remove {
     }
 }
 
-/// The lane of the user, or of the only token.
+/// Returns the queue key of the user, or of the token if there is exactly one.
 fn lane_of(user: &UserParams, serials: &[String]) -> Option<String> {
     match serials {
         [] => Some(lane(user, None)),
@@ -128,7 +123,7 @@ fn named(serials: &[String]) -> Vec<Serial> {
     serials.iter().map(|serial| Serial::from(serial.as_str())).collect()
 }
 
-/// All serials, which must exist.
+/// Checks that all serials exist and returns them.
 fn existing(cx: &mut Context<'_>, serials: &[String]) -> Result<Vec<Serial>, Refusal> {
     serials.iter().map(|serial| existing_one(cx, serial).map(|_| Serial::from(serial.as_str()))).collect()
 }
@@ -157,7 +152,7 @@ impl ChangesTokens for Reset {
 
 impl Request for SetActive {
     type Reply = Count;
-    /// A wild card lists tokens.
+    /// A wildcard requires a token scan.
     const LISTS: bool = true;
 
     fn lane(&self) -> Option<String> {
@@ -202,7 +197,7 @@ fn disable(token: &mut TokenV1) {
     token.active = false;
 }
 
-/// The stored form of an OTP PIN.
+/// Hashes an OTP PIN for storage.
 pub(crate) fn hashed_pin(cx: &mut Context<'_>, pin: &SecretText) -> Result<Pin, Stop> {
     let salt = cx.random.bytes();
     Ok(Pin::Hashed(cx.facts.keyring.hash_pin(pin.expose(), salt)?))
@@ -276,7 +271,7 @@ pub(crate) fn limit_assigned(
     limit_realms(cx, place, &active, realms)
 }
 
-/// Checks the limits of the realms of tokens being enabled; those enabled before already count.
+/// Checks realm limits for tokens about to be enabled. Tokens that are already enabled are skipped.
 pub(super) fn limit_enabled(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
     let mut coming: BTreeMap<RealmName, BTreeSet<Serial>> = BTreeMap::new();
     for serial in serials {
@@ -293,7 +288,7 @@ pub(super) fn limit_enabled(cx: &mut Context<'_>, serials: &[Serial]) -> Result<
     Ok(())
 }
 
-/// The new owner of a token. Naming nobody removes the owner; naming an unknown user is refused (number 1112).
+/// Returns the new owner, or `None` if no user was given. An unknown user is LinOTP error 1112.
 fn new_owner(identified: Identified) -> Result<Option<KnownUser>, Refusal> {
     match identified {
         Identified::NoUser => Ok(None),
@@ -328,7 +323,7 @@ impl Request for Unassign {
 
 impl Request for Reset {
     type Reply = Count;
-    /// A wild card lists tokens.
+    /// A wildcard requires a token scan.
     const LISTS: bool = true;
 
     fn lane(&self) -> Option<String> {
@@ -350,7 +345,7 @@ impl Request for Reset {
     }
 }
 
-/// The right needed for the device PIN of a token type; types without such a PIN are refused anyway.
+/// Returns the permission specific to a token type's device PIN, if there is one.
 const fn device_pin_right(token_type: TokenType) -> Option<&'static Action<bool>> {
     match token_type {
         TokenType::Motp => Some(&admin::SET_MOTP_PIN),
@@ -376,7 +371,7 @@ const fn device_pin_right(token_type: TokenType) -> Option<&'static Action<bool>
     }
 }
 
-/// Whether a token is on a smart card whose PINs are kept.
+/// Returns true if smart card PINs are stored with the token.
 fn has_card(token: &TokenV1) -> bool {
     token.token_type == TokenType::Hmac && token.user_pin.is_some()
 }

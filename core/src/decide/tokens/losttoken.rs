@@ -1,4 +1,4 @@
-//! `admin/losttoken`: a password to use until a lost token is found or replaced.
+//! `admin/losttoken`: issues a temporary replacement for a lost token.
 
 use crate::decide::messages::wording::Recipient;
 use crate::decide::messages::wording::providers;
@@ -26,52 +26,51 @@ use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, UserEntry};
 use crate::validity::format_validity;
 
-/// Replaces a lost token by a temporary password, or by OTPs sent to the user.
+/// Replaces a lost token with a temporary password, or with OTPs sent by email or SMS.
 #[derive(Clone, Debug, Default)]
 pub struct LostToken {
     /// The lost token.
     pub serial: Option<String>,
     /// `type`: `password`, `email` or `sms`; anything else is `password`.
     pub kind: Option<String>,
-    /// `email`: where to send mails instead of the owner's address.
+    /// Overrides the owner's email address.
     pub email: Option<String>,
-    /// `mobile`: where to send messages instead of the owner's number.
+    /// Overrides the owner's mobile number.
     pub mobile: Option<String>,
 }
 
-/// The replacement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replacement {
-    /// Its serial: `lost` followed by that of the lost token.
+    /// `lost` followed by the lost token's serial.
     pub serial: Serial,
-    /// Its type as clients know it.
+    /// The type name used in the API.
     pub token_type: &'static str,
-    /// The password, or where the user finds the OTPs.
+    /// The password, or a hint about where the OTPs are sent.
     pub password: SecretText,
-    /// Its last minute, `DD/MM/YY HH:MM` in UTC.
+    /// The last valid minute, as `DD/MM/YY HH:MM` in UTC.
     pub end_date: String,
     /// Whether the replacement has the PIN of the lost token.
     pub copies_pin: bool,
 }
 
-/// What policies say about replacements.
+/// Policy settings for replacement tokens.
 struct Rules {
-    /// Characters of the password.
+    /// Password length.
     length: u32,
-    /// Letters that select its alphabet.
+    /// Character classes of the password.
     contents: Box<str>,
-    /// How long it is valid: days or seconds.
+    /// Validity in days or as a duration.
     valid: IntOrDuration,
 }
 
-/// The rules for the owner of a lost token, in its realms. Nonsensical numbers are ignored.
+/// Looks up the settings for a lost token's owner and realms. Invalid numbers are ignored.
 fn rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<Rules, Stop> {
     let place = TokenPlace::of_token(cx, lost)?;
     let length = place.first(cx, &LOST_TOKEN_PW_LEN)?.and_then(|length| u32::try_from(length).ok());
     Ok(Rules {
         length: length.filter(|length| *length > 0).unwrap_or(LENGTH_DEFAULT),
         contents: place.first(cx, &LOST_TOKEN_PW_CONTENTS)?.unwrap_or_default(),
-        // A negative number of days stands for the default.
+        // A negative number of days means the default.
         valid: place.first(cx, &LOST_TOKEN_VALID)?.unwrap_or(IntOrDuration::Int(-1)),
     })
 }
@@ -94,7 +93,7 @@ impl Request for LostToken {
         let Rules { length, contents, valid } = rules(cx, &lost)?;
         let serial = serial::parse(&format!("lost{lost_serial}"))?;
         if let Some(earlier) = cx.view.token(&serial) {
-            // The replacement of an earlier loss may belong to somebody else now.
+            // An earlier replacement token may have been reassigned since.
             require_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&serial))?;
             let action = admin::LOST_TOKEN.name;
             granted(cx, &[action])?.lets_move(action, &earlier, &lost.realms)?;
@@ -103,12 +102,12 @@ impl Request for LostToken {
         let (token_type, init, shown) = self.stand_in(&owner, password);
         let channels = [(TokenType::Sms, Channel::Sms), (TokenType::Email, Channel::Email)];
         if let Some((_, channel)) = channels.into_iter().find(|(sent, _)| *sent == token_type) {
-            // Or the owner would wait for a message, with the lost token disabled.
+            // Check that a provider exists. Otherwise the owner would be locked out, waiting for a message.
             let recipient = Recipient::of(cx, None, &lost)?;
             providers(cx, channel, &recipient)?;
         }
         let end = end_of(valid, cx.facts.now)
-            .ok_or_else(|| Refusal::Other("lostTokenValid is more days than there are".to_owned()))?;
+            .ok_or_else(|| Refusal::Other("lostTokenValid is too large".to_owned()))?;
         let end_date = format_validity(end);
         let copies_pin = lost.token_type != TokenType::Spass;
         let pin = if copies_pin { Some(copy_pin(cx, &lost_serial, &lost, &serial)?) } else { None };
@@ -126,8 +125,8 @@ impl Request for LostToken {
 }
 
 impl LostToken {
-    /// What replaces the lost token, and what the administrator is shown: the password, or where the user finds the OTPs.
-    /// Without an address or a number it is always a password.
+    /// Chooses the replacement and returns it with the password or hint to display. Falls back to a password if there
+    /// is no email address or mobile number.
     fn stand_in(&self, owner: &UserEntry, password: SecretText) -> (TokenType, Init, SecretText) {
         let reached = |given: &Option<String>, attribute: &str| {
             let known = owner.attributes.get(attribute);
@@ -151,19 +150,19 @@ impl LostToken {
     }
 }
 
-/// The owner, who must exist: nobody else could use the password.
+/// Looks up the owner, who must exist because no other user could use the replacement.
 fn owner_of(cx: &mut Context<'_>, lost: &TokenV1, serial: &Serial) -> Result<Arc<UserEntry>, Stop> {
     let refuse = |problem: &str| Stop::from(Refusal::Other(format!("token {serial} {problem}")));
     let owner =
-        lost.owner.as_ref().ok_or_else(|| refuse("has no owner, only an assigned token can be lost"))?;
+        lost.owner.as_ref().ok_or_else(|| refuse("has no owner; only assigned tokens can be reported as lost"))?;
     match user_by_id(cx, owner)? {
         UserLookup::Entry(entry) if !entry.login.is_empty() => Ok(entry),
         UserLookup::Entry(_) | UserLookup::Absent => Err(refuse("belongs to a user who does not exist")),
-        UserLookup::Unavailable => Err(refuse("belongs to a user whose user store does not answer")),
+        UserLookup::Unavailable => Err(refuse("belongs to a user whose resolver is unavailable")),
     }
 }
 
-/// The PIN in the other token's stored form. A reversible one is sealed for its token.
+/// Returns a token's PIN in the form to store in token `to`. An encrypted PIN is re-encrypted for the new serial.
 pub(crate) fn copy_pin(
     cx: &mut Context<'_>,
     from: &Serial,
@@ -181,7 +180,7 @@ pub(crate) fn copy_pin(
     })
 }
 
-/// Creates the replacement, or sets up that of an earlier loss again.
+/// Creates the replacement token, or re-enrolls an earlier one.
 fn replace(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -202,7 +201,7 @@ fn replace(
     Ok(())
 }
 
-/// The last minute: a number of days ends before midnight, a duration when it has passed. A negative number means the default.
+/// Returns the expiry time. A validity in days ends at 23:59, and a negative number means the default.
 fn end_of(valid: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
     let days = match valid {
         IntOrDuration::Seconds(seconds) => return Some(now.plus_seconds(seconds)),

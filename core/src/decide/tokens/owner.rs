@@ -11,7 +11,6 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::user::Serial;
 
-/// Asks for the owner of a token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TokenOwner {
     /// `serial`.
@@ -19,7 +18,7 @@ pub struct TokenOwner {
 }
 
 impl Request for TokenOwner {
-    /// What the resolver says about the owner, or only the id if nobody knows the user any more; empty if there is no owner.
+    /// The owner's attributes, or just the ID if the user no longer exists. Empty if the token is unassigned.
     type Reply = BTreeMap<String, String>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<BTreeMap<String, String>, Stop> {
@@ -35,14 +34,14 @@ impl Request for TokenOwner {
             None => BTreeMap::new(),
             Some(owner) => match user_by_id(cx, owner)? {
                 UserLookup::Entry(entry) => entry.attributes.clone(),
-                // An empty reply would make the token look free.
+                // An empty reply would make the token look unassigned.
                 UserLookup::Absent => BTreeMap::from([
                     ("userid".to_owned(), owner.user_id.to_string()),
                     ("username".to_owned(), NO_USER_INFO.to_owned()),
                 ]),
                 UserLookup::Unavailable => {
                     let problem =
-                        format!("token {serial} belongs to a user whose user store does not answer");
+                        format!("token {serial} belongs to a user whose resolver is unavailable");
                     return Err(Refusal::Other(problem).into());
                 }
             },

@@ -1,7 +1,7 @@
-//! Tokens that their owners are setting up: in the portal, by a link, or during a login.
+//! Pending tokens, which their owners are setting up in the portal, through a link or during a login.
 //!
-//! Such a token waits for its first right answer like any other in [`super::first_code`]. Besides, a new beginning replaces the
-//! one that was abandoned, and the token may take the place of an older one once it works.
+//! Like any token in `verify_enrollment`, a pending token is disabled until its first valid response. In addition, a
+//! new enrollment replaces an abandoned one, and the finished token may replace an older token.
 
 use std::collections::BTreeSet;
 
@@ -20,15 +20,15 @@ use crate::token::seed_text;
 use crate::user::Serial;
 use crate::{seed, token_info};
 
-/// Our keys: who has begun the token, and which one goes when it works.
+/// Tessera's token info keys for who started the enrollment and which token it replaces.
 const BEGUN_BY: &str = "begun_by";
 const REPLACES: &str = "replaces";
-/// LinOTP's key for how long the challenges of a token can be answered.
+/// LinOTP's token info key for the challenge lifetime.
 const VALIDITY: &str = "challenge_validity_time";
-/// Time enough to install an app, in seconds.
+/// Long enough to install an app.
 const PATIENCE: i64 = 600;
 
-/// Who has begun a token. Nobody can discard what another one has begun.
+/// Where an enrollment was started. Callers can discard only enrollments with the origins that they specify.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     Portal,
@@ -50,12 +50,12 @@ impl Origin {
     }
 }
 
-/// Whether a token is being set up in one of these ways.
+/// Returns true if the token's owner has yet to finish setting it up.
 pub(crate) fn is_pending(token: &TokenV1) -> bool {
     first_code::is_awaited(&token.info) && token.info.contains_key(BEGUN_BY)
 }
 
-/// Removes the tokens that were begun for a user and never finished, and the links to them.
+/// Removes a user's unfinished enrollments with the given origins, and their links.
 pub(crate) fn discard(cx: &mut Context<'_>, user: &KnownUser, origins: &[Origin]) -> Result<(), Stop> {
     for serial in tokens_of(cx, user)? {
         if !cx.view.token(&serial).is_some_and(|token| origins.iter().any(|origin| origin.has_begun(&token)))
@@ -73,7 +73,7 @@ pub(crate) fn discard(cx: &mut Context<'_>, user: &KnownUser, origins: &[Origin]
     Ok(())
 }
 
-/// Lets a new token wait for its owner.
+/// Marks a new token as pending.
 pub(crate) fn hold(cx: &mut Context<'_>, serial: &Serial, origin: Origin, replaces: Option<&Serial>) {
     change_token(cx, serial, |token| {
         first_code::wait(token);
@@ -83,7 +83,7 @@ pub(crate) fn hold(cx: &mut Context<'_>, serial: &Serial, origin: Origin, replac
     });
 }
 
-/// Lets a token count whose device has shown that it works.
+/// Activates a token whose device has been verified, and removes the token that it replaces.
 pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<(), Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(()) };
     if let Some(old) = token_info::text(&token.info, REPLACES).map(Serial::from)
@@ -104,7 +104,7 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     announce(cx, user, News::Added, serial)
 }
 
-/// Gives an unfinished token a new seed or a new question for its device, and shows it. What was shown before is void.
+/// Issues a new seed or registration challenge for a pending token, invalidating the previous one.
 pub(crate) fn renew(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<Enrolled, Stop> {
     let token = cx.view.token(serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
     let (configuration, request) = (cx.view.configuration(), Init::default());
@@ -120,7 +120,7 @@ pub(crate) fn renew(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> 
     store_and_show(cx, draft)
 }
 
-/// Takes the passkey that a browser has made for a token of this user.
+/// Registers a passkey created by the browser and activates the token.
 pub(crate) fn register(
     cx: &mut Context<'_>,
     user: &KnownUser,

@@ -1,4 +1,4 @@
-//! `admin/resync`: two consecutive OTPs set a token's counter to that of the device.
+//! `admin/resync`: synchronizes a token's counter with its device using two consecutive OTPs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,16 +18,14 @@ use crate::secret::{SealError, SecretText};
 use crate::token::{Attempt, OtpPair, TokenFault};
 use crate::user::Serial;
 
-/// `admin/resync`; the reply is whether at least one selected token is in step again.
+/// Resynchronizes the selected tokens. The reply is true if at least one succeeded.
 #[derive(Clone, Debug, Default)]
 pub struct Resync {
-    /// The tokens: by serial (wild card allowed), by user.
     pub selection: Selection,
-    /// The first OTP.
     pub otp1: SecretText,
     /// The OTP the device showed next.
     pub otp2: SecretText,
-    /// `challenge1` and `challenge2`, which the OTPs answer (ocra2); the token's two newest challenges if absent.
+    /// The OCRA2 challenges that the OTPs respond to. Defaults to the token's two most recent challenges.
     pub challenges: Option<(String, String)>,
 }
 
@@ -38,7 +36,7 @@ impl Request for Resync {
         Some(lane(&self.selection.user, self.selection.serial.as_deref()))
     }
 
-    /// Every selected token is tried, so that two tokens with the same seed both get in step.
+    /// Tries every selected token, so that tokens with the same seed are all resynchronized.
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, &admin::RESYNC, &self.selection, &selected)?;
@@ -52,7 +50,7 @@ impl Request for Resync {
 }
 
 impl Resync {
-    /// Whether one token is in step again. Rights are the caller's business.
+    /// Resynchronizes one token and returns true on success. The caller must check permissions.
     pub(crate) fn of_token(&self, cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
         let configuration = cx.view.configuration();
         match self.resync(cx, &configuration, serial) {
@@ -65,7 +63,7 @@ impl Resync {
         }
     }
 
-    /// The data of the challenges that the OTPs answer: those of the request, else the token's second newest and newest.
+    /// Returns the challenge data for both OTPs, from the request or else from the token's two most recent challenges.
     fn answered(&self, cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> Option<(String, String)> {
         if let Some((first, second)) = &self.challenges {
             let data = |challenge: &str| serde_json::json!({ "challenge": challenge }).to_string();

@@ -1,7 +1,7 @@
-//! Ends what a token has opened once the token is revoked: sessions, links, unfinished enrollments and cached logins.
+//! Ends the sessions, links, pending enrollments and cached logins that depend on a revoked token.
 //!
-//! [`follow_changes`] inspects the writes of every decision, so no request has to take care of it. Only requests that revoke
-//! without changing a token call this module themselves.
+//! `revoke_changed_tokens` inspects the writes of every decision. Requests call this module directly only if they
+//! revoke access without changing a token.
 
 mod change;
 mod identities;
@@ -24,21 +24,21 @@ use crate::token_info;
 use crate::user::{Owner, Serial};
 use crate::view::TokenChange;
 
-/// The pairing state of a token that accepts no phone until it is enabled or unpaired.
+/// Pairing state in which a token cannot be paired until it is enabled or unpaired.
 const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
 
 /// The tokens that a decision revokes.
 #[derive(Default)]
 struct Revoked {
-    /// Those that no longer log their owners in as before.
+    /// Tokens that no longer authenticate their owners as before.
     serials: BTreeSet<Serial>,
-    /// Their former owners.
+    /// The previous owners of those tokens.
     owners: BTreeSet<Owner>,
-    /// Those whose device is no longer trusted, which also affects the tokens that forward to them.
+    /// Tokens whose device is no longer trusted. This also affects tokens that forward to them.
     devices: BTreeSet<Serial>,
 }
 
-/// Ends the sessions, links and cached logins of the tokens that a decision revokes. Reads nothing if no token is revoked.
+/// Ends the sessions, links and cached logins of the tokens that a decision revokes. Reads nothing if there are none.
 pub(crate) fn follow_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let mut revoked = Revoked::default();
     for TokenChange { serial, before, after } in cx.view.token_changes() {
@@ -57,10 +57,10 @@ pub(crate) fn follow_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     revoked.carry_out(cx)
 }
 
-/// Revokes tokens that an administrator disables or reports as lost, if they are inactive or unfinished. Call it first.
+/// Revokes inactive or unfinished tokens that an administrator disables or reports as lost. Call before changing them.
 ///
-/// [`follow_changes`] sees no change in such a token. But the session that has disabled it may be a thief's, and a token that is
-/// being set up would become active later.
+/// `revoke_changed_tokens` sees no change in such a token. However, an attacker's session may have disabled it, and an
+/// unfinished token would become active later.
 pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
     let mut revoked = Revoked::default();
     for serial in serials {
@@ -75,12 +75,12 @@ pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Resul
     revoked.carry_out(cx)
 }
 
-/// Whether a token was set up completely.
+/// Returns true if the token's enrollment is complete.
 fn is_finished(token: &TokenV1) -> bool {
     !first_code::is_awaited(&token.info) && token.token_type.rules().unfinished(&token.info).is_none()
 }
 
-/// Keeps a token that is being set up from being finished by its owner.
+/// Prevents the owner from completing a token's enrollment.
 fn stop_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     for challenge in cx.view.index(&IndexKey::ChallengesOfToken(serial.clone())) {
         cx.view.delete(challenge);
@@ -104,7 +104,7 @@ fn stop_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     }
 }
 
-/// Lets a token whose pairing was withdrawn accept a phone again.
+/// Allows pairing again after it was withdrawn.
 pub(super) fn allow_pairing(token: &mut TokenV1) {
     if token_info::text(&token.info, PAIRING) == Some(PAIRING_WITHDRAWN)
         && let Some(unpaired) = token.token_type.rules().unpair(token)
@@ -132,7 +132,7 @@ impl Revoked {
     }
 }
 
-/// A token as it is stored, without making it a precondition.
+/// Reads a token without recording a precondition.
 fn stored_token(cx: &Context<'_>, key: Key) -> Option<(Serial, Arc<TokenV1>)> {
     let (Record::Token(token), Key::Token(serial)) = (cx.view.unrecorded().record(&key)?.record, key) else {
         return None;
@@ -140,7 +140,8 @@ fn stored_token(cx: &Context<'_>, key: Key) -> Option<(Serial, Arc<TokenV1>)> {
     Some((serial, token))
 }
 
-/// The active tokens that forward to one of these. Unrecorded: a forward token that appears meanwhile has opened nothing yet.
+/// Returns the active tokens that forward to any of `targets`. The read is not recorded, because a token created
+/// concurrently has no sessions yet.
 fn forwarding_to(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
     if targets.is_empty() {
         return Vec::new();
@@ -154,7 +155,8 @@ fn forwarding_to(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, A
     tokens.filter(|(_, token)| token.active && forwards(token)).collect()
 }
 
-/// Deletes the `auth_cache` entries of tokens, which would work again once a token is enabled again. They have no index.
+/// Deletes the tokens' `auth_cache` entries, which would become valid again if a token were re-enabled. They are not
+/// indexed, so this scans them all.
 fn forget_cached_logins(cx: &mut Context<'_>, serials: &BTreeSet<Serial>) {
     if serials.is_empty() {
         return;

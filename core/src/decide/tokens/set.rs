@@ -1,4 +1,4 @@
-//! `admin/set`: changes single properties of tokens.
+//! `admin/set`: changes individual token properties.
 
 use super::enrollment_policies::{StoredAs, TokenPlace, stored_pin};
 use crate::context::{Context, Request};
@@ -12,25 +12,23 @@ use crate::secret::SecretText;
 use crate::user::Serial;
 use crate::validity::parse_validity;
 
-/// Longest description; longer ones are cut.
+/// Maximum description length. Longer descriptions are truncated.
 const DESCRIPTION_MAX: usize = 80;
 
-/// Widest look-ahead and resynchronisation window. LinOTP has no limit; every step of a window costs an HMAC per wrong OTP.
+/// Maximum look-ahead and resync window. LinOTP has no limit, but each step costs one HMAC per wrong OTP.
 const WINDOW_MAX: u32 = 100_000;
 
-/// Longest OTP.
 const DIGITS_MAX: u32 = 64;
 
 /// Changes properties of the selected tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Set {
-    /// The tokens.
     pub selection: Selection,
-    /// The properties; they are processed in the order of [`Change`].
+    /// Applied in the declaration order of `TokenProperty`.
     pub changes: Vec<Change>,
 }
 
-/// A property with its new value, in the order of processing.
+/// A property and its new value. Variants are declared in processing order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
     /// `pin`: the OTP PIN.
@@ -91,10 +89,7 @@ const NAMES: [&str; 17] = [
 ];
 
 impl Change {
-    /// Reads one parameter of a request, its name in any case; `None` if it is none of these.
-    ///
-    /// # Errors
-    /// When the value cannot be converted.
+    /// Parses a request parameter with a case-insensitive name. Returns `None` for unknown names.
     pub fn parse(name: &str, value: &str) -> Result<Option<Self>, Refusal> {
         let Some(name) = NAMES.iter().find(|known| known.eq_ignore_ascii_case(name)) else { return Ok(None) };
         let number = || int(name, value, u32::MAX);
@@ -124,7 +119,7 @@ impl Change {
         }))
     }
 
-    /// The parameter's name as the reply spells it (after `set `).
+    /// Returns the parameter's name as the reply spells it (after `set `).
     #[must_use]
     pub fn name(&self) -> &'static str {
         NAMES.get(self.position()).copied().unwrap_or_default()
@@ -153,7 +148,7 @@ impl Change {
     }
 }
 
-/// The refusal of a value. Quotes and markup are replaced, as clients of LinOTP expect.
+/// Builds the error for an invalid value, replacing quotes and markup as LinOTP clients expect.
 fn failed(name: &str, problem: &str) -> Refusal {
     let text: String = format!("setting {name} failed: {problem}")
         .chars()
@@ -196,7 +191,7 @@ fn date(name: &str, value: &str) -> Result<String, Refusal> {
 impl Request for Set {
     /// The properties in the order of processing, each with the number of tokens changed; the reply has `set <name>`.
     type Reply = Vec<(&'static str, u32)>;
-    /// A wild card lists tokens.
+    /// A wildcard requires a token scan.
     const LISTS: bool = true;
 
     fn lane(&self) -> Option<String> {
@@ -237,8 +232,8 @@ const USAGE: &str = "pin, MaxFailCount, SyncWindow, description, CounterWindow, 
                      validityPeriodEnd, phone";
 
 impl ChangesTokens for Set {
-    /// One right for the PIN, another for everything else. No property is harmless: the phone number, for instance, is where
-    /// the OTPs go.
+    /// The PIN has its own permission, and all other properties require `set`. None is harmless: the phone number, for
+    /// example, determines where OTPs are sent.
     fn actions(&self) -> Vec<&'static Action<bool>> {
         let is_pin = |change: &Change| matches!(change, Change::Pin(_));
         let mut rights = Vec::new();
@@ -253,7 +248,7 @@ impl ChangesTokens for Set {
 }
 
 impl Set {
-    /// The counter of a TOTP token counts time steps, so it is converted. No OTP becomes acceptable again.
+    /// Changes the time step and rescales the TOTP counter, so that no used OTP becomes valid again.
     fn set_time_step(&self, cx: &mut Context<'_>, seconds: u32) -> Result<u32, Stop> {
         let wanted = self.selection.wanted_serial().unwrap_or_default();
         if wanted.contains('*') {
@@ -387,7 +382,7 @@ mod tests {
         token.info.get(key).cloned()
     }
 
-    /// Names in any case, results in the order of [`Change`].
+    /// Names are case-insensitive, and results are in processing order.
     #[test]
     fn every_property_is_set_and_reported_in_order() {
         let mut state = state();
@@ -528,12 +523,12 @@ mod tests {
                 assert!(is_denied(state.run(&request("L1"))), "{name} with {action} in {realm}");
             }
             for pattern in ["*", "L*"] {
-                // The refusal does not tell which tokens exist.
+                // The error must not reveal which tokens exist.
                 let refusal = format!("you do not have the right '{right}' for token {pattern}");
                 assert_eq!(state.run(&request(pattern)), Err(Refusal::NotAllowed(refusal)), "{name}");
             }
             add_policy(&mut state, "p", "admin", right, "lab");
-            // Only the time step has to suit the type of the token.
+            // The time step may be invalid for this token, so check only that access is not denied.
             assert!(!is_denied(state.run(&request("L1"))), "{name} with the right");
         }
     }

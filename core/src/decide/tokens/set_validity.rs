@@ -1,4 +1,4 @@
-//! `admin/setValidity`: until when and how often tokens can be used.
+//! `admin/setValidity`: sets the validity period and usage limits of tokens.
 
 use std::collections::BTreeMap;
 
@@ -16,10 +16,10 @@ use crate::validity::format_validity;
 /// The word that removes a limit.
 const UNLIMITED: &str = "unlimited";
 
-/// The stored form of a date has a two-digit year; those from 69 on belong to the last century.
+/// Dates are stored with a two-digit year, and 69 or above means the 1900s.
 const YEARS: std::ops::RangeInclusive<u64> = 1970..=2068;
 
-/// What can be limited: the parameter, in lower case, and the key in the token's information.
+/// Maps lower-case parameter names to token info keys.
 const LIMITS: [(&str, &str); 4] = [
     ("countauthmax", "count_auth_max"),
     ("countauthsuccessmax", "count_auth_success_max"),
@@ -27,27 +27,27 @@ const LIMITS: [(&str, &str); 4] = [
     ("validityperiodend", "validity_period_end"),
 ];
 
-/// Limits the use of tokens, which needs the right `set` for each of them. Unknown serials are ignored, unless the right
-/// applies to single realms: then that would reveal which serials exist.
+/// Sets usage limits, which requires the `set` permission on each token.
+///
+/// Unknown serials are ignored. For realm-restricted callers they are denied instead, to hide which serials exist.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetValidity {
-    /// `tokens`: serials, without wild cards.
+    /// `tokens`: serials, without wildcards.
     pub serials: Vec<String>,
-    /// All parameters; their names in any case. Those that are not limits are ignored.
+    /// All request parameters. Names are case-insensitive and unknown ones are ignored.
     pub parameters: BTreeMap<String, String>,
 }
 
-/// One limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Limit {
     key: &'static str,
-    /// `None` for none.
+    /// `None` removes the limit.
     value: Option<InfoValue>,
 }
 
 impl Limit {
-    /// Reads one parameter of a request, its name in any case; `None` if it is no limit.
-    /// The value is the word `unlimited` or a number: of logins, or of seconds since 1970.
+    /// Parses a request parameter, returning `None` if it is not a limit. The value is `unlimited`, a login count or a
+    /// Unix timestamp.
     fn parse(name: &str, value: &str) -> Result<Option<Self>, Refusal> {
         let Some((_, key)) = LIMITS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)) else {
             return Ok(None);
@@ -58,7 +58,7 @@ impl Limit {
         }
         let invalid = |problem: &str| Refusal::InvalidParameter {
             name: name.to_owned(),
-            problem: format!("'{value}' is not {problem}, nor the word '{UNLIMITED}'"),
+            problem: format!("'{value}' is neither {problem} nor '{UNLIMITED}'"),
         };
         let value = if key.starts_with("validity") {
             let instant = value.parse().map(UnixMillis::from_seconds).ok();

@@ -1,8 +1,7 @@
 //! `admin/show`: the token list.
 //!
-//! The state is scanned once and filtered before anything is copied; then the page is cut out. Owners are looked up only for
-//! the rows of the page, unless the filter is about owners. A long page is kept as serials, and its rows are made while they
-//! are sent.
+//! The state is scanned once and filtered before anything is copied, then paginated. Owners are looked up only for the
+//! current page, unless the filter needs them. A large page is kept as serials, and its rows are built while streaming.
 
 mod filter;
 mod group;
@@ -39,14 +38,14 @@ use filter::{Owners, Realms, Text};
 use names::Names;
 use order::SortBy;
 
-/// Lists tokens. Texts are taken as sent; empty ones count as absent.
+/// Lists tokens. The fields are raw request parameters, and empty strings are treated as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Show {
     /// `serial`, possibly with `*`.
     pub serial: Option<String>,
     /// `user` with `realm` and `resConf`; the user may be a pattern or one of the special values.
     pub user: UserParams,
-    /// `viewrealm`; wins over `realm` as the realm filter.
+    /// `viewrealm`, which overrides `realm` as the realm filter.
     pub view_realm: Option<String>,
     /// `filter`.
     pub filter: Option<String>,
@@ -64,20 +63,19 @@ pub struct Show {
     pub owner_id: Option<String>,
     /// Only tokens of owners in the resolver of this name.
     pub resolver_name: Option<String>,
-    /// Refuses a realm that the administrator may not see, instead of ignoring it.
+    /// Rejects a realm that the administrator cannot access, instead of ignoring it.
     pub strict: bool,
-    /// A page after the last one is empty instead of refused.
+    /// Returns an empty page instead of an error if `page` is past the end.
     pub any_page: bool,
-    /// Only tokens in these states, or in all if there are none; and the numbers of all states.
+    /// If set, counts tokens by state and keeps only these states. An empty list keeps all.
     pub groups: Option<Vec<Group>>,
-    /// Owners whose tokens fit the text filter too: those whose names do.
+    /// Owners whose names match the text filter. Their tokens match as well.
     pub named: Vec<Owner>,
 }
 
-/// A page of tokens with the numbers of `resultset`.
+/// A page of tokens, with the pagination fields of `resultset`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenPage<R = Vec<TokenRow>> {
-    /// The rows.
     pub rows: R,
     /// Number of pages.
     pub pages: u64,
@@ -87,21 +85,21 @@ pub struct TokenPage<R = Vec<TokenRow>> {
     pub tokens: u64,
     /// This page, counted from 1.
     pub page: u64,
-    /// The numbers of tokens in each state, if asked for.
+    /// Token counts by state, if requested.
     pub groups: Groups,
 }
 
-/// What logins have left behind. It is read when something depends on it: most filters need nothing of it.
+/// A token's usage record, loaded lazily because most filters do not need it.
 type LazyUsage<'a> = &'a dyn Deref<Target = UsageV1>;
 
-/// A token that passed the filters; its texts are borrowed from the state.
+/// A token that passed the filters. Its strings are borrowed from the state.
 struct Candidate<'a> {
     serial: &'a str,
     created: u64,
     owner: Option<OwnerHead<'a>>,
-    /// Its place in the order, as far as a number can tell.
+    /// The numeric sort key.
     rank: u64,
-    /// Settles the order of equal numbers if tokens are sorted by a text.
+    /// Breaks ties in `rank` when sorting by a string.
     text: Option<HeldText<'a>>,
 }
 
@@ -128,7 +126,7 @@ impl<R> TokenPage<R> {
         }
     }
 
-    /// The same page with its rows in another form.
+    /// Converts the rows, keeping the pagination fields.
     pub fn map<T>(self, form: impl FnOnce(R) -> T) -> TokenPage<T> {
         let Self { rows, pages, page_size, tokens, page, groups } = self;
         TokenPage { rows: form(rows), pages, page_size, tokens, page, groups }
@@ -136,7 +134,7 @@ impl<R> TokenPage<R> {
 }
 
 impl Show {
-    /// Finds the tokens of the page. A page that may be long waits for its turn, if the caller can handle that.
+    /// Finds the tokens on the page. With `use_permits`, a large page waits for a permit first.
     fn find(&self, cx: &mut Context<'_>, takes_turns: bool) -> Result<Arc<FoundPage>, Stop> {
         let sort_by = SortBy::parse(self.sort_by.as_deref())?;
         let realm = self.view_realm.as_deref().filter(|text| !text.is_empty()).or_else(|| self.user.realm());
@@ -144,7 +142,7 @@ impl Show {
         cx.note(&format!("realm: {}, filter: {}", realm.unwrap_or("*"), text.unwrap_or_default()));
         let granted = granted(cx, &[])?;
         if granted.is_nothing() {
-            return Err(Refusal::NotAllowed("you do not have any right in scope admin".to_owned()).into());
+            return Err(Refusal::NotAllowed("you have no rights in scope admin".to_owned()).into());
         }
         let configuration = cx.view.configuration();
         let realms = self.visible(Realms::parse(realm), &configuration, &granted)?;
@@ -182,10 +180,9 @@ impl Show {
     }
 }
 
-/// The page that was found before its owners were asked for.
+/// Returns the page computed before the owner lookup, if any.
 ///
-/// A decision starts again with every answer; scanning a hundred thousand tokens again, only to add names to fifty of them,
-/// would double the cost of a page.
+/// A decision restarts after every answer. Rescanning 100,000 tokens just to add names to 50 would double the cost.
 fn known(cx: &Context<'_>) -> Option<Arc<FoundPage>> {
     cx.facts.answers.iter().find_map(|(question, _)| {
         let (Question::UsersById { page, .. } | Question::Turn { page, .. }) = question else { return None };
@@ -193,7 +190,7 @@ fn known(cx: &Context<'_>) -> Option<Arc<FoundPage>> {
     })
 }
 
-/// A token as administrators see it, without its owner's name; `None` if there is no such token.
+/// Returns a token's row without looking up its owner, or `None` if the token does not exist.
 pub(crate) fn bare_row(cx: &mut Context<'_>, serial: &Serial) -> Option<TokenRow> {
     let slot = cx.view.read(&Key::Token(serial.clone()))?;
     let shown = row::Shown::new(serial, slot)?;
@@ -201,8 +198,8 @@ pub(crate) fn bare_row(cx: &mut Context<'_>, serial: &Serial) -> Option<TokenRow
 }
 
 impl Show {
-    /// The realm filter, limited to realms the administrator may see. If they may see none of them, they get all they may see,
-    /// or a refusal.
+    /// Checks the realm filter against the administrator's permissions. If it matches no accessible realm, the filter
+    /// is dropped, or rejected in strict mode.
     fn visible(
         &self,
         realms: Realms,
@@ -210,7 +207,7 @@ impl Show {
         granted: &Granted,
     ) -> Result<Realms, Refusal> {
         let mut named = configuration.realms.keys().filter(|realm| realms.names(realm)).peekable();
-        // A realm that does not exist is out of reach as well, or the answer would tell which ones do.
+        // In strict mode, treat unknown realms as forbidden, so that the reply does not reveal which realms exist.
         let asks_in_vain = named.peek().is_none() && !(self.strict && realms.names_any());
         if *granted == Granted::Everywhere || realms.is_everything() || asks_in_vain {
             return Ok(realms);
@@ -218,13 +215,13 @@ impl Show {
         match named.any(|realm| granted.has_realm(realm)) {
             true => Ok(realms),
             false if self.strict => {
-                Err(Refusal::NotAllowed("you do not have any right in this realm".to_owned()))
+                Err(Refusal::NotAllowed("you have no rights in this realm".to_owned()))
             }
             false => Ok(Realms::everything()),
         }
     }
 
-    /// `owner_id` and `resolver_name`.
+    /// Applies the `owner_id` and `resolver_name` filters.
     fn is_owned_as_wanted<'a>(&self, token: &TokenHead<'a>) -> bool {
         let owner = token.owner.as_ref();
         let fits = |wanted: &Option<String>, of: fn(&OwnerHead<'a>) -> &'a str| {
@@ -234,7 +231,7 @@ impl Show {
             && fits(&self.resolver_name, |owner| name_in(owner.resolver.as_str()))
     }
 
-    /// Counts the state of a token, and says whether it is one of those to be shown.
+    /// Counts the token's state and returns true if it passes the state filter.
     fn has_wanted_group(
         &self,
         token: &TokenHead<'_>,
@@ -248,8 +245,8 @@ impl Show {
         wanted.is_empty() || wanted.contains(&group)
     }
 
-    /// The tokens that fit `serial`, the owner if one is named, and `passes`; ordered by serial. Stops at the first one beyond
-    /// the limit.
+    /// Returns the tokens that match `serial`, the owner filter and `passes`, sorted by serial. Stops once `limit` is
+    /// exceeded.
     fn candidates<'a>(
         &self,
         cx: &Context<'a>,
@@ -291,7 +288,7 @@ impl Show {
         }
         let prefix = wanted.and_then(|pattern| pattern.split('*').next()).unwrap_or_default();
         state.tokens(prefix, &mut |serial, created, token, usage| {
-            // Comparing with an empty text can take longer than everything else.
+            // Skip an empty prefix, because that comparison can dominate the scan.
             if !prefix.is_empty() && !serial.starts_with(prefix) {
                 return ControlFlow::Break(());
             }

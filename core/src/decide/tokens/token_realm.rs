@@ -30,8 +30,8 @@ impl Request for SetTokenRealms {
         Some(lane(&UserParams::default(), self.serial.as_deref()))
     }
 
-    /// The right is needed in every realm the token is in or enters. A token without a realm is valid in all of them, so
-    /// that takes the right for all.
+    /// Requires permission in all of the token's old and new realms. A token without a realm is valid everywhere, so
+    /// that case requires permission in all realms.
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let wanted = self.realms.as_deref().ok_or(Refusal::MissingParameter("realms"))?;
@@ -112,6 +112,6 @@ mod tests {
         add_policy(&mut state, "p", "admin", "manageToken", "corp, lab");
         assert_eq!(state.run(&realms("A1", "lab")), Ok(()));
         add_token(&mut state, "A1", None, &[]);
-        assert!(is_denied(state.run(&realms("A1", "lab"))), "a token in no realm is out of reach");
+        assert!(is_denied(state.run(&realms("A1", "lab"))), "a token without a realm requires permission in all realms");
     }
 }

@@ -1,4 +1,4 @@
-//! Whether a code of a token is right, without a login: for somebody on the phone who is refused and does not know why.
+//! Tests an OTP without logging in, so that the helpdesk can find out why a user is being rejected.
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_tokens;
@@ -10,32 +10,30 @@ use crate::secret::SecretText;
 use crate::token::{Attempt, TokenFault, Verification};
 use crate::user::Serial;
 
-/// How many codes before the next one are looked at.
+/// Number of counters searched before the expected one.
 const BACK: u64 = 100;
-/// How many after it, at least. For a token with a clock that is some hours, before and after now.
+/// Minimum search window. For a time-based token, this is several hours in each direction.
 const AHEAD: u32 = 1000;
 
-/// Tries a code. Nothing is used up, and no failure counts.
+/// Tests an OTP without consuming it or counting a failure.
 ///
-/// Whoever may find a token by its code may do this as well: both answer the same question.
+/// Requires the same permission as finding a token by OTP, since both reveal the same information.
 #[derive(Clone, Debug)]
 pub struct TryCode {
-    /// The token.
     pub serial: Serial,
     /// The code that the device shows, without PIN.
     pub otp: SecretText,
 }
 
-/// What is to be said of a code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tried {
-    /// A login with it would be let in.
+    /// A login would accept the OTP.
     Right,
-    /// It is an earlier one: used already, or passed over.
+    /// The OTP was already used or skipped.
     Earlier,
-    /// The token shows it, but too far from where the server expects it.
+    /// The OTP belongs to the token but is outside the accepted window.
     OutOfStep,
-    /// The token does not show it.
+    /// The OTP does not belong to the token.
     Wrong,
 }
 
@@ -51,9 +49,9 @@ impl Request for TryCode {
         };
         note_tokens(cx, std::slice::from_ref(serial))?;
         if !token.token_type.rules().profile().is_found_by_otp {
-            return Err(Refusal::Other(format!("token {serial} shows no codes that can be tried")).into());
+            return Err(Refusal::Other(format!("token {serial} does not generate codes that can be tested")).into());
         }
-        // The second code of an automatic resynchronisation would be let in as well, but only after the first.
+        // Ignore any auto-resync in progress, which would also accept its second OTP.
         let usage = UsageV1 { auto_resync: None, ..cx.view.usage(serial).as_ref().clone() };
         let next = usage.next_counter;
         let tried = match self.find(cx, &token, &usage)? {
@@ -74,7 +72,7 @@ impl Request for TryCode {
 }
 
 impl TryCode {
-    /// The counter of the code, if a token in this state accepts it.
+    /// Returns the OTP's counter if a token in the given state accepts it.
     fn find(&self, cx: &mut Context<'_>, token: &TokenV1, usage: &UsageV1) -> Result<Option<u64>, Stop> {
         let (rules, configuration) = (token.token_type.rules(), cx.view.configuration());
         let otp = rules.read_otp(self.otp.expose().trim());
@@ -131,10 +129,10 @@ mod tests {
         ] {
             assert_eq!(tried(&mut state, otp), expected, "{otp}");
         }
-        assert_eq!(tried(&mut state, "969429"), Tried::Right, "nothing is used up");
+        assert_eq!(tried(&mut state, "969429"), Tried::Right, "the OTP is not consumed");
     }
 
-    /// RFC 6238, appendix B: the code of 1111111109 and that of 1111111111, which is the next one.
+    /// Uses RFC 6238 appendix B, where 1111111109 and 1111111111 are in consecutive time steps.
     #[test]
     fn a_clock_that_is_off_is_noticed() {
         let mut state = state("totp", 8);

@@ -1,4 +1,4 @@
-//! `admin/unpair`: breaks the connection between a token and the app that holds its key.
+//! `admin/unpair`: unpairs a token from the app that holds its key.
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_selection;
@@ -6,23 +6,22 @@ use crate::decide::rights::selection::{Selection, note_tokens};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 
-/// Unpairs the only selected token.
+/// Unpairs a token. The selection must match exactly one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Unpair {
-    /// The token.
     pub selection: Selection,
 }
 
 impl Request for Unpair {
     type Reply = ();
-    /// A wild card lists tokens.
+    /// A wildcard requires a token scan.
     const LISTS: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let selected = self.selection.resolve(cx)?;
         require_selection(cx, &admin::UNPAIR, &self.selection, &selected)?;
         let [serial] = selected.serials.as_slice() else {
-            let text = format!("one token is needed, {} are selected", selected.serials.len());
+            let text = format!("expected exactly one token, but {} matched", selected.serials.len());
             return Err(Refusal::Other(text).into());
         };
         let Some(token) = cx.view.token(serial) else {
@@ -56,7 +55,7 @@ mod tests {
             state.run(&Unpair { selection: Selection::serial(serial) }).unwrap_err().to_string()
         };
         assert_eq!(refused("A1"), "unpair is not supported by tokens of type hmac");
-        assert_eq!(refused("A*"), "one token is needed, 2 are selected");
-        assert_eq!(refused("X"), "one token is needed, 0 are selected");
+        assert_eq!(refused("A*"), "expected exactly one token, but 2 matched");
+        assert_eq!(refused("X"), "expected exactly one token, but 0 matched");
     }
 }

@@ -1,4 +1,4 @@
-//! User stores and realms together, and whether the stores answer.
+//! An overview of resolvers and realms, with a health check of each resolver.
 
 use std::collections::BTreeMap;
 
@@ -12,24 +12,22 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::resolver_name::is_local_admins;
 use crate::user::{RealmName, ResolverSpec};
 
-/// A login that nobody has: looking for it takes a directory as long as a real one, and finds out the same.
+/// A nonexistent login. Looking it up tests a resolver just as well as a real one.
 const NOBODY: &str = "is-anybody-there";
 
-/// Lists user stores and realms.
+/// Lists the resolvers and realms, and probes the resolvers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Overview {
-    /// Asks only this resolver whether it answers; all if it is `None`.
+    /// Probes only this resolver, or all of them if `None`.
     pub asked: Option<String>,
 }
 
-/// User stores and realms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Everything {
     /// Resolvers with the realms they are in.
     pub resolvers: Vec<(ResolverView, Vec<RealmName>)>,
-    /// Realms.
     pub realms: Vec<RealmView>,
-    /// Why resolvers do not answer.
+    /// The error from each unavailable resolver.
     pub silent: BTreeMap<ResolverSpec, String>,
 }
 
@@ -80,7 +78,7 @@ mod tests {
         assert_eq!(all.realms.len(), 3);
         assert_eq!(all.silent.keys().collect::<Vec<_>>(), [&TestState::spec("guests")]);
         assert!(all.silent[&TestState::spec("guests")].contains("does not answer"));
-        assert_eq!(state.asked_at_once, 2, "together they take no longer than the slowest");
+        assert_eq!(state.asked_at_once, 2, "resolvers are probed concurrently");
 
         let one = state.run(&Overview { asked: Some("staff".to_owned()) }).unwrap();
         assert!(one.silent.is_empty());

@@ -1,4 +1,4 @@
-//! Looking for people by any part of what a user store knows of them, in all realms that an administrator may see.
+//! Free-text user search across all realms that the administrator can access.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,35 +12,30 @@ use crate::policy::catalogue::admin;
 use crate::resolver_name::{ADMIN_REALM, name_of};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
-/// The field that stands for all fields that can be searched.
+/// The pseudo-field that matches any searchable field.
 const ANY_FIELD: &str = "searchTerm";
 
-/// Looks for people.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FindPeople {
-    /// What their login, name or address contains; every word has to.
+    /// Words that must each occur in the login, name or address.
     pub text: String,
     /// Only in this realm; in all if it is `None`.
     pub realm: Option<String>,
 }
 
-/// Somebody who was found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Person {
-    /// The realm to log in to; the first one, if there are several.
+    /// The user's realm, or the first one if there are several.
     pub realm: RealmName,
-    /// Resolver and id.
     pub owner: Owner,
-    /// What the resolver says.
     pub entry: Arc<UserEntry>,
 }
 
-/// What was found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct People {
-    /// The people, ordered by realm.
+    /// The matching users, ordered by realm.
     pub found: Vec<Person>,
-    /// The names of resolvers that did not answer.
+    /// Names of the resolvers that were unavailable.
     pub silent: Vec<String>,
 }
 
@@ -56,7 +51,7 @@ impl Request for FindPeople {
         cx.note(&format!("search: {}", self.text));
         let configuration = cx.view.configuration();
         let wanted = self.realm.as_deref().map(RealmName::folded);
-        // A resolver in several realms is asked once.
+        // Query each resolver once, even if it is in several realms.
         let mut places: BTreeMap<&ResolverSpec, &RealmName> = BTreeMap::new();
         for (name, realm) in &configuration.realms {
             let is_wanted = wanted.as_ref().map_or(name.as_str() != ADMIN_REALM, |wanted| wanted == name);

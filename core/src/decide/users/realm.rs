@@ -18,7 +18,7 @@ use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse
 use crate::settings::DEFAULT_REALM;
 use crate::user::{RealmName, ResolverSpec};
 
-/// `system/getRealms`: one realm, or all of them when it is unknown or not given.
+/// `system/getRealms`: returns one realm, or all realms if the name is missing or unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetRealms {
     /// `realm`.
@@ -34,18 +34,18 @@ pub struct GetDefaultRealm;
 pub struct SetRealm {
     /// `realm`.
     pub realm: Option<String>,
-    /// `resolvers`: specifications, separated by commas.
+    /// Comma-separated resolver specs.
     pub resolvers: Option<String>,
 }
 
-/// `system/delRealm`: deletes a realm; its tokens stay, without it.
+/// `system/delRealm`: deletes a realm and removes it from its tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DelRealm {
     /// `realm`.
     pub realm: Option<String>,
 }
 
-/// `system/setDefaultRealm`; no realm removes the default.
+/// `system/setDefaultRealm`. An empty realm clears the default.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetDefaultRealm {
     /// `realm`.
@@ -55,13 +55,12 @@ pub struct SetDefaultRealm {
 /// A realm as administrators see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RealmView {
-    /// Its name.
     pub name: RealmName,
     /// Its configuration key, with the `linotp.` prefix.
     pub entry: String,
     /// Its resolvers in look-up order.
     pub resolvers: Vec<ResolverSpec>,
-    /// Whether logins without realm belong here.
+    /// Whether this is the default realm.
     pub default: bool,
     /// Whether its members are administrators.
     pub admin: bool,
@@ -79,7 +78,7 @@ fn views(configuration: &Configuration) -> Vec<RealmView> {
     configuration.realms.iter().map(view).collect()
 }
 
-/// The realm that fits, or all realms: LinOTP answers an unknown name with all of them.
+/// Returns the matching realm, or all realms if there is none, as LinOTP does.
 fn fitting_or_all(all: Vec<RealmView>, fits: impl Fn(&RealmView) -> bool) -> Vec<RealmView> {
     match all.iter().find(|realm| fits(realm)) {
         Some(one) => vec![one.clone()],
@@ -143,7 +142,7 @@ impl Request for SetRealm {
     }
 }
 
-/// The specifications of a list in their standard spelling, each once; all must exist.
+/// Parses, normalizes and deduplicates a list of resolver specs. All resolvers must exist.
 fn resolvers(configuration: &Configuration, list: &str) -> Result<Vec<ResolverSpec>, Refusal> {
     let mut resolvers = Vec::new();
     for item in list.split(',') {
@@ -164,14 +163,15 @@ fn resolvers(configuration: &Configuration, list: &str) -> Result<Vec<ResolverSp
     Ok(resolvers)
 }
 
-/// The local administrators always belong to the realm of administrators: there is always at least one, and they can log in
-/// when no user store answers or has anybody left. Other administrators may not take the resolver that authenticated them out of
-/// their own realm.
+/// Prevents administrator lockout.
+///
+/// The admin realm must keep the local administrators, who can log in even if every other resolver is down or empty.
+/// Administrators also cannot remove the resolver that authenticated them from their own realm.
 fn refuse_lock_out(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec]) -> Result<(), Refusal> {
     if name.as_str() == ADMIN_REALM && !resolvers.iter().any(is_local_admins) {
         return Err(Refusal::Other(format!(
-            "the realm {name} needs the resolver {LOCAL_ADMIN_RESOLVER}: without it nobody can log in as an administrator \
-             when a user store fails, and you would lock yourself out"
+            "realm {name} must include the resolver {LOCAL_ADMIN_RESOLVER}; otherwise you would lock yourself out \
+             if the other resolvers fail"
         )));
     }
     let Some(admin) = &cx.facts.caller.administrator else { return Ok(()) };
@@ -297,7 +297,7 @@ mod tests {
         );
         assert_eq!(&*state.last_audit().realm, "my-realm");
         assert_eq!(get(&mut state, "my-realm")[0].resolvers, [TestState::spec("staff")]);
-        // As set-up scripts of earlier versions write it.
+        // The format used by older setup scripts.
         for old in ["passwdresolver.guests", "useridresolver.passwdresolver.guests"] {
             assert_eq!(state.run(&set("old", old)), Ok(()), "{old}");
             assert_eq!(get(&mut state, "old")[0].resolvers, [TestState::spec("guests")]);
@@ -351,7 +351,7 @@ mod tests {
         assert_eq!(state.run(&set("corp", GUESTS)), Ok(()));
     }
 
-    /// Not even callers whom the user store has let in, programs with a key, or the cluster itself.
+    /// No caller can remove the local resolver: not an external administrator, an API key or the cluster itself.
     #[test]
     fn local_administrators_can_always_log_in() {
         let key = Administrator { realm: "api-keys".to_owned(), ..root() };

@@ -27,7 +27,6 @@ pub use self::import::{ImportUsers, stored_users};
 pub use self::owners::{MigrateResolver, Migrated};
 pub use self::test::{TestResolver, Tested};
 
-/// Whether a resolver may have this name.
 fn is_name(text: &str) -> bool {
     let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
     text.chars().count() >= 4 && text.chars().all(legal)
@@ -51,14 +50,11 @@ pub struct DelResolver {
     pub resolver: Option<String>,
 }
 
-/// A definition as administrators see it.
+/// A resolver definition, without its secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResolverView {
-    /// Its name.
     pub name: String,
-    /// Its `type`.
     pub kind: &'static str,
-    /// Its specification.
     pub spec: ResolverSpec,
     /// Its first configuration key, with the `linotp.` prefix.
     pub entry: String,
@@ -68,7 +64,7 @@ pub struct ResolverView {
     pub admin: bool,
     /// Whether it can neither be changed nor deleted.
     pub immutable: bool,
-    /// Whether it is managed; shown only if so.
+    /// Whether the resolver is managed. Included in replies only if true.
     pub readonly: bool,
 }
 
@@ -91,7 +87,7 @@ impl ResolverView {
     }
 }
 
-/// A parameter as administrators see it: a secret one is empty.
+/// Formats a parameter for display. Secrets become empty strings.
 pub(crate) fn shown(parameter: &Parameter) -> String {
     match parameter {
         Parameter::Plain(text) => text.to_string(),

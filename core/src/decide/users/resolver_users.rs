@@ -1,4 +1,4 @@
-//! The users of one resolver, whatever realms it is in, and the resolvers with their realms.
+//! Lists a resolver's users regardless of realm, and lists resolvers with their realms.
 
 use std::sync::Arc;
 
@@ -23,12 +23,11 @@ pub struct ResolverUsers {
     pub terms: Vec<SearchTerm>,
 }
 
-/// Asks for one user of a resolver.
+/// Looks up a user by ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolverUser {
     /// Name of the resolver.
     pub resolver: String,
-    /// The user's id in it.
     pub user_id: String,
 }
 
@@ -36,7 +35,7 @@ pub struct ResolverUser {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListResolvers;
 
-/// The specification of a resolver whose users the caller may see.
+/// Returns a resolver's spec after checking that the caller may list its users.
 fn visible(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec, Stop> {
     cx.audit.info = resolver.into();
     let named = UserParams { res_conf: Some(resolver.to_owned()), ..UserParams::default() };
@@ -49,11 +48,11 @@ fn visible(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec, Stop> {
 }
 
 fn silent(resolver: &str) -> Refusal {
-    Refusal::Other(format!("the resolver {resolver} does not answer"))
+    Refusal::Other(format!("resolver {resolver} is unavailable"))
 }
 
 impl Request for ResolverUsers {
-    /// In the order of the resolver.
+    /// In the order returned by the resolver.
     type Reply = Vec<ListedUser>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ListedUser>, Stop> {

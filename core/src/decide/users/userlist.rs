@@ -1,4 +1,4 @@
-//! `admin/userlist`: searching the user stores.
+//! `admin/userlist`: searches resolvers for users.
 
 use std::sync::Arc;
 
@@ -16,25 +16,22 @@ use crate::user::{RealmName, ResolverSpec, UserEntry};
 /// Lists users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserList {
-    /// Chooses the resolvers: those of the realm (`*` for all realms, `abc*` for several), of the realm in the login, or
-    /// of the default realm, limited by `resConf`. The login itself is no search term.
+    /// Selects the resolvers by realm (wildcards allowed), the login's realm suffix or the default realm, narrowed by
+    /// `resConf`. The login itself is not a search term.
     pub user: UserParams,
     /// Search fields with their patterns; all must match.
     pub terms: Vec<SearchTerm>,
 }
 
-/// A user of the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedUser {
     /// The resolver the user belongs to.
     pub resolver: ResolverSpec,
-    /// What the resolver says about the user.
     pub entry: Arc<UserEntry>,
 }
 
 impl Request for UserList {
-    /// All matching users: resolvers in the order of the realms, users as the resolvers deliver them. The caller does the
-    /// paging.
+    /// All matching users, in realm and resolver order. The caller paginates.
     type Reply = Vec<ListedUser>;
     const SLOW: bool = true;
 
@@ -80,7 +77,7 @@ impl UserList {
                 }
             }
         }
-        // A new resolver is looked at before it gets a realm.
+        // Allow inspecting a new resolver before it is added to a realm.
         if let (true, None, Some(wanted)) = (chosen.is_empty(), named, resolver) {
             let all = configuration.resolvers.iter();
             let named = all.filter(|(name, _)| wanted.eq_ignore_ascii_case(name.as_str()));
@@ -142,12 +139,12 @@ mod tests {
         let terms = vec![SearchTerm { field: "username".into(), pattern: "a*".into() }];
         state.run(&UserList { terms: terms.clone(), ..UserList::default() }).unwrap();
         let Some(Question::SearchUsers { terms: asked, .. }) = state.asked.first() else {
-            panic!("not asked")
+            panic!("the resolver was not queried")
         };
         assert_eq!(*asked, terms);
     }
 
-    /// `ü` is U+00FC, or U+0075 and U+0308 (Unicode Standard Annex 15). A database compares exactly what it is given.
+    /// `ü` is either U+00FC or U+0075 U+0308 (Unicode Standard Annex 15), and databases do not normalize.
     #[test]
     fn letters_are_searched_in_both_spellings() {
         let (one, two) = ("m\u{fc}*", "mu\u{308}*");
@@ -164,7 +161,7 @@ mod tests {
                 })
                 .collect();
             assert_eq!(asked, [term(one), term(two)]);
-            assert_eq!((state.asked_at_once, listed.len()), (2, 2), "who is found twice is listed once");
+            assert_eq!((state.asked_at_once, listed.len()), (2, 2), "duplicates are removed");
         }
     }
 

@@ -12,7 +12,7 @@ use crate::txn::{Dependency, Outcome};
 const SEED: &str = "3132333435363738393031323334353637383930";
 const OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
-/// A cluster under key 1 with an administrator and a token with a PIN, on a node that holds keys 1 and 2.
+/// Returns a cluster under key 1 with an administrator and a token with a PIN, on a node that holds keys 1 and 2.
 fn cluster() -> TestState {
     let mut state = TestState::with_users();
     state.run(&Bootstrap::default()).unwrap();
@@ -41,7 +41,7 @@ fn check(state: &mut TestState, pass: &str) -> bool {
     state.run(&login(pass)).unwrap().accepted
 }
 
-/// What a node does when the key check has changed.
+/// Syncs the keyring, as a node does when the key check changes.
 fn refresh(state: &mut TestState) {
     let mut keyring = std::mem::replace(&mut state.keyring, Keyring::new(KeyId(99), &[0; 32]));
     prepare(state, &mut keyring).unwrap();
@@ -54,7 +54,7 @@ fn reseal_all(state: &mut TestState) -> Resealed {
     state.run(&Reseal { keys }).unwrap()
 }
 
-/// A node started after the old key was removed from its file.
+/// Simulates a restart after the old key was removed from the key file.
 fn forget_key_1(state: &mut TestState) {
     state.keyring = Keyring::new(KeyId(2), &[9; 32]);
     refresh(state);
@@ -76,7 +76,7 @@ fn after_a_rotation_the_former_key_is_not_needed_for_anything() {
     assert!(check(&mut state, &format!("1234{}", OTPS[1])), "between the switch and the re-sealing");
 
     let done = reseal_all(&mut state);
-    // The seed, the administrator's password, the signing keys of sessions and of the audit trail.
+    // The seed, the administrator's password, the signing keys of sessions and of the audit log.
     assert_eq!(done, Resealed { done: 4, unreadable: 0 });
     let after = KeyUse::of(&state);
     assert_eq!(after.needed().collect::<Vec<_>>(), [KeyId(2)]);
@@ -163,7 +163,7 @@ fn a_switch_to_a_key_that_is_not_held_is_refused_and_to_the_current_one_does_not
     let mut without = Keyring::new(KeyId(1), &[7; 32]);
     assert_eq!(prepare(&state, &mut without), Err(SealError::UnknownKey(KeyId(2))));
     let sealed = without.seal(Purpose::Seed, "T1", b"x", [1; 12]);
-    assert_eq!(sealed, Err(SealError::UnknownKey(KeyId(2))), "it must not go on with the former key");
+    assert_eq!(sealed, Err(SealError::UnknownKey(KeyId(2))), "must not fall back to the old key");
 }
 
 #[test]
@@ -187,7 +187,7 @@ fn batches_go_through_the_records_in_order_and_pass_what_cannot_be_opened() {
         batches += 1;
         after = Some(last);
     }
-    // Two tokens, the administrator, the two signing keys; the damaged token stays behind.
+    // Two tokens, the administrator and the two signing keys. The corrupt token is skipped.
     assert_eq!((resealed, batches), (Resealed { done: 5, unreadable: 1 }, 6));
     assert_eq!(KeyUse::of(&state).sealed.get(&KeyId(1)), Some(&1));
 }

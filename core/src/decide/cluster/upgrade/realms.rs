@@ -1,10 +1,12 @@
-//! Repairs the realms of tokens.
+//! Migration that fixes the realms of tokens.
 //!
-//! At format level 1 a token was put in every realm that shares its owner's user store, instead of only the one where the owner
-//! was found. So it could be used and changed in realms it has nothing to do with. The row of the enrolment or assignment in
-//! the audit trail names the right realm. Realms that somebody chose (`admin/tokenrealm`) stay. All realms also stay if that
-//! row is gone, as in a restored cluster: a wrong guess could lock the owner out. And a token does not leave a realm whose
-//! policies let in users without tokens.
+//! At format level 1, a token was added to every realm that shares its owner's resolver, not just the realm in which
+//! the owner was found. It could therefore be used and modified in unrelated realms. The correct realm is taken from
+//! the audit row of the enrollment or assignment.
+//!
+//! Realms set explicitly with `admin/tokenrealm` are kept. If the audit row is missing, as in a restored cluster, all
+//! realms are kept, because a wrong guess could lock the owner out. A token is never removed from a realm whose
+//! policies accept users without a token.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -20,14 +22,14 @@ use crate::record::TokenV1;
 use crate::state::StateRead;
 use crate::user::{RealmName, Serial};
 
-/// The calls whose rows tell where a token belongs.
+/// Calls whose audit rows identify a token's realm.
 pub const CALLS: [&str; 5] =
     ["admin/init", "admin/assign", "admin/tokenrealm", "admin/copyTokenUser", "admin/losttoken"];
 
-/// Patterns for the details of logins that gave the user a token; `%` stands for any text.
+/// Audit detail patterns of logins that assigned or enrolled a token. `%` is a wildcard.
 pub const GIVEN_BY_LOGIN: [&str; 2] = ["token % was assigned to user %", "%enrolled automatically%"];
 
-/// The tokens that are in more than one realm of their owner. Scans all tokens.
+/// Returns the tokens that are in more than one of their owner's realms. Scans all tokens.
 #[must_use]
 pub fn in_several_realms(state: &dyn StateRead) -> BTreeSet<Serial> {
     let configuration = Configuration::load(state);
@@ -51,16 +53,16 @@ pub fn in_several_realms(state: &dyn StateRead) -> BTreeSet<Serial> {
     found
 }
 
-/// Where a token belongs, according to the audit trail.
+/// How a token got its realms, according to the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// Its owner was found in this realm.
+    /// The owner was found in this realm.
     Of(RealmName),
-    /// Somebody chose its realms.
+    /// An administrator set the realms explicitly.
     Chosen,
 }
 
-/// What the audit trail says about some tokens.
+/// Collects the origin of token realms from audit rows.
 #[derive(Clone, Debug, Default)]
 pub struct Evidence {
     about: BTreeSet<Serial>,
@@ -68,15 +70,14 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// For these tokens, before any row is read.
     #[must_use]
     pub const fn about(tokens: BTreeSet<Serial>) -> Self {
         Self { about: tokens, places: BTreeMap::new() }
     }
 
-    /// Reads the next row of the audit trail, from old to new. Only rows of [`CALLS`] or like [`GIVEN_BY_LOGIN`] tell anything.
+    /// Processes the next audit row, oldest first. Only rows matching [`CALLS`] or `ASSIGNING_LOGIN_PATTERNS` matter.
     pub fn learn(&mut self, row: &AuditRowV1) {
-        // The login that enrols a token is not let in yet: it gets a challenge.
+        // A login that enrolls a token is audited as failed, because it only issues a challenge.
         let is_enrolled = row.action_detail.contains("enrolled automatically");
         if !row.success && !is_enrolled {
             return;
@@ -97,7 +98,7 @@ impl Evidence {
                 return;
             }
             "admin/init" | "admin/assign" => Place::Of(RealmName::folded(&row.realm)),
-            // Other logins only tell it if they gave the token to the user.
+            // Other logins matter only if they assigned the token.
             _ if is_enrolled || row.action_detail.contains("was assigned to user") => {
                 Place::Of(RealmName::folded(&row.realm))
             }
@@ -108,7 +109,7 @@ impl Evidence {
         }
     }
 
-    /// One token got the realms of another, which may be gone by now.
+    /// Records that `to` inherited the realms of `from`, which may have been deleted since.
     fn copy(&mut self, from: &Serial, to: Serial) {
         match self.places.get(from).cloned() {
             Some(place) => self.places.insert(to, place),
@@ -116,7 +117,8 @@ impl Evidence {
         };
     }
 
-    /// The tokens with what is known of each. Unknown ones come last, so that an interrupted repair has not reported them yet.
+    /// Returns each token with its origin. Unknown origins come last, so an interrupted migration has not yet reported
+    /// them.
     #[must_use]
     pub fn tokens(mut self) -> Vec<(Serial, Option<Place>)> {
         let place = |serial: Serial| {
@@ -129,19 +131,17 @@ impl Evidence {
     }
 }
 
-/// Takes tokens out of realms they do not belong to, and notes the result for each in the audit trail.
+/// Removes tokens from realms they do not belong to and audits the result for each token.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PlaceTokens {
-    /// The tokens, with what the audit trail says.
     pub tokens: Vec<(Serial, Option<Place>)>,
 }
 
-/// The result for some tokens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Placed {
-    /// Tokens that left realms.
+    /// Number of tokens removed from at least one realm.
     pub moved: u64,
-    /// Tokens that stay in several realms until somebody decides.
+    /// Number of tokens left in several realms for an administrator to resolve.
     pub doubtful: u64,
 }
 
@@ -175,13 +175,13 @@ impl Request for PlaceTokens {
             let mut changed = TokenV1::clone(&token);
             changed.realms.retain(|realm| !left.contains(realm));
             if !left.is_empty() {
-                let text = format!("taken out of the realms {}, it belongs to {known}", listed(&left));
+                let text = format!("removed from realms {}; it belongs to {known}", listed(&left));
                 cx.rows.push(row(serial, &changed, &text, true));
                 placed.moved += 1;
             }
             if !kept.is_empty() {
                 let text = format!(
-                    "belongs to {known}, but stays in {}, which lets in who has no token: {CHOOSE}",
+                    "belongs to {known}, but stays in {}, which accepts users without a token: {CHOOSE}",
                     listed(&kept)
                 );
                 cx.rows.push(row(serial, &changed, &text, false));
@@ -195,10 +195,10 @@ impl Request for PlaceTokens {
     }
 }
 
-/// What to do about tokens that stay in several realms.
+/// Hint for tokens that stay in several realms.
 const CHOOSE: &str = "choose with `tessera token set-realms`";
 
-/// Whether policies of this realm let in users who have no token there, with or without their password.
+/// Returns true if the realm's policies accept users who have no token there, with or without their password.
 fn lets_in_without(policies: &PolicySet, realm: &RealmName) -> bool {
     [&PASSTHRU, &PASS_ON_NO_TOKEN].iter().any(|action| policies.mentions_realm(action, realm.as_str()))
 }
@@ -242,7 +242,7 @@ mod tests {
         }
     }
 
-    /// A login in `third`.
+    /// Returns a login in `third`.
     fn by_login(serial: &str, detail: &str, success: bool) -> AuditRowV1 {
         AuditRowV1 { success, action_detail: detail.into(), ..told("validate/check", serial, "third") }
     }
@@ -283,7 +283,7 @@ mod tests {
             told("admin/tokenrealm", "CHOSEN", "corp,second,third"),
             told("admin/init", "ASSIGNED MORE", "corp"),
             told("admin/assign", "ASSIGNED MORE", "Second"),
-            // The other token of these two is gone.
+            // The source token of the copy and the lost token has been deleted.
             told("admin/init", "GONE", "second"),
             told("admin/copyTokenUser", "GONE COPIED", "second"),
             told("admin/losttoken", "GONE", ""),

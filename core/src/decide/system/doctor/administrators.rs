@@ -24,7 +24,7 @@ enum Gap {
     NoToken,
 }
 
-/// Keeps conditions from asking other resolvers, which would take a question for each administrator.
+/// Stops policy conditions from querying other resolvers, which would cost one lookup per administrator.
 struct OwnResolverOnly;
 
 impl Directory for OwnResolverOnly {
@@ -33,7 +33,7 @@ impl Directory for OwnResolverOnly {
     }
 }
 
-/// Every user in the realm of administrators can sign in, so all of them are checked.
+/// Checks every user in the admin realm, since all of them can sign in.
 pub(super) fn without_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
     let Some(realm) = configuration.realms.get(&RealmName::from(ADMIN_REALM)) else { return Ok(Vec::new()) };
@@ -70,7 +70,7 @@ pub(super) fn without_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>
     Ok(findings)
 }
 
-/// `None` if `mfa_login` is on for an administrator from every address at all times.
+/// Returns `None` if `mfa_login` applies to the administrator from every address at all times.
 fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -> Option<Gap> {
     let folded = user.ignores_case.then(|| user.login.to_lowercase());
     let identity = Identity {

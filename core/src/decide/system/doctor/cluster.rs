@@ -9,7 +9,7 @@ use crate::time::UnixMillis;
 
 /// A certificate with fewer days left is reported.
 pub const EXPIRY_WARNING_DAYS: i64 = 30;
-/// A backup is recent for this many days.
+/// A backup older than this is reported.
 pub const BACKUP_DAYS_MAX: u64 = 7;
 const DAY_SECONDS: u64 = 86_400;
 
@@ -27,26 +27,21 @@ pub struct CertificateExpiry {
 /// A member of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeFacts {
-    /// Its id.
     pub id: u64,
-    /// Whether it votes.
     pub is_voter: bool,
-    /// Whether it answered.
     pub is_reachable: bool,
-    /// The URL under which clients reach it.
+    /// The URL that clients use to reach the node.
     pub url: String,
-    /// Its certificates.
     pub certificates: CertificateExpiry,
 }
 
-/// What a node has found out about its cluster.
+/// The cluster status as seen by one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterFacts {
     /// Cluster time.
     pub now: UnixMillis,
-    /// The members.
     pub nodes: Vec<NodeFacts>,
-    /// How many more voters may fail.
+    /// Number of additional voters that can fail without losing quorum.
     pub spare_voters: usize,
     /// The last backup in the audit log.
     pub last_backup: Option<UnixMillis>,
@@ -74,7 +69,7 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
     findings
 }
 
-/// The URL counts and not the listener, because a proxy in front of the node may terminate TLS.
+/// Checks the public URL rather than the listener, because a proxy may terminate TLS.
 fn plain_http(nodes: &[NodeFacts]) -> Option<Finding> {
     let plain: Vec<(u64, &str)> =
         nodes.iter().filter_map(|node| Some((node.id, node.url.strip_prefix("http://")?))).collect();
@@ -91,7 +86,7 @@ fn is_loopback(address: &str) -> bool {
     })
 }
 
-/// Nodes often share a certificate, and always the CA, so equal dates make one finding.
+/// Groups certificates by kind and expiry date, because nodes share the CA and often other certificates too.
 fn expiring_certificates(cluster: &ClusterFacts) -> impl Iterator<Item = Finding> {
     let mut users: BTreeMap<(Certificate, UnixMillis), Vec<u64>> = BTreeMap::new();
     for member in &cluster.nodes {

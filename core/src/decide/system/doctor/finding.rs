@@ -1,10 +1,10 @@
-//! What the checks can find, with the code and the severity of each finding.
+//! Findings, with their codes and severities.
 
 use crate::settings::security;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin, GatewayName, PolicyName, RealmName, ResolverName, Serial};
 
-/// A certificate with fewer days left is serious: a holiday may pass before the next check.
+/// Expiry within this many days is serious, because the next check may not happen until after a holiday.
 const EXPIRY_SERIOUS_DAYS: i64 = 7;
 
 /// How urgent a finding is. Sorts the more urgent first.
@@ -16,7 +16,6 @@ pub enum Severity {
     Warning,
 }
 
-/// A weakness.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// The setting `PassOnUserNotFound` is on.
@@ -25,11 +24,9 @@ pub enum Finding {
     PassOnUserNoToken,
     /// An active policy has a risky action.
     Policy {
-        /// The policy.
         name: PolicyName,
-        /// Why it is risky.
         risk: PolicyRisk,
-        /// The actions that cause the risk, as the policy names them; `*` if it is set that way.
+        /// The actions that cause the risk, as written in the policy. May be `*`.
         actions: Vec<Box<str>>,
         /// Whether the policy has no other actions, so that deleting it loses nothing else.
         is_whole_policy: bool,
@@ -38,14 +35,12 @@ pub enum Finding {
     },
     /// No policy requires a second factor of these administrators from every address at all times.
     AdminMfaMissing {
-        /// Who is affected.
         administrators: Administrators,
         /// An unused name for the policy that is missing.
         new_policy: PolicyName,
     },
     /// A policy overrides the one that requires a second factor of these administrators.
     AdminMfaOverridden {
-        /// Who is affected.
         administrators: Administrators,
         /// The overriding policy.
         policy: PolicyName,
@@ -54,47 +49,42 @@ pub enum Finding {
     AdminWithoutToken(Administrators),
     /// A resolver in the realm of administrators failed to list its users.
     AdminsUnchecked(ResolverName),
-    /// A setting that new clusters have on is off.
+    /// A setting that is enabled by default in new clusters is disabled.
     SafeDefaultOff {
-        /// The setting.
         setting: SafeDefault,
         /// Whether a policy uses the feature that the setting protects.
         matters: bool,
     },
     /// A RADIUS client may send requests without a Message-Authenticator over UDP.
     UnsignedRadius(GatewayName),
-    /// Tokens wait for LinOTP's app, and their pairing never expires.
+    /// Tokens are waiting to be paired with LinOTP's app and have no pairing deadline.
     UnlimitedPairing(Tokens),
-    /// Assigned tokens are a fixed password that never expires.
+    /// Assigned tokens are static passwords that never expire.
     StaticTokens(Tokens),
     /// Clients reach these nodes by plain HTTP.
     PlainHttp {
-        /// The nodes.
         nodes: Vec<u64>,
         /// Whether all of them have a loopback address in their URL.
         is_loopback: bool,
     },
     /// A certificate expires soon, or has expired.
     CertificateExpiry {
-        /// Which one.
         certificate: Certificate,
-        /// The nodes that use it.
         nodes: Vec<u64>,
-        /// The end of its validity.
         expires_at: UnixMillis,
-        /// Whole days until then; negative once it has expired.
+        /// Whole days until expiry, negative once expired.
         days_left: i64,
     },
     /// The last backup is too old; `None` if the audit log has none.
     NoRecentBackup(Option<UnixMillis>),
     /// One more failure loses the quorum.
     NoSpareVoter {
-        /// All voters.
+        /// Total number of voters.
         voters: usize,
-        /// The voters that do not answer.
+        /// IDs of the unreachable voters.
         unreachable: Vec<u64>,
     },
-    /// These nodes do not answer, so their certificates are unchecked.
+    /// These nodes are unreachable, so their certificates were not checked.
     NodesUnreachable(Vec<u64>),
 }
 
@@ -103,7 +93,7 @@ pub enum Finding {
 pub enum PolicyRisk {
     /// `passthru`.
     Passthru {
-        /// Whether the policy lists single logins, such as service accounts.
+        /// Whether the policy lists individual logins, such as service accounts.
         names_logins: bool,
     },
     /// `passOnNoToken`.
@@ -130,39 +120,35 @@ pub enum PolicyRisk {
     SharedPairingKey,
 }
 
-/// A realm that a policy names, and another realm with the same users.
+/// A realm listed in a policy, and another realm that shares a resolver with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SharedResolver {
     /// The realm in the policy.
     pub named: RealmName,
-    /// A realm that has a resolver in common with it.
     pub other: RealmName,
 }
 
-/// Some administrators.
+/// The administrators affected by a finding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Administrators {
     /// Local accounts.
     Local(Vec<AdminLogin>),
-    /// Users of a resolver. They are only counted, because listing users is a right of its own.
+    /// Users from a resolver. Only the count is given, because listing users requires a separate permission.
     InResolver {
-        /// The resolver.
         resolver: ResolverName,
-        /// How many of its users are affected.
         count: usize,
     },
 }
 
-/// Some tokens.
+/// The tokens affected by a finding.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tokens {
-    /// How many there are.
     pub count: usize,
-    /// The first few; none for callers who may not list tokens.
+    /// The first few serials. Empty if the caller may not list tokens.
     pub serials: Vec<Serial>,
 }
 
-/// A setting that new clusters have on and upgraded clusters lack.
+/// A setting that is enabled in new clusters but not in upgraded ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SafeDefault {
     /// [`security::USERSERVICE_FACTOR`].
@@ -174,7 +160,6 @@ pub enum SafeDefault {
 }
 
 impl SafeDefault {
-    /// The key of the setting.
     #[must_use]
     pub const fn key(self) -> &'static str {
         match self {
@@ -197,7 +182,7 @@ pub enum Certificate {
 }
 
 impl Finding {
-    /// The code that scripts rely on. Codes are never renamed.
+    /// Returns the finding's stable code, which scripts rely on.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
@@ -238,7 +223,6 @@ impl Finding {
         }
     }
 
-    /// How urgent it is.
     #[must_use]
     pub const fn severity(&self) -> Severity {
         let is_serious = match self {
@@ -264,8 +248,8 @@ impl Finding {
 }
 
 impl PolicyRisk {
-    /// Handing out a first token for a password is a rollout, which ends for each user once the user has a token. Logging in
-    /// without a token does not end by itself.
+    /// Issuing a first token based on a password is only a warning, because the exposure ends once the user has a
+    /// token. Allowing logins without a token is serious, because it never ends.
     const fn is_serious(&self) -> bool {
         match self {
             Self::PassOnNoToken | Self::AutoassignmentWithoutPassword | Self::StaticEnrollment => true,

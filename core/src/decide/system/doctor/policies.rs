@@ -1,4 +1,4 @@
-//! Checks of the active policies. A policy counts whomever it applies to: a single user without a second factor is enough.
+//! Checks the active policies. A policy is reported whoever it applies to, since one user without MFA is enough.
 
 use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
 use crate::configuration::Configuration;
@@ -11,15 +11,15 @@ use crate::policy::{Policy, PolicySet, Scope};
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
-/// The words of `autoenrollment` that name token types.
+/// The `autoenrollment` values that select a token type.
 const AUTOENROLLED: [&str; 5] = ["*", "sms", "email", "totp", "fido2"];
-/// The rights to enroll a token that is a fixed password.
+/// The permissions to enroll a static password token.
 const STATIC_RIGHTS: [&str; 2] = ["enrollPW", "enrollSPASS"];
 
 /// A risk, and the actions that cause it.
 type Risky<'a> = (PolicyRisk, Vec<&'a str>);
 
-/// The value that a policy gives an action by name.
+/// Returns the value that a policy sets explicitly for an action.
 pub(super) fn value<T: ActionValue>(policy: &Policy, action: &Action<T>) -> Option<T> {
     let items = policy.items().ok().filter(|_| policy.scope == Some(action.scope))?;
     T::read(items.get(action.name)?)
@@ -41,12 +41,12 @@ fn has_any_time(policy: &Policy) -> bool {
     policy.fields.time.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
 }
 
-/// Whether a policy applies to every client address at all times.
+/// Returns true if a policy applies to every client address at all times.
 pub(super) fn is_unconditional(policy: &Policy) -> bool {
     has_any_client(policy) && has_any_time(policy)
 }
 
-/// A name that no policy has, because `policy set` replaces an existing policy.
+/// Returns an unused policy name, because `policy set` would overwrite an existing policy.
 pub(super) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
     let mut name = PolicyName::from(stem);
     let mut number = 1_usize;
@@ -57,7 +57,7 @@ pub(super) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
     name
 }
 
-/// The policies that accept a password alone, or hand out a token for it.
+/// Reports policies that allow a login or an enrollment with only a password.
 pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let policies = &configuration.policies;
@@ -84,7 +84,7 @@ pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
 fn login_risks(policy: &Policy, items: &Items) -> Vec<Risky<'static>> {
     let mut risks = Vec::new();
     let passthru = authentication::PASSTHRU.name;
-    // This action counts by its presence, so `*` turns it on too.
+    // The mere presence of this action enables it, so `*` does too.
     if policy.scope == Some(Scope::Authentication) && policy.grants(passthru) {
         let names_logins = policy.user().is_ok_and(|users| matches!(users.extent(), Extent::Logins(_)));
         let named = items.get(passthru).map(|_| passthru);
@@ -137,13 +137,14 @@ fn selfservice_risks<'a>(
     risks
 }
 
-/// Whether a self-service policy with `mfa_login` applies whenever `policy` does. Its users and realms do not limit it.
+/// Returns true if a self-service policy with `mfa_login` applies whenever `policy` does. Its users and realms do not
+/// limit it.
 fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
     (has_any_client(mfa_login) || mfa_login.fields.client == policy.fields.client)
         && (has_any_time(mfa_login) || mfa_login.fields.time == policy.fields.time)
 }
 
-/// Whether the action, in a policy that names a realm, also applies to users whose token is in another realm.
+/// Returns true if the action, in a policy that names a realm, also applies to users whose token is in another realm.
 const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
     match risk {
         PolicyRisk::Passthru { .. }
@@ -158,7 +159,7 @@ const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
     }
 }
 
-/// The first realm named by the policy that has a resolver in common with another realm.
+/// Returns the first realm named by the policy that has a resolver in common with another realm.
 fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<SharedResolver> {
     let realms = &configuration.realms;
     let mut named =
@@ -171,7 +172,7 @@ fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<Sha
     })
 }
 
-/// The settings that a new cluster has on and this one has not.
+/// Reports secure defaults that are disabled in this cluster.
 pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Configuration) -> Vec<Finding> {
     let has_passkeys = active(policies).any(|policy| value(policy, &enrollment::FIDO2_RP_ID).is_some());
     let has_general_otppin = active(policies).any(|policy| {

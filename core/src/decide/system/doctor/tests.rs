@@ -15,7 +15,7 @@ use crate::user::Owner;
 const SWITCHES: [&str; 3] =
     [security::USERSERVICE_FACTOR, security::PASSKEY_ORIGINS, security::ADMIN_TOKEN_PIN];
 
-/// The safe defaults, and the administrator `root` with the token `ROOT` and the policy `admin_mfa`.
+/// Returns a state with the secure defaults, the policy `admin_mfa`, and `root` owning the token `ROOT`.
 fn hardened() -> TestState {
     let mut state = TestState::with_users();
     add_admins(&mut state);
@@ -29,7 +29,7 @@ fn hardened() -> TestState {
     state
 }
 
-/// The codes, with `!` after the serious ones.
+/// Returns the codes, with `!` after the serious ones.
 fn codes(findings: &[Finding]) -> String {
     let code = |finding: &Finding| match finding.severity() {
         Severity::Serious => format!("{}!", finding.code()),
@@ -303,7 +303,7 @@ fn serials_are_limited_and_named_only_to_those_who_may_list_tokens() {
     }
 }
 
-/// Noon of a day; the checks run at noon of day 100.
+/// Returns noon on the given day. The checks run at noon on day 100.
 const fn day(number: u64) -> Option<UnixMillis> {
     Some(UnixMillis::from_seconds(number * 86_400 + 43_200))
 }

@@ -17,7 +17,7 @@ const fn is_static(token_type: TokenType) -> bool {
     matches!(token_type, TokenType::Pw | TokenType::Spass)
 }
 
-/// Whether a token is enabled, completely enrolled, and more than a second password.
+/// Returns true if a token is enabled, fully enrolled and not a static password.
 pub(super) fn is_second_factor(token: &TokenV1) -> bool {
     token.active
         && !is_static(token.token_type)
@@ -25,15 +25,15 @@ pub(super) fn is_second_factor(token: &TokenV1) -> bool {
         && token.token_type.rules().unfinished(&token.info).is_none()
 }
 
-/// Whether a `qr` or `push` token waits for LinOTP's app without a deadline, as earlier versions left it.
+/// Returns true if a `qr` or `push` token from an earlier version awaits pairing with LinOTP's app with no deadline.
 fn pairs_for_ever(info: &TokenInfo) -> bool {
     matches!(token_info::text(info, PAIRING), Some("pairing_url_sent" | "unpaired"))
         && !push::is_free(info)
         && !info.contains_key(PAIRING_UNTIL)
 }
 
-/// Reads all tokens. `names_serials` must be false unless the caller may list them: the serial is the only secret of an old
-/// pairing.
+/// Scans all tokens. `include_serials` must be false unless the caller may list tokens, because the serial is the only
+/// secret that protects a legacy pairing.
 #[must_use]
 pub fn check_tokens(state: &dyn StateRead, names_serials: bool) -> Vec<Finding> {
     let (mut pairings, mut passwords) = (Tokens::default(), Tokens::default());

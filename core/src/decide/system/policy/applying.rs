@@ -1,4 +1,4 @@
-//! Which rules count for a user: for each action that a policy sets for them, the value of the closest policy.
+//! A user's effective policy settings: for each action, the value from the most specific matching policy.
 
 use std::collections::BTreeMap;
 
@@ -12,32 +12,27 @@ use crate::policy::items::Written;
 use crate::policy::query::{Lookup, Precedence};
 use crate::user::PolicyName;
 
-/// Asks for the rules of a user, from wherever they log in now.
+/// Returns the rules that currently apply to a user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RulesFor {
-    /// The user.
     pub user: UserParams,
 }
 
-/// A rule that counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rule {
-    /// Its scope.
     pub scope: Scope,
-    /// The action.
     pub action: String,
-    /// Its value as written; `true` for an action that is only switched on.
+    /// The value as written, or `true` for a flag.
     pub value: String,
-    /// The policy it comes from.
     pub policy: PolicyName,
 }
 
-/// The scopes that are about users.
+/// The scopes that apply to users.
 const SCOPES: [Scope; 4] =
     [Scope::Authentication, Scope::Authorization, Scope::Enrollment, Scope::Selfservice];
 
 impl Request for RulesFor {
-    /// Ordered by scope and action; nothing for an unknown user.
+    /// Sorted by scope and action. Empty for an unknown user.
     type Reply = Vec<Rule>;
     const AUDITED: bool = false;
     const LISTS: bool = true;

@@ -1,5 +1,5 @@
-//! `system/explainPolicy`: which policies have an action, which of them match an imagined request, which count, and why the
-//! others do not. Administrators ask this most, and no other call answers it.
+//! `system/explainPolicy`: shows which policies set an action, which of them apply to a hypothetical request, and why
+//! the others do not.
 
 use std::sync::Arc;
 
@@ -17,35 +17,34 @@ use crate::policy::{Changes, Policy, Scope, Subject, exchange};
 use crate::typed::composed;
 use crate::user::PolicyName;
 
-/// Explains what policies say about an imagined request at the present time. Empty texts are not compared, like missing values
-/// of a real request.
+/// Evaluates the policies for a hypothetical request made now. Empty parameters are treated as missing and not
+/// compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExplainPolicy {
     /// `scope`.
     pub scope: Option<String>,
     /// `action`.
     pub action: Option<String>,
-    /// `user`: a user, or an administrator in the scopes about administrators.
+    /// A user, or an administrator in administrator scopes.
     pub user: Option<String>,
-    /// `realm`: the user's; in scope `admin` the realm where something is to be done.
+    /// The user's realm. In scope `admin`, the realm being acted on.
     pub realm: Option<String>,
     /// `client`.
     pub client: Option<String>,
-    /// `draft`: policies that are not stored, as a file has them. Each stands in the place of the stored one with its name, or
-    /// joins the others. Conditions can find out anything about users, so this needs the right to write policies.
+    /// Unsaved policies in the import file format, overlaid on the stored ones by name.
+    ///
+    /// Requires permission to write policies, because conditions can be used to probe any user attribute.
     pub draft: Option<String>,
 }
 
-/// A policy with the action, and its result.
+/// A policy that sets the action, and whether it applies.
 #[derive(Clone, Debug)]
 pub struct Explained {
-    /// The policy.
     pub policy: Arc<Policy>,
-    /// Whether it counts, or why not.
     pub verdict: Applicability,
 }
 
-/// The policies of a file as they would be stored.
+/// Parses draft policies into their stored form.
 fn drafts(file: &str) -> Result<Changes, Refusal> {
     let policies = exchange::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
     let compile = |(name, record): (String, _)| {
@@ -56,7 +55,7 @@ fn drafts(file: &str) -> Result<Changes, Refusal> {
     policies.into_iter().map(compile).collect()
 }
 
-/// What becomes of each policy that has an action.
+/// Evaluates each policy that sets `action`.
 pub(super) fn explained(
     cx: &mut Context<'_>,
     scope: Scope,
@@ -152,7 +151,7 @@ mod tests {
         assert!(explain(&mut state, "[b]\naction = otppin=1\n").is_err());
     }
 
-    /// With conditions of their own choice they could find out what the user stores know.
+    /// Custom conditions would let a read-only administrator probe user attributes.
     #[test]
     fn readers_have_no_drafts() {
         let mut state = state();

@@ -1,4 +1,4 @@
-//! Everything that is wrong with a policy, each fault with the text it is about. Setting a policy names the first one only.
+//! Collects all validation errors in a policy, by field. `setPolicy` reports only the first.
 
 use super::{NAME_BYTES_MAX, is_name};
 use crate::configuration::Configuration;
@@ -8,41 +8,30 @@ use crate::policy::{Fault, Policy, Scope};
 use crate::record::PolicyV1;
 use crate::user::{PolicyName, RealmName};
 
-/// A text of a policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Text {
-    /// The name.
     Name,
-    /// Whether it is active.
     Active,
-    /// The scope.
     Scope,
     /// The actions as a whole.
     Actions,
     /// One action.
     Action(Box<str>),
-    /// The realms.
     Realm,
-    /// The users.
     User,
-    /// The client addresses.
     Client,
-    /// The times.
     Time,
 }
 
-/// Something wrong with a policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Where.
     pub text: Text,
-    /// What, in a sentence.
     pub reason: String,
 }
 
-/// The texts in their stored form, as far as they can be read, and what is wrong with them.
+/// Normalizes a policy as far as possible and returns it with its validation errors.
 ///
-/// A realm that does not exist is wrong only where the stored policy does not name it already: it may have been deleted since.
+/// An unknown realm is an error only if the realm field was changed, since the realm may have been deleted later.
 pub(super) fn faults(
     configuration: &Configuration,
     name: &PolicyName,
@@ -53,9 +42,9 @@ pub(super) fn faults(
     let mut problems = Vec::new();
     let mut found = |text: Text, reason: String| problems.push(Problem { text, reason });
     if !is_name(name.as_str()) || name.as_str().is_empty() {
-        found(Text::Name, format!("1 to {NAME_BYTES_MAX} letters, digits and '_' are needed"));
+        found(Text::Name, format!("must be 1 to {NAME_BYTES_MAX} letters, digits or '_'"));
     } else if is_new && stored.is_some() {
-        found(Text::Name, "there is a policy with this name".to_owned());
+        found(Text::Name, "a policy with this name already exists".to_owned());
     }
     match written_active(&record.active) {
         Ok(active) => record.active = active.into(),
@@ -71,12 +60,12 @@ pub(super) fn faults(
             Fault::Action(error) => found(Text::Actions, error.to_string()),
             Fault::User(error) => found(Text::User, error.to_string()),
             Fault::Client(error) => found(Text::Client, error.to_string()),
-            // Its text has been looked at already.
+            // The time field was validated above.
             Fault::Time(_) => {}
         }
     }
     if policy.scope.is_some() && policy.fields.user.is_empty() {
-        found(Text::User, "name somebody: in this scope an empty text stands for nobody".to_owned());
+        found(Text::User, "specify a user: in this scope an empty field matches no users".to_owned());
     }
     actions(&policy, configuration.settings.validates_policy_actions(), &mut found);
     if stored.is_none_or(|stored| stored.fields.realm != policy.fields.realm) {
@@ -92,7 +81,7 @@ fn actions(policy: &Policy, completely: bool, found: &mut impl FnMut(Text, Strin
     };
     let Ok(items) = policy.items() else { return };
     if items.is_empty() {
-        found(Text::Actions, "nothing is laid down yet".to_owned());
+        found(Text::Actions, "specify at least one action".to_owned());
     }
     if matches!(scope, Scope::Ocra | Scope::Ocra2) {
         return;
@@ -107,7 +96,7 @@ fn actions(policy: &Policy, completely: bool, found: &mut impl FnMut(Text, Strin
 fn realms(policy: &Policy, configuration: &Configuration, found: &mut impl FnMut(Text, String)) {
     let is_ignored = policy.scope.is_some_and(|scope| scope.ignores().realm);
     if policy.fields.realm.trim().is_empty() {
-        found(Text::Realm, "name a realm, or * for all".to_owned());
+        found(Text::Realm, "specify a realm, or * for all realms".to_owned());
     }
     for entry in policy.realm().written().filter(|entry| !is_ignored && *entry != "*") {
         let name = entry.trim_start_matches(['-', '!']);

@@ -1,5 +1,4 @@
-//! Changing a policy that somebody has looked at: only if it is still the same, and only if somebody is left who may change it
-//! back.
+//! Compare-and-swap updates of a policy. They also fail if no administrator would be left who can edit policies.
 
 use std::sync::Arc;
 
@@ -13,27 +12,24 @@ use crate::policy::exchange::export;
 use crate::policy::{Policy, Scope};
 use crate::user::PolicyName;
 
-/// Changes a policy as it was seen.
+/// Updates or deletes a policy, provided that it has not changed since the caller read it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RevisePolicy {
-    /// Its name.
     pub name: String,
-    /// How it was seen, as [`export`] writes it; empty if there was none.
+    /// The policy as the caller read it, in [`export`] format. Empty if it did not exist.
     pub seen: String,
-    /// What it becomes; `None` deletes it.
+    /// The new policy, or `None` to delete it.
     pub becomes: Option<SetPolicy>,
 }
 
-/// What became of a change.
 #[derive(Clone, Debug)]
 pub enum Revised {
-    /// It was made.
     Done,
-    /// Nothing was changed: the policy is another one by now, or gone.
+    /// The policy was modified or deleted concurrently, so nothing was written. Contains its current version.
     Overtaken(Option<Arc<Policy>>),
 }
 
-/// Browsers send line ends of their own.
+/// Compares ignoring line endings, which browsers rewrite.
 fn is_same(one: &str, other: &str) -> bool {
     one.replace("\r\n", "\n") == other.replace("\r\n", "\n")
 }
@@ -47,7 +43,7 @@ impl Request for RevisePolicy {
         let name = PolicyName::from(self.name.as_str());
         let now = writer.get(&name).cloned();
         if !is_same(&now.as_deref().map_or_else(String::new, |policy| export([policy])), &self.seen) {
-            cx.note(&format!("policy {name} was changed meanwhile"));
+            cx.note(&format!("policy {name} was modified concurrently"));
             return Ok(Revised::Overtaken(now));
         }
         match &self.becomes {
@@ -68,7 +64,7 @@ impl Request for RevisePolicy {
     }
 }
 
-/// The check of [`super::SetPolicy`] finds a policy that grants the right; this one finds somebody who has it.
+/// Checks that an actual administrator keeps write access. [`super::SetPolicy`] only checks that some policy grants it.
 fn refuse_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let today = writers(cx)?;
@@ -79,7 +75,7 @@ fn refuse_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
         return Ok(());
     }
     let who = if today.everybody { "every administrator".to_owned() } else { today.names().join(", ") };
-    Err(Refusal::Other(format!("nobody could change policies any more; today it is {who}")).into())
+    Err(Refusal::Other(format!("no administrator would be able to change policies; currently allowed: {who}")).into())
 }
 
 #[cfg(test)]
@@ -125,7 +121,7 @@ mod tests {
         assert!(matches!(revise(&mut state, "", Some(first.clone())), Ok(Revised::Done)));
         let seen = stored(&state);
         let overtaken = revise(&mut state, "", Some(first));
-        assert!(matches!(overtaken, Ok(Revised::Overtaken(Some(_)))), "a new policy replaces none");
+        assert!(matches!(overtaken, Ok(Revised::Overtaken(Some(_)))), "a new policy must not overwrite an existing one");
         let second = policy("authentication", "otppin=2", "*");
         assert!(matches!(revise(&mut state, &seen.replace('\n', "\r\n"), Some(second)), Ok(Revised::Done)));
         let time = state.time();
@@ -143,15 +139,15 @@ mod tests {
     fn somebody_always_keeps_the_right_to_write() {
         let mut state = state();
         let refused = revise(&mut state, "", Some(policy("system", "*", "ghost"))).unwrap_err();
-        assert!(refused.to_string().contains("today it is every administrator"), "{refused}");
+        assert!(refused.to_string().contains("currently allowed: every administrator"), "{refused}");
         assert!(!exists(&state, &Key::Policy(PolicyName::from("p"))));
         assert!(matches!(revise(&mut state, "", Some(policy("system", "*", "root"))), Ok(Revised::Done)));
         let seen = stored(&state);
         let refused = revise(&mut state, &seen, Some(policy("system", "*", "ghost"))).unwrap_err();
-        assert!(refused.to_string().contains("today it is root"), "{refused}");
+        assert!(refused.to_string().contains("currently allowed: root"), "{refused}");
         assert!(
             matches!(revise(&mut state, &seen, None), Ok(Revised::Done)),
-            "without a policy everybody may"
+            "without a policy, all administrators have access"
         );
         add_policy(&mut state, "a", "admin", "*", "*");
         add_policy_for(&mut state, "r", "system", "read", "root");

@@ -16,57 +16,47 @@ use crate::record::Key;
 use crate::resolver_name::name_of;
 use crate::typed::composed;
 
-/// `system/getPolicy`: policies that pass all filters. Empty texts do not filter.
+/// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GetPolicy {
     /// `name`: exact names, separated by commas.
     pub name: Option<String>,
-    /// `realm`: the policies closest to this realm.
+    /// Keeps the policies that match this realm most specifically.
     pub realm: Option<String>,
     /// `scope`: the exact scope.
     pub scope: Option<String>,
     /// `action`: policies with this action or `*`; anything after a `=` is ignored.
     pub action: Option<String>,
-    /// `user`: policies that name this user literally, or everybody.
+    /// Keeps the policies whose user field contains this exact name or `*`.
     pub user: Option<String>,
-    /// `display_inactive`: inactive ones as well.
+    /// `display_inactive`: includes inactive policies.
     pub inactive: bool,
 }
 
-/// `system/policies_flexi`: a page of the table of policies, inactive ones included.
+/// `system/policies_flexi`: lists the policies for a table, including inactive ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListPolicies {
     /// `name`, `realm` and `scope`, as in [`GetPolicy`].
     pub filter: GetPolicy,
-    /// The column.
     pub sort_by: SortBy,
-    /// In descending order.
     pub descending: bool,
 }
 
-/// A column of the table of policies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SortBy {
-    /// Whether it is active.
     Active,
-    /// The name.
     #[default]
     Name,
-    /// The users.
     User,
-    /// The scope.
     Scope,
-    /// The actions.
     Action,
-    /// The realms.
     Realm,
-    /// The client addresses.
     Client,
-    /// The times.
     Time,
 }
 
-/// `system/checkPolicy`: which policies apply to an imagined request. All five parameters must be sent, but may be empty.
+/// `system/checkPolicy`: finds the policies that apply to a hypothetical request. All five parameters are required but
+/// may be empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckPolicy {
     /// `user`.
@@ -81,12 +71,11 @@ pub struct CheckPolicy {
     pub client: Option<String>,
 }
 
-/// What [`CheckPolicy`] found.
 #[derive(Clone, Debug)]
 pub enum Checked {
     /// Everything is allowed: there is no active policy in the scope.
     Unrestricted(Scope),
-    /// These policies apply; if there are none, it is not allowed.
+    /// The matching policies. If there are none, the action is denied.
     Policies(Vec<Arc<Policy>>),
 }
 
@@ -131,7 +120,7 @@ impl GetPolicy {
     }
 }
 
-/// Whether a user column literally names a user or everybody.
+/// Returns true if a policy's user field contains exactly `user` or `*`.
 fn names_user(column: &str, user: &str) -> bool {
     let (column, user) = (composed(column), composed(user));
     column.split(',').any(|part| part == user || part == "*")
@@ -150,10 +139,7 @@ impl Request for GetPolicy {
 }
 
 impl SortBy {
-    /// The column with this name; the name column if none is given.
-    ///
-    /// # Errors
-    /// When there is no such column.
+    /// Parses a column name, defaulting to `name`.
     pub fn parse(text: Option<&str>) -> Result<Self, Refusal> {
         Ok(match text.unwrap_or_default() {
             "active" => Self::Active,
@@ -188,7 +174,7 @@ impl SortBy {
 }
 
 impl Request for ListPolicies {
-    /// All rows in order; the caller cuts out the page.
+    /// All rows, sorted. The caller paginates.
     type Reply = Vec<Arc<Policy>>;
     const LISTS: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
@@ -247,14 +233,13 @@ impl Request for CheckPolicy {
     }
 }
 
-/// What is known about a user whom an administrator names.
+/// The result of looking up the user in a hypothetical request.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Known<'a> {
-    /// The user stores know them.
+    /// A user found in a resolver.
     User(&'a KnownUser),
-    /// It is the login of a local administrator, which is never split.
+    /// A local administrator, whose login is never split.
     Administrator,
-    /// Nothing.
     Nothing,
 }
 
@@ -268,7 +253,7 @@ impl<'a> Known<'a> {
     }
 }
 
-/// The user as given, and what the user stores say about them if they exist.
+/// Builds the identity for policy matching, including the resolver entry if the user exists.
 pub(super) fn identity<'a>(user: &'a str, realm: Option<&'a str>, known: Known<'a>) -> Option<Identity<'a>> {
     if user.is_empty() {
         return None;

@@ -1,5 +1,5 @@
-//! Tries a policy out before it is written: what is wrong with it, what it means for somebody, how many people it concerns, and
-//! who could still change policies.
+//! Previews a policy before it is saved: its validation errors, its effect on a given user, the number of users it
+//! affects, and who could still edit policies.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -25,63 +25,61 @@ use crate::record::PolicyV1;
 use crate::resolver_name::{ADMIN_REALM, name_of};
 use crate::user::PolicyName;
 
-/// Tries a policy out as if it were stored. Nothing is written.
+/// Evaluates a policy as if it were stored, without saving it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TryPolicy {
-    /// The policy as it would be set. It stands in the place of the stored one with its name, or joins the others.
+    /// The draft. It replaces any stored policy with the same name.
     pub policy: SetPolicy,
-    /// Whether no policy may have its name yet.
+    /// Whether the name must be unused.
     pub is_new: bool,
-    /// A user, or an administrator in the scopes about administrators. If it is empty, only the policy itself is looked at.
+    /// A user, or an administrator in administrator scopes. If empty, only the policy itself is checked.
     pub user: String,
-    /// The address that the user comes from.
+    /// The user's client address.
     pub client: Option<IpAddr>,
 }
 
-/// What was found out.
 #[derive(Clone, Debug)]
 pub struct Trial {
-    /// The policy as it would be stored, its secrets sealed.
+    /// The policy as it would be stored, with secrets encrypted.
     pub policy: Arc<Policy>,
-    /// What is wrong with it. If it is anything, the rest is empty.
+    /// Validation errors. If there are any, the remaining fields are empty.
     pub problems: Vec<Problem>,
-    /// Whom the user parameter means.
+    /// The result of the user lookup.
     pub user: Identified,
-    /// What becomes of each of its actions, in the order of the policy.
+    /// The effect of each action, in policy order.
     pub effects: Vec<Effect>,
-    /// How many people it concerns; `None` for scopes about administrators.
+    /// `None` for administrator scopes.
     pub reach: Option<Reach>,
-    /// Who could change policies then, if the policy has to do with that.
+    /// The administrators who could edit policies afterwards, if this policy affects that.
     pub writers: Option<Writers>,
 }
 
-/// What a policy means for the user in one of its actions.
+/// How a policy changes one action for the user.
 #[derive(Clone, Debug)]
 pub struct Effect {
-    /// The action.
     pub action: Box<str>,
-    /// Its value today; `None` if no policy says anything.
+    /// The current value, or `None` if no policy sets the action.
     pub before: Option<Written>,
-    /// Its value with the policy.
+    /// The value with the draft applied.
     pub after: Option<Written>,
-    /// All policies with the action, and what becomes of them.
+    /// All policies that set the action, and whether they apply.
     pub explained: Vec<Explained>,
 }
 
-/// How many people a policy concerns, as far as that can be known without asking user stores.
+/// An estimate of how many users a policy affects, made without querying resolvers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reach {
-    /// Users who have tokens in its realms; at most as many as it names logins.
+    /// Number of token owners in the policy's realms, capped if the policy lists individual logins.
     pub owners: usize,
-    /// Whether it holds for all of these, at any time and from anywhere.
+    /// Whether the policy applies to all of them, at any time and from any address.
     pub is_for_all: bool,
-    /// Whether it also concerns people without a token, whom only the user stores know.
+    /// Whether the policy also affects users without a token, who are not counted.
     pub concerns_others: bool,
 }
 
 impl Request for TryPolicy {
     type Reply = Trial;
-    /// Somebody fills in a form. A row is written only if they ask about a user.
+    /// Previews run while a form is being edited, so only user lookups are audited.
     const AUDITED: bool = false;
     const LISTS: bool = true;
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
@@ -131,7 +129,7 @@ const fn is_about_users(scope: Scope) -> bool {
     matches!(scope, Scope::Authentication | Scope::Authorization | Scope::Enrollment | Scope::Selfservice)
 }
 
-/// The names of a policy's actions, each once.
+/// Returns the distinct action names of a policy.
 fn actions(policy: &Policy) -> Vec<Box<str>> {
     let mut names = Vec::new();
     for (key, _) in pieces(&policy.fields.action).unwrap_or_default() {
@@ -142,17 +140,17 @@ fn actions(policy: &Policy) -> Vec<Box<str>> {
     names
 }
 
-/// Whom a policy is tried out with.
+/// The user that a policy is previewed for.
 struct Person {
     identified: Identified,
-    /// The login as it was typed, without the realm behind it.
+    /// The login as entered, without the realm suffix.
     login: String,
     realm: Option<String>,
     client: Option<IpAddr>,
 }
 
 impl Person {
-    /// Finds the user, which the audit trail has to tell.
+    /// Looks up the user and audits the lookup.
     fn find(cx: &mut Context<'_>, request: &TryPolicy, policy: &Policy) -> Result<Self, Stop> {
         let typed = request.user.trim();
         let is_about_administrators = policy.scope.is_some_and(Scope::is_about_administrators);
@@ -167,7 +165,7 @@ impl Person {
             }
         };
         if identified != Identified::NoUser {
-            cx.note(&format!("tried policy {} out", policy.name));
+            cx.note(&format!("previewed policy {}", policy.name));
             let row = AuditRowV1 { success: true, ..cx.audit.clone() };
             cx.rows = vec![row];
         }
@@ -190,7 +188,7 @@ impl Person {
         }
     }
 
-    /// A request of this person. Administrators ask about the policy's realm, if it is a single one.
+    /// Builds the subject for this user. Administrator scopes use the policy's realm if it lists exactly one.
     fn subject<'a>(&'a self, cx: &mut Context<'_>, policy: &'a Policy, scope: Scope) -> Subject<'a> {
         let realm = if scope.is_about_administrators() {
             Some(&*policy.fields.realm).filter(|realm| *realm != "*" && !realm.contains([',', '!', '-']))
@@ -200,7 +198,7 @@ impl Person {
         Subject { user: self.identity(), realm, client: self.client, moment: Some(moment(cx)) }
     }
 
-    /// The value of each action for this person; none without a person.
+    /// Returns the user's value for each action, or an empty list if no user was given.
     fn values(
         &self,
         cx: &mut Context<'_>,
@@ -221,8 +219,8 @@ impl Person {
     }
 }
 
-/// The value that counts for a request. One that cannot be determined, because a policy cannot be parsed, is among the
-/// explanations.
+/// Returns the effective value of an action. If a policy cannot be parsed, returns `None`; the explanation has the
+/// error.
 fn value(
     cx: &mut Context<'_>,
     scope: Scope,
@@ -256,7 +254,7 @@ fn value(
     }))
 }
 
-/// Counts the people with tokens in the realms of a policy.
+/// Counts the token owners in a policy's realms.
 fn reach(cx: &mut Context<'_>, policy: &Policy) -> Reach {
     let configuration = cx.view.configuration();
     let realms: Vec<_> = configuration
@@ -269,7 +267,7 @@ fn reach(cx: &mut Context<'_>, policy: &Policy) -> Reach {
     let mut owners = BTreeSet::new();
     cx.view.unrecorded().tokens("", &mut |_, _, token, _| {
         if let Some(owner) = token.owner {
-            // A token in no realm is good for all realms of its owner.
+            // A token without a realm is valid in all of its owner's realms.
             let is_there = if token.realms.is_empty() {
                 resolvers.iter().any(|known| owner.resolver == **known)
             } else {
@@ -286,7 +284,7 @@ fn reach(cx: &mut Context<'_>, policy: &Policy) -> Reach {
     let holds_everywhere = always(&policy.fields.client) && always(&policy.fields.time);
     Reach {
         owners: match extent {
-            // The same login may exist in every user store.
+            // The same login may exist in every resolver.
             Extent::Logins(logins) => owners.len().min(logins.saturating_mul(resolvers.len())),
             Extent::Everybody | Extent::Some => owners.len(),
         },
@@ -295,7 +293,7 @@ fn reach(cx: &mut Context<'_>, policy: &Policy) -> Reach {
     }
 }
 
-/// Whether a policy also says something about people without a token.
+/// Returns true if a policy also affects users without a token.
 fn concerns_others(policy: &Policy) -> bool {
     let without_token = [
         login::PASSTHRU.name,
@@ -370,7 +368,7 @@ mod tests {
         assert_eq!(verdicts[1], ("p", &Applicability::Counts));
         assert!(matches!(verdicts[0], ("old", Applicability::Hidden(_))));
         assert!(!exists(&state, &Key::Policy(PolicyName::from("p"))), "nothing is written");
-        assert_eq!(state.audit.len(), rows + 1, "a question about somebody is in the audit trail");
+        assert_eq!(state.audit.len(), rows + 1, "the user lookup is audited");
         let elsewhere = attempt(&mut state, draft("authentication", "otppin=1", "*", "corp"), "carol@lab");
         assert_eq!((&elsewhere.effects[0].before, &elsewhere.effects[0].after), (&text("0"), &text("0")));
         let unknown = attempt(&mut state, draft("authentication", "otppin=1", "*", "corp"), "nobody");
@@ -398,7 +396,7 @@ mod tests {
             ("authentication", "passthru", "*", "lab", (1, true, true)),
             ("enrollment", "maxtoken=2", "*", "lab", (1, true, true)),
         ] {
-            // A realm that does not exist is a problem of a new policy only.
+            // Store the policy first, because an unknown realm is an error only in a new policy.
             add_policy(&mut state, "p", scope, action, realm);
             let reach = attempt(&mut state, draft(scope, action, user, realm), "").reach.unwrap();
             let found = (reach.owners, reach.is_for_all, reach.concerns_others);

@@ -1,4 +1,4 @@
-//! Who may change policies. Whoever writes them must not lock everybody out.
+//! Determines which administrators can edit policies, in order to prevent lockouts.
 
 use crate::context::Context;
 use crate::decision::Stop;
@@ -9,27 +9,27 @@ use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admins, name_of};
 use crate::user::{AdminLogin, RealmName};
 
-/// Who may change policies, at whatever time and from wherever a policy says.
+/// The administrators who can edit policies, ignoring time and client conditions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Writers {
-    /// Whether every administrator may: no policy limits it.
+    /// True if no policy restricts access.
     pub everybody: bool,
-    /// The local administrators who may.
+    /// Local administrators with write access.
     pub local: Vec<AdminLogin>,
-    /// The user columns that may match administrators from user stores, who are not known here.
+    /// User patterns that may match administrators from other resolvers, which are not queried here.
     pub others: Vec<Box<str>>,
-    /// Whether the caller may.
+    /// Whether the caller has write access.
     pub caller: bool,
 }
 
 impl Writers {
-    /// Whether nobody is left who may.
+    /// Returns true if no administrator has write access.
     #[must_use]
     pub const fn is_nobody(&self) -> bool {
         !self.everybody && !self.caller && self.local.is_empty() && self.others.is_empty()
     }
 
-    /// Their names and conditions.
+    /// Returns the logins and user patterns.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         let local = self.local.iter().map(ToString::to_string);
@@ -37,7 +37,7 @@ impl Writers {
     }
 }
 
-/// Who may change policies by the configuration that the context has.
+/// Returns the administrators who can edit policies under the context's configuration.
 pub(super) fn writers(cx: &mut Context<'_>) -> Result<Writers, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active(Scope::System) {
@@ -74,7 +74,7 @@ fn may_write(cx: &mut Context<'_>, login: &str, folded: Option<&str>, resolver: 
     let subject = Subject { user: Some(identity), ..Subject::default() };
     let configuration = cx.view.configuration();
     match configuration.policies.is_set(Scope::System, WRITE.name, &subject, cx) {
-        // A policy that cannot be parsed lets nobody in.
+        // A policy that cannot be parsed grants nothing.
         Err(Stop::Refuse(_)) => Ok(false),
         answer => answer,
     }
@@ -119,7 +119,7 @@ mod tests {
         }
     }
 
-    /// Whether they exist is known to their user store only.
+    /// Only the resolver knows whether such an administrator exists.
     #[test]
     fn administrators_of_user_stores_may_be_meant() {
         let mut state = TestState::with_users();

@@ -1,7 +1,7 @@
-//! The provider `imported_default`: LinOTP once had a single provider for SMS and one for e-mails.
+//! The provider `imported_default`, from when LinOTP had only one SMS and one email provider.
 //!
-//! The configuration entries `SMSProvider` and `SMSProviderConfig`, `EmailProvider` and `EmailProviderConfig` are its class and
-//! its settings. Older scripts write them.
+//! Older scripts set its class through `SMSProvider` or `EmailProvider`, and its configuration through
+//! `SMSProviderConfig` or `EmailProviderConfig`.
 
 use std::sync::Arc;
 
@@ -16,32 +16,31 @@ use crate::secret::SecretText;
 use crate::settings::stored_key;
 use crate::user::{ProviderName, SettingKey};
 
-/// Its name.
 const NAME: &str = "imported_default";
 
 /// The channels that had a single provider.
 const CHANNELS: [Channel; 2] = [Channel::Sms, Channel::Email];
 
-/// Its timeout in seconds: the time that all providers of a message have together. LinOTP uses the minutes an OTP is valid,
-/// which is no limit at all.
+/// Timeout in seconds, equal to the total budget for delivering a message. LinOTP uses the OTP's validity period of
+/// several minutes, which is effectively no limit.
 const TIMEOUT: &str = "10";
 
-/// Whether this provider is defined by entries of its own.
+/// Returns true if the provider is defined by the legacy configuration keys.
 pub(crate) fn is_imported(channel: Channel, name: &ProviderName) -> bool {
     CHANNELS.contains(&channel) && name.as_str() == NAME
 }
 
-/// A configuration entry that is part of the definition.
+/// A legacy configuration key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Imported {
-    /// The class. It exists without a provider, too: a new installation has it.
+    /// The class. New installations have this key even though they have no provider.
     Class(Channel),
-    /// The settings. They create the provider.
+    /// The configuration. Setting it creates the provider.
     Config(Channel),
 }
 
 impl Imported {
-    /// The part a configuration key stands for; `None` for other keys.
+    /// Parses a configuration key, returning `None` if it is not a legacy provider key.
     pub(crate) fn of(key: &str) -> Option<Self> {
         CHANNELS.into_iter().find_map(|channel| match stored_key(key).strip_prefix(channel.config_key())? {
             "" => Some(Self::Class(channel)),
@@ -50,7 +49,6 @@ impl Imported {
         })
     }
 
-    /// Writes the part.
     pub(crate) fn set(self, cx: &mut Context<'_>, value: &str) -> Result<(), Stop> {
         match self {
             Self::Class(channel) => set_class(cx, channel, value),
@@ -58,7 +56,7 @@ impl Imported {
         }
     }
 
-    /// Deletes the part; without settings there is no provider.
+    /// Deletes the entry. Deleting the configuration deletes the provider.
     pub(crate) fn delete(self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let channel = match self {
             Self::Class(channel) => {
@@ -83,7 +81,7 @@ fn named(channel: Channel) -> Named {
 
 fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), Stop> {
     check_class(channel, class)?;
-    // Refuses to change a definition that is protected by a password.
+    // Fails if the provider is managed.
     named(channel).stored(cx)?;
     let key = Key::Provider(channel, NAME.into());
     if let Some(Record::Provider(provider)) = cx.view.get(&key) {
@@ -96,7 +94,7 @@ fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), 
 
 fn set_config(cx: &mut Context<'_>, channel: Channel, config: &str) -> Result<(), Stop> {
     let stored = named(channel).stored(cx)?;
-    // Forms send back what they were shown.
+    // Forms resubmit the displayed value, which means no change.
     if config.is_empty() || stored.as_ref().is_some_and(|stored| cipher_text(&stored.config) == config) {
         return Ok(());
     }
@@ -110,7 +108,7 @@ fn set_config(cx: &mut Context<'_>, channel: Channel, config: &str) -> Result<()
     request.decide(cx)
 }
 
-/// The class after this request.
+/// Returns the class, including any change made earlier in this request.
 fn class(cx: &mut Context<'_>, channel: Channel) -> Option<String> {
     let Some(Record::Setting(setting)) = cx.view.get(&Key::Setting(SettingKey::from(channel.config_key())))
     else {
@@ -132,7 +130,7 @@ mod tests {
     const HTTP: &str = "smsprovider.HttpSMSProvider.HttpSMSProvider";
     const MAIL: &str = "linotp.provider.emailprovider.SMTPEmailProvider";
 
-    /// With the classes of a new installation.
+    /// Returns a state with the default provider classes.
     fn installed() -> TestState {
         let mut state = TestState::new();
         state.set("SMSProvider", HTTP);

@@ -1,4 +1,4 @@
-//! All providers at once, for the web pages.
+//! Lists all providers for the admin UI.
 
 use super::{ProviderView, view};
 use crate::context::{Context, Request};
@@ -8,28 +8,23 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::Channel;
 use crate::user::{PolicyName, ProviderName};
 
-/// Asks for the providers of all types, those of each type in the order in which they are tried: the default one, those that
-/// policies name, and the others.
+/// Lists all providers by type, in the order they are tried: the default, those used by policies, then the rest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListProviders;
 
-/// A provider, and who needs it.
+/// A provider and the policies that use it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedProvider {
-    /// What it sends.
     pub channel: Channel,
-    /// Its name.
     pub name: ProviderName,
-    /// What administrators see of its definition.
     pub view: ProviderView,
-    /// The active policies that name it. As long as there is one, it cannot be deleted.
+    /// Active policies that reference the provider and so prevent its deletion.
     pub needs: Vec<Need>,
 }
 
-/// A policy that names a provider.
+/// A policy's reference to a provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Need {
-    /// The policy.
     pub policy: PolicyName,
     /// The provider that is tried before this one.
     pub after: Option<ProviderName>,
@@ -56,7 +51,7 @@ impl Request for ListProviders {
             let order = (*channel, !is_default, first);
             listed.push((order, ListedProvider { channel: *channel, name: name.clone(), view, needs }));
         }
-        // Those at the same place stay ordered by name.
+        // The sort is stable, so ties stay ordered by name.
         listed.sort_by_key(|(order, _)| *order);
         cx.audit.success = true;
         Ok(listed.into_iter().map(|(_, provider)| provider).collect())

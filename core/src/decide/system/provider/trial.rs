@@ -1,4 +1,4 @@
-//! `system/testProvider`: whether a provider works, also before it is stored.
+//! `system/testProvider`: tests a stored or unsaved provider.
 
 use std::sync::Arc;
 
@@ -14,9 +14,8 @@ use crate::record::Channel;
 use crate::sealed_places::provider_place;
 use crate::secret::SecretText;
 
-/// Replaces the OTP in a test message.
+/// The placeholder OTP in test messages.
 const TEST_OTP: &str = "123456";
-/// The text of a test message.
 const TEST_TEXT: &str = "Test of the message provider: <otp>";
 
 /// Tests a provider.
@@ -24,16 +23,16 @@ const TEST_TEXT: &str = "Test of the message provider: <otp>";
 pub struct TestProvider {
     /// `type` and `name`.
     pub named: Named,
-    /// `to`: the number or address that gets a message. Without it nothing is sent.
+    /// The recipient of the test message. If `None`, nothing is sent.
     pub to: Option<String>,
 }
 
 /// Tests a definition without storing it.
 #[derive(Clone, Debug, Default)]
 pub struct TryProvider {
-    /// The definition. Passwords are kept as when it is stored.
+    /// Masked passwords are restored just as when saving.
     pub provider: SetProvider,
-    /// The number or address that gets a message. Without it nothing is sent.
+    /// The recipient of the test message. If `None`, nothing is sent.
     pub to: Option<String>,
 }
 
@@ -129,7 +128,7 @@ mod tests {
         state.run(&TryProvider { provider, to: Some(" 555 ".into()) })
     }
 
-    /// What the outside world was asked to send with.
+    /// Returns the configuration passed to the last provider test.
     fn last_config(state: &TestState) -> String {
         let Some(Question::TestProvider { provider, content: Some(content), .. }) = state.asked.last() else {
             panic!("no provider was tested");
@@ -158,7 +157,7 @@ mod tests {
         tried(&mut state, gateway("http://a.example/", "********")).unwrap();
         assert!(last_config(&state).contains("geheim"));
         let elsewhere = tried(&mut state, gateway("http://b.example/", "********"));
-        assert!(elsewhere.unwrap_err().to_string().contains("passwords have to be given again"));
+        assert!(elsewhere.unwrap_err().to_string().contains("passwords must be entered again"));
     }
 
     #[test]

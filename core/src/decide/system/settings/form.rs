@@ -1,4 +1,4 @@
-//! Settings as people change them in a form: several at once, and each only if it still is what they saw.
+//! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
 use super::{Entry, Imported, remove, writable_key};
 use crate::context::{Context, Request};
@@ -8,17 +8,15 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::record::SettingValue;
 use crate::settings::Settings;
 
-/// Entries that other calls maintain, besides those whose keys [`writable_key`] refuses.
+/// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
 const MAINTAINED: [&str; 4] = [STAMP, "DefaultRealm", "license", "license_duration"];
-/// The default providers begin like this.
+/// Key prefix of the default provider settings.
 const PROVIDERS: &str = "Provider.Default.";
 
-/// Lists what is stored under the keys of settings, without what has calls of its own: user stores, realms, providers,
-/// policies, the subscription.
+/// Lists the stored settings, excluding resolvers, realms, providers, policies and the subscription.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListSettings;
 
-/// A setting that is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
     /// Its key, without the prefix `linotp.`.
@@ -27,25 +25,22 @@ pub struct Listed {
     pub value: Option<String>,
 }
 
-/// Changes several settings, or none.
+/// Changes several settings atomically.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangeSettings {
-    /// The changes.
     pub changes: Vec<Change>,
 }
 
-/// A setting to change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// Its key.
     pub key: String,
-    /// The value that the administrator saw; empty if there was none, and for secrets.
+    /// The value shown in the form. Empty if the setting was unset or is secret.
     pub seen: String,
     /// The new value; `None` removes the entry.
     pub value: Option<String>,
 }
 
-/// What an administrator sees of an entry.
+/// Returns the value that the form shows for a setting.
 fn seen<'a>(settings: &'a Settings, key: &str) -> &'a str {
     settings.text(key).unwrap_or_default()
 }
@@ -85,11 +80,11 @@ impl Request for ChangeSettings {
         let configuration = cx.view.configuration();
         for Change { key, seen: before, value } in &self.changes {
             let now = seen(&configuration.settings, key);
-            // Forms end lines in their own way.
+            // Compare by line, because browsers rewrite line endings.
             if !now.lines().eq(before.lines()) {
                 let problem = match now {
-                    "" => "somebody has removed it meanwhile".to_owned(),
-                    _ => format!("somebody has changed it to '{now}' meanwhile"),
+                    "" => "another administrator removed this setting in the meantime".to_owned(),
+                    _ => format!("another administrator changed it to '{now}' in the meantime"),
                 };
                 return Err(Refusal::InvalidParameter { name: key.clone(), problem }.into());
             }
@@ -195,7 +190,6 @@ mod tests {
         assert_eq!(run(&mut state, &[change("DefaultOtpLen", "8", Some("10"))]), Ok(()));
     }
 
-    /// The type and the description that a script has given stay.
     #[test]
     fn what_belongs_to_an_entry_stays() {
         let mut state = TestState::with_users();

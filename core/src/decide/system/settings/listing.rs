@@ -13,7 +13,7 @@ use crate::secret::Sealed;
 use crate::settings::stored_key;
 use crate::user::ResolverSpec;
 
-/// One entry, whatever kind of record it stands for. A name in the clear-text namespace finds the sealed value.
+/// Returns one entry of the flat configuration. Keys with the prefix `enclinotp.` still return only ciphertext.
 pub(super) fn value(configuration: &Configuration, key: &str) -> Option<String> {
     let key = key.strip_prefix("enclinotp.").unwrap_or(key);
     match configuration.settings.entry(key) {
@@ -22,7 +22,7 @@ pub(super) fn value(configuration: &Configuration, key: &str) -> Option<String> 
     }
 }
 
-/// A setting as administrators see it.
+/// Formats a setting for display.
 pub(super) fn shown_value(value: &SettingValue) -> String {
     match value {
         SettingValue::Plain(text) => text.to_string(),
@@ -30,12 +30,12 @@ pub(super) fn shown_value(value: &SettingValue) -> String {
     }
 }
 
-/// A sealed value is shown as `<nonce>:<ciphertext>` in hex, never opened.
+/// Formats an encrypted value as `<nonce>:<ciphertext>` in hex, without decrypting it.
 pub(crate) fn cipher_text(sealed: &Sealed) -> String {
     format!("{}:{}", HEXLOWER.encode(&sealed.nonce), HEXLOWER.encode(&sealed.ciphertext))
 }
 
-/// The whole configuration as LinOTP's flat table: settings, realms, resolvers, providers, policies.
+/// Returns the whole configuration as LinOTP's flat table: settings, realms, resolvers, providers, policies.
 pub(crate) fn listing(configuration: &Configuration) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for (key, entry) in configuration.settings.iter() {
@@ -115,7 +115,6 @@ mod tests {
         assert_eq!(all["Config"], "2026-11-21 20:30:00.000000");
     }
 
-    /// Class, timeout, and cipher text for secrets.
     #[test]
     fn providers_are_listed_with_sealed_settings() {
         let mut state = TestState::new();

@@ -1,4 +1,4 @@
-//! Tokens of a file being imported that are not in the state yet: policies limit how many there may be.
+//! Enforces token limits during an import, counting tokens that are not yet in the state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,17 +11,17 @@ use crate::policy::catalogue::enrollment::TOKENCOUNT;
 use crate::record::{IndexKey, Key, TokenType};
 use crate::user::{Owner, RealmName, Serial};
 
-/// Tokens of some rows of a file.
+/// The tokens added by part of an import.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Coming {
-    /// How many active tokens they add to each realm.
+    /// Number of active tokens added per realm.
     active: BTreeMap<RealmName, usize>,
-    /// Those that get an owner, as far as policies might limit them.
+    /// Tokens added per owner. Tracked only if a policy could limit them.
     owned: BTreeMap<Owner, BTreeMap<Serial, TokenType>>,
 }
 
 impl Coming {
-    /// Adds the tokens of further rows.
+    /// Merges in the tokens of another batch.
     pub fn extend(&mut self, other: Self) {
         for (realm, count) in other.active {
             *self.active.entry(realm).or_default() += count;
@@ -31,7 +31,7 @@ impl Coming {
         }
     }
 
-    /// How many active tokens they add to a realm.
+    /// Returns the number of active tokens added to a realm.
     #[must_use]
     pub fn active_in(&self, realm: &RealmName) -> usize {
         self.active.get(realm).copied().unwrap_or_default()
@@ -63,28 +63,25 @@ impl Owned {
     }
 }
 
-/// The limits while a batch is decided. Existing tokens of realms and owners are counted once.
+/// Tracks limits for one batch. Each realm's and owner's existing tokens are counted only once.
 pub(super) struct Limits<'a> {
     before: &'a Coming,
     coming: Coming,
     taken: BTreeMap<RealmName, usize>,
     owned: BTreeMap<Owner, Owned>,
-    /// Whether any policy could limit anything.
+    /// Whether any enrollment policy is active.
     are_possible: bool,
 }
 
 impl<'a> Limits<'a> {
-    /// The limits after rows that the state does not contain yet.
+    /// Creates a tracker that also counts the unstored tokens in `before`.
     pub(super) fn behind(cx: &mut Context<'_>, before: &'a Coming) -> Self {
         let are_possible = cx.view.configuration().policies.has_active(Scope::Enrollment);
         let (taken, owned) = (BTreeMap::new(), BTreeMap::new());
         Self { before, coming: Coming::default(), taken, owned, are_possible }
     }
 
-    /// Adds a token.
-    ///
-    /// # Errors
-    /// When its realm is full, or its owner has too many.
+    /// Counts a token. Fails if that exceeds a realm or owner limit.
     pub(super) fn add(&mut self, cx: &mut Context<'_>, arrival: &Arrival<'_>) -> Result<(), Stop> {
         if !self.are_possible {
             return Ok(());
@@ -150,7 +147,7 @@ impl<'a> Limits<'a> {
         check_owned(cx, arrival.place, owned.serials.len() + more, [(arrival.token_type, of_type + more)])
     }
 
-    /// What the batch has added.
+    /// Returns the tokens added by this batch.
     pub(super) fn coming(self) -> Coming {
         self.coming
     }

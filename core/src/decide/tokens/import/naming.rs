@@ -1,7 +1,7 @@
-//! The serial of an imported token.
+//! Chooses the serial of an imported token.
 //!
-//! A Yubikey's serial only has room for the first four bytes of its public identity, which are the same for keys written in
-//! sequence. The first of them keeps this serial, as do existing tokens; the others get one with the whole identity.
+//! A Yubikey serial contains only the first four bytes of the public ID, which are the same for keys programmed in
+//! sequence. The first such key and existing tokens keep the short serial. The others get one with the full ID.
 
 use super::has_seed;
 use crate::algo::yubikey::decode_modhex;
@@ -12,7 +12,6 @@ use crate::record::TokenV1;
 use crate::seed::clean_hex;
 use crate::user::Serial;
 
-/// The serial of a row.
 pub(super) fn serial_of<'r>(cx: &mut Context<'_>, row: &'r Row) -> Result<&'r str, Stop> {
     let Some(identity) = &row.identity else { return Ok(row.serial()) };
     let (short, long) = (Serial::from(row.serial()), Serial::from(identity.serial.as_str()));
@@ -24,8 +23,8 @@ pub(super) fn serial_of<'r>(cx: &mut Context<'_>, row: &'r Row) -> Result<&'r st
     Ok(if is_taken { &identity.serial } else { row.serial() })
 }
 
-/// Whether the stored token is a different key from the row's, and not the same one with a new seed. Its description is the
-/// identity, unless somebody has changed it.
+/// Returns true if the stored token is a different physical key, rather than the same key with a new seed. The token's
+/// description holds the public ID unless it was edited.
 fn is_other_key(cx: &Context<'_>, (serial, stored): (&Serial, &TokenV1), row: &Row) -> Result<bool, Stop> {
     let Some(identity) = &row.identity else { return Ok(false) };
     if stored.description.eq_ignore_ascii_case(&identity.public_id) {

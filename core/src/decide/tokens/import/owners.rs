@@ -1,4 +1,4 @@
-//! The users a file assigns its tokens to.
+//! Resolves the owners named in an import file.
 
 use std::collections::BTreeMap;
 
@@ -10,22 +10,18 @@ use crate::import::Row;
 use crate::policy::catalogue::admin;
 use crate::user::RealmName;
 
-/// What the administrator may do with users. Both rights are needed, as if a token were first imported and then assigned.
+/// The caller's permissions. Both are required, as if each token were imported and then assigned.
 pub(super) struct Rights<'a> {
     pub(super) import: &'a Granted,
     pub(super) assign: &'a Granted,
 }
 
-/// The users of some rows, by their names in the file.
+/// Lookup results, keyed by the login in the file.
 #[derive(Debug, Default)]
 pub(super) struct FoundOwners<'r>(BTreeMap<&'r str, Result<KnownUser, Refusal>>);
 
 impl<'r> FoundOwners<'r> {
-    /// Finds the users that rows name, each once, in the realm of the import if it has one. The user stores are asked about all
-    /// of them at the same time.
-    ///
-    /// # Errors
-    /// To ask; a defect if an answer is of the wrong kind.
+    /// Looks up each distinct user concurrently, in the import's realm if there is one.
     pub(super) fn all(
         cx: &mut Context<'_>,
         rows: &'r [Row],
@@ -54,10 +50,7 @@ impl<'r> FoundOwners<'r> {
         Ok(found)
     }
 
-    /// The user who gets the token of a row.
-    ///
-    /// # Errors
-    /// When the user is unknown, or outside the administrator's rights.
+    /// Returns the owner for a row. Fails if the user is unknown or the caller may not manage them.
     pub(super) fn of(&self, row: &Row) -> Result<Option<&KnownUser>, Refusal> {
         match written(row).and_then(|login| self.0.get(login)) {
             None => Ok(None),
@@ -74,7 +67,7 @@ fn written(row: &Row) -> Option<&str> {
 fn one(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result<KnownUser, Stop> {
     cx.store_is_silent = false;
     let identified = identify(cx, params)?;
-    // Checked before anything is said about the user: administrators must not learn who exists elsewhere.
+    // Check permissions first, so that errors do not reveal which users exist in other realms.
     for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign, &admin::ASSIGN)] {
         if !granted.has_user(cx, params, &identified) {
             return Err(denied_user(action, params));
@@ -88,7 +81,7 @@ fn one(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result
     };
     let login = user.login;
     if cx.store_is_silent {
-        let text = format!("whether there is a user {login} is not known: a user store is silent");
+        let text = format!("failed to look up user {login}: a resolver is unavailable");
         return Err(Refusal::Other(text).into());
     }
     let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
@@ -96,8 +89,8 @@ fn one(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result
         return Err(Refusal::UnknownOwner { login, realm }.into());
     }
     let text = format!(
-        "user {login} not found in realm {realm}; if users log in without what is behind the @, say so \
-         (owners=without-domain, --owners without-domain)"
+        "user {login} not found in realm {realm}; if users log in without the domain part, use \
+         owners=without-domain (--owners without-domain)"
     );
     Err(Refusal::Other(text).into())
 }

@@ -5,7 +5,7 @@ use crate::record::Key;
 use crate::test_state::TestState;
 use crate::user::{RealmName, TransactionId};
 
-/// H1 and H2 belong to alice, H3 to bob, X1 to nobody; all have three failures.
+/// H1 and H2 belong to alice, H3 belongs to bob and X1 is unassigned. All have three failures.
 fn state() -> TestState {
     let mut state = four_tokens();
     for serial in ["H1", "H2", "H3", "X1"] {
@@ -212,7 +212,7 @@ fn device_pins_are_refused_by_types_without_one() {
     }
 }
 
-/// Searching the trail for a user finds what was done to their tokens.
+/// Searching the audit log by user must find changes to that user's tokens.
 #[test]
 fn audit_rows_name_owner_and_realm() {
     let one = |serial: &str| Selection::serial(serial);

@@ -1,4 +1,4 @@
-//! Which changes of a token revoke it.
+//! Determines which changes revoke a token.
 
 use super::is_finished;
 use crate::context::Context;
@@ -8,7 +8,7 @@ use crate::secret::{Purpose, Sealed, equal};
 use crate::token::forward::FORWARD_SERIAL;
 use crate::user::{RealmName, Serial};
 
-/// The keys of the token information that determine, as a seed does, who can answer for the token.
+/// Token info keys that, like the seed, determine who can authenticate with the token.
 const IDENTIFYING: [&str; 11] = [
     CREDENTIAL_ID,
     FORWARD_SERIAL,
@@ -23,16 +23,15 @@ const IDENTIFYING: [&str; 11] = [
     "yubico.tokenid",
 ];
 
-/// What a change takes away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Loss {
     /// The device is no longer trusted: the token is removed, disabled or unpaired, or has a new secret.
     Device,
-    /// The owner has lost the token, entirely or in one realm.
+    /// The token was taken from its owner, entirely or in one realm.
     Ownership,
 }
 
-/// What a change takes away from a token that is active or was set up completely. `after` is `None` if the token is removed.
+/// Classifies a change to an active or fully enrolled token. `after` is `None` if the token was removed.
 pub(super) fn loss(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -44,7 +43,7 @@ pub(super) fn loss(
     }
     let Some(after) = after else { return Some(Loss::Device) };
     let is_replaced = |key: &str| before.info.get(key).is_some_and(|was| after.info.get(key) != Some(was));
-    // The steps of an enrollment change the secrets too.
+    // Ignore unfinished tokens, because enrollment steps also change secrets.
     let has_new_secret = is_finished(before)
         && (!is_finished(after)
             || IDENTIFYING.into_iter().any(is_replaced)
@@ -55,14 +54,14 @@ pub(super) fn loss(
     (before.owner != after.owner || leaves_realm(cx, before, after)).then_some(Loss::Ownership)
 }
 
-/// Compares the seeds themselves, because a new cluster key seals the same seed differently.
+/// Compares the decrypted seeds, because key rotation changes the ciphertext.
 fn has_new_seed(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
     let Some(old) = before.seed.as_ref().filter(|_| before.seed != after.seed) else { return false };
     let open = |seed: &Sealed| cx.facts.keyring.open(Purpose::Seed, serial.as_str(), seed).ok();
     !open(old).zip(after.seed.as_ref().and_then(open)).is_some_and(|(old, new)| equal(&old, &new))
 }
 
-/// Whether the token stops working in some realm. A token without realms works in all realms of its owner.
+/// Returns true if the token stops working in some realm. A token without realms works in all realms of its owner.
 fn leaves_realm(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> bool {
     let Some(owner) = &before.owner else { return false };
     if before.realms == after.realms || after.realms.is_empty() {

@@ -1,7 +1,7 @@
-//! Finds the other owners that are the same user.
+//! Finds a user's identities in other resolvers.
 //!
-//! Resolvers of one realm that have the same id for a login have one user. A token belongs to that user in one of the resolvers,
-//! and a session may be stored under another.
+//! If several resolvers in a realm map a login to the same ID, they refer to the same user. A token may then be stored
+//! under one resolver and a session under another.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,11 +12,11 @@ use crate::decision::Stop;
 use crate::record::IndexKey;
 use crate::user::{Owner, ResolverSpec, UserEntry};
 
-/// The most pairs of owners that resolvers are asked about in one decision. Beyond that, the same id counts as the same user:
-/// a needless sign-out is better than a bulk change that runs out of time.
+/// Maximum number of owner pairs to look up per decision. Above this, equal IDs are assumed to be the same user,
+/// because an unnecessary sign-out is better than a bulk change that times out.
 const COMPARED_MAX: usize = 16;
 
-/// The owners, and the same users in other resolvers. Resolvers are asked only about owners that may have a session.
+/// Extends `owners` with their identities in other resolvers. Only identities that may have a session are looked up.
 pub(super) fn of(cx: &mut Context<'_>, mut owners: BTreeSet<Owner>) -> Result<BTreeSet<Owner>, Stop> {
     let configuration = cx.view.configuration();
     let mut neighbours: BTreeMap<&ResolverSpec, BTreeSet<&ResolverSpec>> = BTreeMap::new();
@@ -43,7 +43,7 @@ pub(super) fn of(cx: &mut Context<'_>, mut owners: BTreeSet<Owner>) -> Result<BT
     Ok(owners)
 }
 
-/// With `is_recorded`, a session that begins meanwhile makes the decision conflict.
+/// Returns true if the owner may have a session. With `is_recorded`, a concurrent sign-in causes a conflict.
 fn may_have_session(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> bool {
     let index = IndexKey::SessionsOfOwner(owner.clone());
     let has_sessions = cx.view.unrecorded().index_len(&index) > 0;
@@ -53,7 +53,7 @@ fn may_have_session(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> b
     has_sessions || may_be_administrator(cx, owner)
 }
 
-/// Whether the resolvers say that two owners are not one user. A resolver that does not answer says nothing.
+/// Returns true if the resolvers confirm that the owners are different users. Returns false if one is unavailable.
 fn are_different(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Result<bool, Stop> {
     let other = match user_by_id(cx, other)? {
         UserLookup::Entry(entry) => entry,

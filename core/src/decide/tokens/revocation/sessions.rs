@@ -1,4 +1,4 @@
-//! Ends the sessions of users, and withdraws what these sessions have started.
+//! Ends user sessions and cancels the links and enrollments that they started.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,24 +12,25 @@ use crate::decide::tokens::pending::{Origin, is_pending};
 use crate::record::{IndexKey, Key, Record, SessionV1, Stage, TokenV1};
 use crate::user::{Owner, Serial};
 
-/// The most users whose lack of sessions becomes a precondition; more would not fit into a log entry beside their tokens.
+/// Maximum number of users for whom having no sessions is recorded as a precondition. More would not fit in a log entry
+/// together with their tokens.
 const RECORDED_MAX: usize = 4000;
 
-/// Which links end together with the sessions.
+/// Which links to revoke along with the sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Links {
-    /// Those that were made in a session, possibly by a thief. The helpdesk's links stay: one may replace the lost token.
+    /// Links created in a user session, possibly by an attacker. Helpdesk links are kept, as one may replace the lost
+    /// token.
     OfUser,
     /// The helpdesk's links too.
     All,
 }
 
-/// What was ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ended {
     /// The number of sessions in the portal and at `/userservice`.
     pub sessions: u32,
-    /// The number of links.
+    /// The number of links revoked.
     pub links: u32,
     /// Whether the user can be an administrator, and was signed out as one too.
     pub administrator: bool,
@@ -71,10 +72,11 @@ fn sessions_of(cx: &mut Context<'_>, owner: &Owner, is_recorded: bool) -> Vec<(K
     if is_recorded || has_sessions() { of_owner(cx, owner) } else { Vec::new() }
 }
 
-/// Removes the tokens that a user has started to set up. A thief may know their seeds, and enabling all tokens of the user would
-/// activate them.
+/// Removes the pending tokens that the user started. An attacker may know their seeds, and enabling all of the user's
+/// tokens would activate them.
 ///
-/// The list is unrecorded: a session that begins a token meanwhile changes its own record, which is a precondition.
+/// The token list is not recorded: a session that starts an enrollment concurrently changes its own record, which is
+/// already a precondition.
 fn discard_own_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
     let is_own = |token: &TokenV1| is_pending(token) && !Origin::Administrator.has_begun(token);
     let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfOwner(owner.clone()));
@@ -89,7 +91,7 @@ fn discard_own_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&
     }
 }
 
-/// Withdraws the links to a token that is being set up, and takes the token from the sessions that set it up.
+/// Revokes the links to a pending token and detaches it from the sessions that are setting it up.
 pub(super) fn withdraw_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let Some(owner) = &token.owner else { return };
     for (key, session) in of_owner(cx, owner) {

@@ -1,4 +1,4 @@
-//! Revocation for a user as a whole: `admin/endsessions`, and blocking.
+//! Per-user revocation: `admin/endsessions` and blocking.
 
 use std::collections::BTreeSet;
 
@@ -14,12 +14,12 @@ use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key};
 use crate::user::Owner;
 
-/// `admin/endsessions`: signs a user out everywhere, also as an administrator. Tokens and the helpdesk's links keep working.
+/// `admin/endsessions`: ends all of a user's sessions, including admin sessions. Tokens and helpdesk links keep
+/// working.
 ///
-/// It needs the right `disable` in the user's realm, since disabling the user's tokens has the same effect and more.
+/// Requires the `disable` permission in the user's realm, since disabling the user's tokens also ends the sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EndSessions {
-    /// The user.
     pub user: UserParams,
 }
 
@@ -51,7 +51,7 @@ impl Request for EndSessions {
     }
 }
 
-/// Ends all sessions of a user whose tokens are all disabled or removed, and withdraws the links and unfinished enrollments.
+/// Ends the sessions, links and pending enrollments of a user whose tokens were all disabled or removed.
 pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
     let Ended { sessions, links, administrator } = end_all(cx, user, Links::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;

@@ -16,7 +16,7 @@ use crate::user::{RealmName, ResolverSpec, Serial};
 /// Shown as the login of an owner who no longer exists; also a value of the owner filter.
 pub(crate) const NO_USER_INFO: &str = "/:no user info:/";
 
-/// The realm filter: one matching part is enough.
+/// The realm filter. A token passes if any part matches.
 pub(super) struct Realms(Option<Vec<RealmPart>>);
 
 enum RealmPart {
@@ -50,22 +50,20 @@ impl Realms {
         Self(Some(text.split(',').map(part).collect()))
     }
 
-    /// No filter.
     pub(super) const fn everything() -> Self {
         Self(None)
     }
 
-    /// Whether there is no filter.
     pub(super) const fn is_everything(&self) -> bool {
         self.0.is_none()
     }
 
-    /// Whether a part of the filter stands for realms, rather than for having none.
+    /// Returns true if any part is a realm name or pattern, as opposed to "no realm".
     pub(super) fn names_any(&self) -> bool {
         self.0.iter().flatten().any(|part| !matches!(part, RealmPart::None))
     }
 
-    /// Whether a part of the filter is the name of this realm, or a pattern for it.
+    /// Returns true if any part matches `realm`.
     pub(super) fn names(&self, realm: &RealmName) -> bool {
         self.0.iter().flatten().any(|part| part.fits(realm.as_str().into()))
     }
@@ -106,20 +104,19 @@ fn shell_match(pattern: &str, text: &str) -> bool {
     }
 }
 
-/// The text filter.
 pub(super) enum Text {
     Any,
     Active(bool),
     Part(Part),
 }
 
-/// A text to search for in several fields. Most tokens share their type and resolver with many others, so those are searched
-/// beforehand.
+/// A substring search across several fields. Types and resolvers are shared by many tokens, so they are matched up
+/// front.
 pub(super) struct Part {
     /// In lower case.
     text: String,
     types: Vec<TokenType>,
-    /// The resolvers that exist, and whether the text is in their specification.
+    /// Each existing resolver, and whether its spec contains the search string.
     resolvers: Vec<(ResolverSpec, bool)>,
 }
 
@@ -170,7 +167,7 @@ impl Part {
     }
 }
 
-/// Whether a text contains another one, given in lower case, ignoring case.
+/// Returns true if `text` contains `part`, ignoring case. `part` must be lower case.
 fn contains_folded(text: HeldText<'_>, part: &str) -> bool {
     if !text.as_bytes().is_ascii() {
         return text.as_str().to_lowercase().contains(part);
@@ -181,13 +178,12 @@ fn contains_folded(text: HeldText<'_>, part: &str) -> bool {
     text.windows(part.len()).any(|window| begins(window) && window.eq_ignore_ascii_case(part))
 }
 
-/// The owner filter.
 pub(super) enum Owners {
     Any,
     Unassigned,
     /// The tokens of one user.
     Listed(Vec<Serial>),
-    /// Login names, with `*`.
+    /// A login pattern with `*` wildcards.
     Pattern(String),
 }
 
@@ -209,7 +205,7 @@ impl Owners {
         }
     }
 
-    /// What can be decided without knowing the owner's name.
+    /// Applies the part of the filter that does not need the owner's name.
     pub(super) const fn may_pass(&self, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Any | Self::Listed(_) => true,
@@ -218,7 +214,7 @@ impl Owners {
         }
     }
 
-    /// Keeps the tokens whose owner's name matches. This needs every owner, not only those of a page.
+    /// Keeps the tokens whose owner's name matches. This looks up all owners, not just those on the page.
     pub(super) fn narrow(&self, cx: &mut Context<'_>, found: &mut Vec<Candidate<'_>>) -> Result<(), Stop> {
         let Self::Pattern(pattern) = self else { return Ok(()) };
         let mut owners = Asked::default();
@@ -242,7 +238,7 @@ impl Owners {
     }
 }
 
-/// The tokens of a user in one realm, or in all realms with `realm=*`; nothing for an unknown user.
+/// Returns the tokens of a user in one realm, or in all realms with `realm=*`; nothing for an unknown user.
 fn tokens_of_all(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>, Stop> {
     if params.realm() != Some("*") {
         return match identify(cx, params)?.known()? {
@@ -268,7 +264,7 @@ fn tokens_of_all(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial
     Ok(serials.into_iter().collect())
 }
 
-/// The user, if nobody else has the login. A list of all realms leaves out ambiguous logins.
+/// Looks up a user, treating an ambiguous login as not found. Used when listing across all realms.
 fn only_user(cx: &mut Context<'_>, params: &UserParams) -> Result<Option<KnownUser>, Stop> {
     match identify(cx, params).and_then(|identified| Ok(identified.known()?)) {
         Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => Ok(None),

@@ -1,23 +1,21 @@
-//! The one state of a token that matters most in a list, and how many tokens have it.
+//! The summary state of a token in lists, and counts by state.
 
 use crate::decide::usage::lock::failures;
 use crate::record::{TokenHead, TokenType, UsageV1};
 use crate::time::UnixMillis;
 use crate::validity::parse_validity;
 
-/// A token that ends within this many seconds ends soon: two weeks, in which a new one can arrive.
+/// A token is expiring if it has fewer seconds left than this: two weeks, enough time to get a replacement.
 const SOON: u64 = 14 * 86_400;
 
-/// The state of a token in a list. Of several that apply, the first counts.
+/// The summary state of a token. If several apply, the first one wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Group {
     /// Locked after too many failures.
     Locked,
-    /// Disabled.
     Disabled,
-    /// Its validity is over, or will be soon.
+    /// Expired or about to expire.
     Ending,
-    /// Belongs to nobody.
     Stock,
     /// Has never accepted an OTP.
     Unused,
@@ -26,11 +24,9 @@ pub enum Group {
 }
 
 impl Group {
-    /// All states.
     pub const ALL: [Self; 6] =
         [Self::Locked, Self::Disabled, Self::Ending, Self::Stock, Self::Unused, Self::Ready];
 
-    /// The state of a token.
     #[must_use]
     pub(super) fn of(token: &TokenHead<'_>, usage: &UsageV1, now: UnixMillis) -> Self {
         if failures(token.fail_count_max, usage, now) >= token.fail_count_max {
@@ -53,7 +49,7 @@ impl Group {
         if counts(token.token_type) && !has_begun { Self::Unused } else { Self::Ready }
     }
 
-    /// What needs attention comes first, what belongs to nobody last.
+    /// Returns the sort order: tokens that need attention first, unassigned tokens last.
     pub(super) const fn urgency(self) -> u64 {
         match self {
             Self::Locked => 0,
@@ -64,7 +60,7 @@ impl Group {
     }
 }
 
-/// Whether accepting an OTP moves a counter of the token, so that an unused one can be told.
+/// Returns true if accepting an OTP advances a counter, which makes unused tokens detectable.
 const fn counts(token_type: TokenType) -> bool {
     matches!(
         token_type,
@@ -91,13 +87,13 @@ impl Groups {
         }
     }
 
-    /// How many have this state.
+    /// Returns the number of tokens in a state.
     #[must_use]
     pub fn of(&self, group: Group) -> u64 {
         Group::ALL.into_iter().zip(self.0).find(|(known, _)| *known == group).map_or(0, |(_, count)| count)
     }
 
-    /// How many there are.
+    /// Returns the total number of tokens.
     #[must_use]
     pub fn sum(&self) -> u64 {
         self.0.iter().sum()
@@ -164,8 +160,8 @@ mod tests {
                 (shown, groups.of(group)),
                 (expected.iter().map(ToString::to_string).collect(), expected.len() as u64)
             );
-            assert_eq!(again, groups, "the numbers do not depend on what is shown");
+            assert_eq!(again, groups, "the counts do not depend on the state filter");
         }
-        assert_eq!(show(None).1, Groups::default(), "nothing is counted unasked");
+        assert_eq!(show(None).1, Groups::default(), "counts are computed only on request");
     }
 }

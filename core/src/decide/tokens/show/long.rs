@@ -1,7 +1,7 @@
-//! Long pages of the token list.
+//! Streams large pages of the token list.
 //!
-//! Half a million rows would take gigabytes. So a page is kept as a list of serials, and its rows are made a few at a time, on
-//! the state in which the page was found.
+//! Half a million rows would take gigabytes, so a large page is kept as a list of serials. Its rows are built in
+//! batches from the same version of the state.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -14,41 +14,38 @@ use crate::decision::Stop;
 use crate::facts::FoundPage;
 use crate::record::ResolverKind;
 
-/// A page with more rows is long.
+/// Pages with more rows than this are streamed.
 pub const ROWS_MAX: usize = 1000;
-/// How many rows of a long page are made at a time; few enough to ask for their owners by id.
+/// Rows per batch, few enough that their owners can be looked up by ID.
 const ROWS_AT_ONCE: usize = 500;
 
-/// Like [`Show`], for callers that can take the rows of a long page later. Such pages take turns.
+/// Like `ShowTokens`, for callers that can stream a large page. Large pages wait for a permit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Listing(pub Show);
 
-/// The rows of a page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rows {
-    /// All of them.
     All(Vec<TokenRow>),
     /// More than [`ROWS_MAX`], available through [`NextRows`].
     Later(Arc<LongPage>),
 }
 
-/// A long page without its rows.
+/// A large page whose rows have not been built yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LongPage {
     page: Arc<FoundPage>,
     user_fields: Vec<String>,
-    /// The names of owners that were already asked for.
+    /// Owner names that have already been looked up.
     names: Names,
 }
 
 impl LongPage {
-    /// Number of rows.
     #[must_use]
     pub fn len(&self) -> usize {
         self.page.serials.len()
     }
 
-    /// Whether it has no rows; a long page always has some.
+    /// Always false for a large page.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.page.serials.is_empty()
@@ -73,10 +70,10 @@ impl Request for Listing {
     }
 }
 
-/// The names of the owners on a page. Those of a large passwd file are left for later.
+/// Looks up the owners on a page, except those in a large passwd file.
 ///
-/// The node has such a file in memory and finds each of them at once, while a directory or a database would be asked half a
-/// million times.
+/// Passwd files are in memory, so their owners can be looked up cheaply per batch. An LDAP or SQL resolver would get
+/// half a million queries.
 fn names(cx: &mut Context<'_>, page: &Arc<FoundPage>, fields: &[String]) -> Result<Names, Stop> {
     let state = cx.view.unrecorded();
     let mut owners = Asked::default();
@@ -96,17 +93,16 @@ fn names(cx: &mut Context<'_>, page: &Arc<FoundPage>, fields: &[String]) -> Resu
     Names::ask(cx, &owners, fields, Some(page))
 }
 
-/// The next rows of a long page, to be decided on the state in which the page was found; none after the last one.
+/// Builds the next batch of rows, which is empty at the end. Must run on the state version that produced the page.
 #[derive(Clone, Debug)]
 pub struct NextRows {
-    /// The page.
     pub page: Arc<LongPage>,
-    /// How many rows were made before.
+    /// Offset of the first row.
     pub from: usize,
 }
 
 impl Request for NextRows {
-    /// The number of rows made so far, these included, and the rows.
+    /// The next offset and the rows.
     type Reply = (usize, Vec<TokenRow>);
     const AUDITED: bool = false;
     const LISTS: bool = true;
@@ -126,7 +122,7 @@ mod tests {
     use crate::facts::Question;
     use crate::test_state::TestState;
 
-    /// More owners in `staff` than are asked for by id, and a few in `guests`.
+    /// Creates more owners in `staff` than are looked up by ID, and a few in `guests`.
     fn state() -> TestState {
         let mut state = TestState::with_users();
         for number in 0..IDS_MAX + 200 {
@@ -154,7 +150,7 @@ mod tests {
         let long = state.run(&Listing(show)).unwrap();
         assert_eq!((long.tokens, long.page_size, long.pages), (whole.tokens, whole.page_size, whole.pages));
         let Rows::Later(page) = long.rows else { panic!("a short page") };
-        assert_eq!(state.asked.len(), 1, "the owners in a large file are asked for later");
+        assert_eq!(state.asked.len(), 1, "owners in a large file are looked up later");
         let (mut from, mut rows) = (0, Vec::new());
         while from < page.len() {
             let (until, next) = state.run(&NextRows { page: Arc::clone(&page), from }).unwrap();

@@ -1,7 +1,7 @@
-//! The names of owners, with as few questions as possible.
+//! Looks up owner names with as few resolver queries as possible.
 //!
-//! Only what rows show is kept of each user: a user store may return a kilobyte per user, and a long list has hundreds of
-//! thousands of owners.
+//! Only the displayed fields are kept, because a resolver may return a kilobyte per user and a large list has hundreds
+//! of thousands of owners.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,17 +12,17 @@ use crate::decision::Stop;
 use crate::facts::{FoundPage, LongList};
 use crate::user::{ResolverSpec, UserEntry, UserId};
 
-/// Up to this many users of a resolver are asked for by id. For more, the resolver is listed once, which a user store may cut
-/// off at some limit.
+/// Maximum number of users per resolver to look up by ID. Above this, all users are listed in one query, which the
+/// server may truncate.
 pub(super) const IDS_MAX: usize = 1000;
 
-/// Owners to ask for.
+/// The owners to look up, grouped by resolver.
 #[derive(Debug, Default)]
 pub(super) struct Asked(pub(super) BTreeMap<ResolverSpec, BTreeSet<UserId>>);
 
 impl Asked {
     pub(super) fn add(&mut self, resolver: &str, user_id: &str) {
-        // Most lists have only one or two resolvers, and the name must not be copied for each owner.
+        // Most lists have one or two resolvers, and a linear search avoids copying the name for each owner.
         let known = self.0.iter_mut().find(|(spec, _)| spec.as_str() == resolver);
         let user_id = UserId::from(user_id);
         match known {
@@ -40,7 +40,7 @@ impl Asked {
     }
 }
 
-/// What rows show about an owner.
+/// The owner fields displayed in a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Name {
     pub(super) login: Box<str>,
@@ -61,12 +61,12 @@ impl Name {
     }
 }
 
-/// What the resolvers say about owners. Unknown owners are left out.
+/// Lookup results by resolver and user ID. Unknown owners are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Names(BTreeMap<ResolverSpec, BTreeMap<UserId, Name>>);
 
 impl Names {
-    /// Looks up all these owners, for a page if it has been found already.
+    /// Looks up the owners. `page` is attached to the query so that it need not be recomputed.
     pub(super) fn ask(
         cx: &mut Context<'_>,
         owners: &Asked,
@@ -88,7 +88,7 @@ impl Names {
         Ok(names)
     }
 
-    /// Whether the owners in this resolver were asked for.
+    /// Returns true if the owners in this resolver have been looked up.
     pub(super) fn has_asked(&self, resolver: &ResolverSpec) -> bool {
         self.0.contains_key(resolver)
     }

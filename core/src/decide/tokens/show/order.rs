@@ -1,7 +1,7 @@
-//! The order of the token list, and the page that is cut out of it.
+//! Sorts the token list.
 //!
-//! A list may have a million tokens, while a page shows fifty. So each token is examined once for a number that decides nearly
-//! every comparison, and only the page itself is sorted.
+//! A list may have a million tokens while a page shows fifty. Each token therefore gets a numeric sort key that settles
+//! almost every comparison, and only the requested page is fully sorted.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +16,6 @@ use crate::resolver_name::resolver_id;
 use crate::time::UnixMillis;
 use crate::user::ResolverSpec;
 
-/// What tokens can be sorted by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SortBy {
     Description,
@@ -32,7 +31,7 @@ pub(super) enum SortBy {
     Created,
     LastMatch,
     LastSuccess,
-    /// What needs attention first, then what was used last.
+    /// Tokens that need attention first, then the most recently used.
     State,
 }
 
@@ -60,8 +59,9 @@ impl SortBy {
         })
     }
 
-    /// The token's number in this order, and the text that decides between equal numbers. The number of a text is its
-    /// beginning. [`cut`] adds what depends on other tokens or on resolvers.
+    /// Returns a token's numeric sort key and a string for breaking ties. For strings, the key is their prefix.
+    ///
+    /// `sort_page` fills in keys that depend on other tokens or on resolvers.
     pub(super) fn place<'a>(
         self,
         token: &TokenHead<'a>,
@@ -92,7 +92,7 @@ impl SortBy {
     }
 }
 
-/// Sorts the part of a list that is shown and moves it into place. The candidates must be ordered by serial.
+/// Moves the page's tokens into `range`, sorted. The candidates must be ordered by serial.
 pub(super) fn cut(
     configuration: &Configuration,
     found: &mut [Candidate<'_>],
@@ -115,7 +115,7 @@ pub(super) fn cut(
     bring_forward(found, shown, &compare);
 }
 
-/// Moves the elements of a range of the order into this range, sorted.
+/// Partially sorts a slice, so that `range` holds the same elements as after a full sort.
 fn bring_forward<T>(all: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T) -> Ordering) {
     let Range { start, end } = range;
     if start >= end || end > all.len() {
@@ -133,7 +133,7 @@ fn bring_forward<T>(all: &mut [T], range: Range<usize>, compare: &dyn Fn(&T, &T)
     }
 }
 
-/// The first eight bytes of a text as a number that sorts like the text.
+/// Packs the first eight bytes of a string into an order-preserving integer.
 fn beginning(text: HeldText<'_>) -> u64 {
     let mut bytes = [0; 8];
     for (to, from) in bytes.iter_mut().zip(text.as_bytes()) {
@@ -142,8 +142,7 @@ fn beginning(text: HeldText<'_>) -> u64 {
     u64::from_be_bytes(bytes)
 }
 
-/// The place of every resolver in the order of specifications, or of ids; 0 is for tokens without an owner, and for resolvers
-/// that no longer exist and have no id.
+/// Ranks the resolvers by spec or ID. Rank 0 is for unassigned tokens and for deleted resolvers, which have no ID.
 fn places<'a>(
     configuration: &Configuration,
     found: &[Candidate<'a>],

@@ -10,7 +10,7 @@ use crate::facts::FoundPage;
 /// Rows per page if `pagesize` was sent but is not a positive number.
 const PAGE_SIZE_FALLBACK: u64 = 20;
 
-/// A page by number.
+/// Pagination details.
 pub(super) struct Page {
     pub(super) number: u64,
     pub(super) size: u64,
@@ -19,7 +19,7 @@ pub(super) struct Page {
 }
 
 impl Page {
-    /// The page with its tokens.
+    /// Combines the pagination details with the page's tokens.
     pub(super) fn with(&self, shown: &[Candidate<'_>], groups: Groups) -> FoundPage {
         FoundPage {
             serials: shown.iter().map(|candidate| candidate.serial.into()).collect(),
@@ -31,7 +31,7 @@ impl Page {
         }
     }
 
-    /// The range of its tokens among all that were found.
+    /// Returns the page's index range within all matches.
     pub(super) fn range(&self, found: usize) -> Range<usize> {
         let first =
             usize::try_from(self.number.saturating_sub(1).saturating_mul(self.size)).unwrap_or(usize::MAX);
@@ -46,7 +46,7 @@ fn positive(text: &str) -> Option<u64> {
 }
 
 impl Show {
-    /// Tokens per page; `None` if everything is wanted.
+    /// Returns the page size, or `None` if the request is not paginated.
     fn size(&self, cx: &mut Context<'_>) -> Option<u64> {
         self.page.as_ref()?;
         Some(match self.page_size.as_deref().filter(|text| !text.is_empty()) {
@@ -55,12 +55,12 @@ impl Show {
         })
     }
 
-    /// Whether the page can have more than [`ROWS_MAX`] rows.
+    /// Returns true if the page can have more than [`ROWS_MAX`] rows.
     pub(super) fn may_be_long(&self, cx: &mut Context<'_>) -> bool {
         self.size(cx).and_then(|size| usize::try_from(size).ok()).is_none_or(|size| size > ROWS_MAX)
     }
 
-    /// The requested page of this many tokens; all of them if none is requested.
+    /// Computes the pagination for `found` matches. Without `page`, they all form a single page.
     pub(super) fn page(&self, cx: &mut Context<'_>, found: usize) -> Result<Page, Refusal> {
         let tokens = u64::try_from(found).unwrap_or(u64::MAX);
         let (Some(number), Some(size)) = (self.page.as_deref(), self.size(cx)) else {

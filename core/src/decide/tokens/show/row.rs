@@ -25,7 +25,7 @@ pub struct TokenRow {
     pub id: u64,
     /// `LinOtp.TokenSerialnumber`.
     pub serial: Serial,
-    /// `LinOtp.TokenType`, in the spelling of token lists.
+    /// `LinOtp.TokenType`, spelled as in LinOTP's token lists.
     pub token_type: &'static str,
     /// `LinOtp.TokenDesc`.
     pub description: String,
@@ -41,7 +41,7 @@ pub struct TokenRow {
     pub fail_count_max: u32,
     /// `LinOtp.FailCount`.
     pub fail_count: u32,
-    /// `LinOtp.LockedUntil`: when a token's lock ends, if it ends by itself.
+    /// `LinOtp.LockedUntil`: when a temporary lock expires.
     pub locked_until: Option<UnixMillis>,
     /// `LinOtp.Count`.
     pub next_counter: u64,
@@ -61,7 +61,7 @@ pub struct TokenRow {
     pub realms: Vec<RealmName>,
     /// `User.…`.
     pub user: RowUser,
-    /// The state that matters most.
+    /// The token's summary state.
     pub group: Group,
 }
 
@@ -70,7 +70,7 @@ pub struct TokenRow {
 pub struct RowUser {
     /// `User.username`; `/:no user info:/` if the owner cannot be resolved.
     pub username: String,
-    /// `User.userid`; as `username`.
+    /// `User.userid`, with the same placeholder as `username`.
     pub user_id: String,
     /// `User.description`.
     pub description: String,
@@ -78,12 +78,11 @@ pub struct RowUser {
     pub fields: Vec<(String, String)>,
 }
 
-/// Token information as one JSON object: what administrators set, and what logins changed.
+/// The token info as one JSON object, combining configured values with those updated by logins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InfoView(pub TokenInfo);
 
 impl InfoView {
-    /// Assembles a token's information.
     #[must_use]
     pub fn new(token: &TokenV1, usage: &UsageV1) -> Self {
         let mut info = token.info.clone();
@@ -106,7 +105,8 @@ impl InfoView {
         Self(info)
     }
 
-    /// The JSON text as LinOTP prints it, with a line break after each member; empty if there is no information.
+    /// Returns the JSON text as LinOTP prints it, with a line break after each member; empty if there is no
+    /// information.
     #[must_use]
     pub fn text(&self) -> String {
         if self.0.is_empty() {
@@ -117,7 +117,7 @@ impl InfoView {
         format!("{{\n{}\n}}", members.join(",\n"))
     }
 
-    /// The JSON object, with the validity period in ISO 8601 without zone (`tokeninfo_format=json`).
+    /// Returns the JSON object, with the validity period in ISO 8601 without zone (`tokeninfo_format=json`).
     #[must_use]
     pub fn object(&self) -> serde_json::Map<String, serde_json::Value> {
         self.0.iter().map(|(key, value)| (key.to_string(), structured(key, value))).collect()
@@ -147,7 +147,7 @@ fn json(value: &InfoValue) -> String {
     }
 }
 
-/// A JSON string in ASCII.
+/// Encodes a JSON string using only ASCII.
 fn quoted(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     out.push('"');
@@ -179,14 +179,14 @@ pub(super) struct Shown {
 }
 
 impl Shown {
-    /// `None` if something other than a token is stored there.
+    /// Returns `None` if the slot does not hold a token.
     pub(super) fn new(serial: &Serial, slot: Slot) -> Option<Self> {
         let Record::Token(token) = slot.record else { return None };
         Some(Self { serial: serial.clone(), created: slot.created, token })
     }
 }
 
-/// Makes the rows of these tokens; asks for owners whose names are not known, for a page if it has been found already.
+/// Builds the rows for `serials`, looking up any owners that are not covered by `known`.
 pub(super) fn rows(
     cx: &mut Context<'_>,
     serials: &[Serial],
@@ -212,7 +212,7 @@ pub(super) fn rows(
     Ok(shown.iter().map(row).collect())
 }
 
-/// One row; an owner without a name counts as unknown.
+/// Builds one row. If `name` is `None`, the owner is shown as unknown.
 pub(super) fn row(
     cx: &mut Context<'_>,
     shown: &Shown,

@@ -4,7 +4,7 @@ use crate::record::{AutoResync, InfoValue};
 use crate::test_state::TestState;
 use crate::user::UserId;
 
-/// A1 and A2 belong to alice, B1 to bob, C1 to carol, E1 to a deleted user, N1 and N2 to nobody.
+/// A1 and A2 belong to alice, B1 to bob, C1 to carol and E1 to a deleted user. N1 and N2 are unassigned.
 fn state() -> TestState {
     let mut state = TestState::with_users();
     let mut add = |serial: &str, owner: Option<(&str, &str)>, realms: &[&str], description: &str| {
@@ -82,7 +82,7 @@ fn tokens_are_filtered_by_owner() {
     }
 }
 
-/// A login that several users have belongs to nobody in a list of all realms; in one realm that is an error.
+/// An ambiguous login matches nothing across all realms, but is an error within one realm.
 #[test]
 fn an_ambiguous_login_is_left_out_of_all_realms() {
     let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");

@@ -23,20 +23,20 @@ pub struct SetResolver {
     pub name: Option<String>,
     /// `type`.
     pub kind: Option<String>,
-    /// `previous_name`: absent or empty creates, the same name updates, a different one renames.
+    /// Absent or empty to create a resolver, equal to `name` to update it, or its old name to rename it.
     pub previous_name: Option<String>,
     /// `readonly`: marks a managed resolver; empty is ignored.
     pub readonly: Option<String>,
-    /// The remaining parameters; those the type does not know are ignored.
+    /// The remaining parameters. Unknown ones are ignored.
     pub parameters: BTreeMap<String, String>,
 }
 
 impl Request for SetResolver {
     type Reply = ();
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
-    /// A rename rewrites the tokens it finds.
+    /// A rename scans and rewrites tokens.
     const LISTS: bool = true;
-    /// If users are identified by something else now, the user store is asked for all of them.
+    /// Changing the user ID attribute requires listing all users.
     const SLOW: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -48,7 +48,7 @@ impl Request for SetResolver {
         let definition = self.definition(cx, &name, kind, readonly, previous.as_ref())?;
         cx.audit.success = true;
         if previous.as_ref().is_some_and(|(old, stored)| *old == name && *stored == definition) {
-            // Scripts repeat the same settings; caches and connections are kept.
+            // Scripts often resend unchanged settings. Skip the write to keep caches and connections.
             return Ok(());
         }
         let spec = crate::resolver_name::spec(kind, name.as_str());
@@ -88,7 +88,7 @@ impl Request for SetResolver {
 impl SetResolver {
     fn readonly(&self) -> Result<Option<bool>, Refusal> {
         let Some(text) = self.readonly.as_deref().filter(|text| !text.is_empty()) else { return Ok(None) };
-        let problem = "expected a boolean word such as 'true' or 'false'".to_owned();
+        let problem = "expected a boolean such as 'true' or 'false'".to_owned();
         parse_word(text)
             .map(Some)
             .ok_or_else(|| Refusal::InvalidParameter { name: "readonly".to_owned(), problem })
@@ -96,7 +96,7 @@ impl SetResolver {
 
     fn kind(&self, name: &ResolverName) -> Result<ResolverKind, Refusal> {
         if !is_name(name.as_str()) {
-            let problem = "at least 4 letters, digits, '_' or '-' are needed".to_owned();
+            let problem = "must be at least 4 letters, digits, '_' or '-'".to_owned();
             return Err(Refusal::InvalidParameter { name: "name".to_owned(), problem });
         }
         self.known_kind()
@@ -108,7 +108,7 @@ impl SetResolver {
         known.ok_or_else(|| Refusal::Other(format!("there is no resolver type '{wanted}'")))
     }
 
-    /// The definition to replace, with its name; `None` when creating.
+    /// Returns the definition to replace, with its name, or `None` when creating.
     pub(super) fn previous(
         &self,
         cx: &mut Context<'_>,
@@ -135,7 +135,7 @@ impl SetResolver {
         Ok(Some((previous, old.clone())))
     }
 
-    /// The definition as it would be stored under this name.
+    /// Returns the definition as it would be stored under this name.
     pub(super) fn definition(
         &self,
         cx: &mut Context<'_>,
@@ -155,14 +155,14 @@ impl SetResolver {
             return Ok(Arc::new(ResolverV1 { kind, parameters, readonly: true }));
         }
         if kind == ResolverKind::Sql && readonly == Some(true) {
-            let text = "a managed resolver is made by importing its users";
+            let text = "to create a managed resolver, import its users";
             return Err(Refusal::Other(text.to_owned()).into());
         }
         let parameters = reader.read()?;
         Ok(Arc::new(ResolverV1 { kind, parameters, readonly: readonly.unwrap_or(false) }))
     }
 
-    /// Whether the sent parameters are those of a stored definition.
+    /// Returns true if the submitted parameters match the stored definition.
     fn repeats(&self, stored: &ResolverV1) -> bool {
         self.parameters.iter().all(|(name, sent)| match stored.parameters.get(name.as_str()) {
             Some(Parameter::Plain(text)) => **text == *sent.trim(),
@@ -172,7 +172,7 @@ impl SetResolver {
     }
 }
 
-/// Tries a definition before it is stored or used.
+/// Checks that a resolver can be instantiated, before it is stored or used.
 pub(crate) fn load(cx: &Context<'_>, resolver: ResolverRef) -> Result<(), Stop> {
     let name = name_of(&resolver.spec).to_owned();
     let usable = cx.ask_usable(Question::LoadResolver { resolver }, "whether a resolver can be used")?;
@@ -180,7 +180,7 @@ pub(crate) fn load(cx: &Context<'_>, resolver: ResolverRef) -> Result<(), Stop> 
     Ok(usable.map_err(refusal)?)
 }
 
-/// Renames the resolver in the realms, where it keeps its place.
+/// Renames the resolver in all realms, keeping its position.
 fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) {
     let configuration = cx.view.configuration();
     for (name, realm) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(old)) {

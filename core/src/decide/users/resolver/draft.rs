@@ -1,4 +1,4 @@
-//! Trying a definition before it is stored.
+//! Tests a resolver definition before it is saved.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,34 +12,34 @@ use crate::record::{Parameter, ResolverV1};
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
-/// What a definition is called while it is tried: too short for a stored one, whose connections are left alone that way.
+/// The name of a draft. It is too short for a stored resolver, so a test never affects that resolver's connections.
 const NAME: &str = "new";
-/// Users to show to people who look before they store.
+/// Number of users in the preview.
 const SHOWN: usize = 5;
-/// Parameters that say which servers are asked.
+/// Parameters that identify the servers.
 const SERVERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
 
-/// Asks a user store for its users with a definition that is not stored, as `system/setResolver` takes it.
+/// Lists users with an unsaved definition, given as for `system/setResolver` except that the name is optional.
 ///
-/// A stored secret goes only where it went before, as there. The name may be missing.
+/// As when saving, a stored secret is reused only if its destination is unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Draft(pub SetResolver);
 
-/// What a user store has.
+/// A preview of a resolver's users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sample {
     /// The first users.
     pub first: Vec<Arc<UserEntry>>,
-    /// How many there are.
+    /// The total number of users.
     pub users: u64,
-    /// What is wrong with them, for administrators; empty if nothing is.
+    /// A warning about the users, or empty if there is none.
     pub problem: String,
 }
 
 impl Request for Draft {
-    /// What the user store has, or why it does not answer.
+    /// The preview, or the resolver's error.
     type Reply = Result<Sample, String>;
-    /// Who may try a definition can make the nodes connect anywhere.
+    /// Requires write access, because a draft can make the nodes connect to any host.
     const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const SLOW: bool = true;
 
@@ -84,8 +84,10 @@ fn sample(cx: &mut Context<'_>, resolver: ResolverRef, tested: ResolverTest) -> 
     })
 }
 
-/// Asks stored resolvers that use the same servers. A node leaves a server alone for a while after a failure; but here the draft
-/// may be wrong and not the server, and an answer ends the pause, so that nobody's login suffers from a test.
+/// Probes the stored resolvers that share a server with a failed draft.
+///
+/// Nodes back off from a server after a failure, but the draft may be at fault rather than the server. A successful
+/// probe ends the backoff, so that the test does not disrupt logins.
 fn reach_again(cx: &mut Context<'_>, draft: &ResolverRef) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let wanted = servers(&draft.definition);
@@ -179,7 +181,7 @@ mod tests {
         assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
     }
 
-    /// A wrong certificate in a draft would make the node leave the server alone that everybody logs in with.
+    /// Otherwise a wrong certificate in a draft would make the node back off from the production server.
     #[test]
     fn after_a_failure_stores_on_the_same_server_are_asked() {
         let mut state = TestState::with_users();

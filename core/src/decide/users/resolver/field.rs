@@ -1,7 +1,7 @@
-//! Single fields of definitions, which older clients write one by one through the configuration calls.
+//! Individual resolver parameters, which older clients write one at a time through the configuration calls.
 //!
-//! The key `ldapresolver.LDAPURI.corp` stands for the parameter `LDAPURI` of the resolver `corp`. Until the last field is
-//! written, the definition is incomplete: it is stored and listed, but its users are not found.
+//! The key `ldapresolver.LDAPURI.corp` refers to parameter `LDAPURI` of resolver `corp`. Until all parameters are
+//! written, the resolver is stored and listed but finds no users.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(crate) struct Field {
 }
 
 impl Field {
-    /// The field a configuration key stands for; `None` for other keys.
+    /// Parses a configuration key, returning `None` if it is not a resolver parameter.
     pub(crate) fn of(key: &str) -> Option<Self> {
         let mut parts = stored_key(key).split('.');
         let (kind, parameter, name) = (parts.next()?, parts.next()?, parts.next()?);
@@ -34,12 +34,12 @@ impl Field {
         parts.next().is_none().then(|| Self { kind, parameter: parameter.into(), name: name.into() })
     }
 
-    /// Whether its value is sealed and never shown.
+    /// Returns true if the value is encrypted and never displayed.
     pub(crate) fn is_secret(&self) -> bool {
         field_type(self.kind, &self.parameter) == Some(FieldType::Secret)
     }
 
-    /// Writes the field; the first one creates the resolver.
+    /// Writes the field, creating the resolver if necessary.
     pub(crate) fn set(&self, cx: &mut Context<'_>, value: &str) -> Result<(), Stop> {
         let Some(value_type) = field_type(self.kind, &self.parameter) else {
             return Err(self.refusal("the resolver has no such parameter"));
@@ -51,7 +51,7 @@ impl Field {
                 ResolverV1 { kind: self.kind, parameters: BTreeMap::new(), readonly: false }
             }
             None => {
-                return Err(self.refusal("the name of a resolver has at least 4 letters, digits, '_' or '-'"));
+                return Err(self.refusal("a resolver name must be at least 4 letters, digits, '_' or '-'"));
             }
         };
         let parameter = if value_type == FieldType::Secret {
@@ -70,13 +70,13 @@ impl Field {
         if let Some(before) = before.filter(|before| {
             before.parameters.contains_key(&self.parameter) && has_other_ids(self.kind, before, &after)
         }) {
-            self.refuse_in_use(cx, &before, "changes who its users are: use system/setResolver")?;
+            self.refuse_in_use(cx, &before, "this would change the user IDs; use system/setResolver")?;
         }
         cx.view.put(Key::Resolver(self.name.clone()), Record::Resolver(Arc::new(after)));
         Ok(())
     }
 
-    /// Removes the field, and with the last one the resolver. A missing field is no error.
+    /// Removes the field if it exists. Removing the last field deletes the resolver.
     pub(crate) fn delete(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let Some(before) = self.definition(cx)? else { return Ok(()) };
         let mut after = ResolverV1::clone(&before);
@@ -94,7 +94,7 @@ impl Field {
         Ok(())
     }
 
-    /// The definition so far, including what this request has already written.
+    /// Returns the definition so far, including what this request has already written.
     fn definition(&self, cx: &mut Context<'_>) -> Result<Option<Arc<ResolverV1>>, Stop> {
         if self.name.as_str() == LOCAL_ADMIN_RESOLVER {
             return Err(self.refusal("the resolver of the local administrators cannot be changed"));
@@ -111,7 +111,7 @@ impl Field {
         }
     }
 
-    /// The secret to store; `None` if it is the same, or if none is sent and one exists.
+    /// Encrypts a new secret. Returns `None` if a secret is stored and `value` is empty or equal to it.
     fn sealed(
         &self,
         cx: &mut Context<'_>,
@@ -130,7 +130,8 @@ impl Field {
         Ok(Some(Parameter::Secret(sealed)))
     }
 
-    /// Anyone who changes where a secret goes must know it, so it has to be sent again afterwards.
+    /// Clears the secrets if this field determines where they are sent, so that only a caller who knows them can
+    /// redirect them.
     fn forget_secrets(&self, definition: &mut ResolverV1) {
         if critical(self.kind).contains(&&*self.parameter) {
             definition.parameters.retain(|_, parameter| matches!(parameter, Parameter::Plain(_)));

@@ -1,4 +1,4 @@
-//! `tools/import_users`: replaces the users of a managed resolver by those of a file.
+//! `tools/import_users`: replaces the users of a managed resolver with those in a file.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,11 +21,10 @@ use crate::user::ResolverName;
 /// Replaces the users of a managed resolver, which is created if it does not exist.
 #[derive(Clone, Debug)]
 pub struct ImportUsers {
-    /// The resolver.
     pub resolver: ResolverName,
-    /// All its users. Passwords are hashes.
+    /// The complete user list, with hashed passwords.
     pub users: Arc<[ManagedUser]>,
-    /// Tells what would happen, and changes nothing.
+    /// Reports what would happen without changing anything.
     pub dry_run: bool,
 }
 
@@ -39,15 +38,15 @@ impl Request for ImportUsers {
         let configuration = cx.view.configuration();
         let stored = match configuration.resolvers.get(&self.resolver) {
             Some(_) if self.resolver.as_str() == LOCAL_ADMIN_RESOLVER => {
-                return Err(Refusal::Other("administrators are not imported".to_owned()).into());
+                return Err(Refusal::Other("local administrators cannot be imported".to_owned()).into());
             }
             Some(known) if known.kind != ResolverKind::Sql || !known.readonly => {
-                let text = format!("the resolver {} exists already and is not a managed one", self.resolver);
+                let text = format!("resolver {} exists already and is not a managed resolver", self.resolver);
                 return Err(Refusal::Other(text).into());
             }
             Some(known) => stored_users(known, &self.resolver, cx.facts.keyring)?,
             None if !is_name(self.resolver.as_str()) => {
-                let problem = "at least 4 letters, digits, '_' or '-' are needed".to_owned();
+                let problem = "must be at least 4 letters, digits, '_' or '-'".to_owned();
                 return Err(Refusal::InvalidParameter { name: "resolver".to_owned(), problem }.into());
             }
             None => Vec::new(),
@@ -81,8 +80,8 @@ impl ImportUsers {
     }
 }
 
-/// An id that a spreadsheet has damaged: its user would be imported as somebody else, and the tokens would lose their owner.
-/// Ids already stored in such a form are genuine.
+/// Returns an error if a spreadsheet appears to have mangled a user ID, which would create a new user and orphan the
+/// tokens. IDs that are already stored are accepted as they are.
 fn damaged_id(stored: &[ManagedUser], differences: &Differences) -> Option<String> {
     const REMEDY: &str = "format the column as text";
     let before: BTreeMap<&str, &str> =
@@ -95,15 +94,12 @@ fn damaged_id(stored: &[ManagedUser], differences: &Differences) -> Option<Strin
         let is_shortened = before.starts_with('0') && before.trim_start_matches('0') == id;
         let has_points = id.contains('.') && id.replace('.', "") == *before;
         (is_shortened || has_points).then(|| {
-            format!("the userid of {login} was {before}, and a spreadsheet has made {id} of it: {REMEDY}")
+            format!("the userid of {login} was {before}, but a spreadsheet changed it to {id}: {REMEDY}")
         })
     })
 }
 
-/// The users of a managed resolver.
-///
-/// # Errors
-/// When they do not open with these keys.
+/// Decrypts the users of a managed resolver.
 pub fn stored_users(
     definition: &ResolverV1,
     name: &ResolverName,

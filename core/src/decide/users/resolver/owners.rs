@@ -1,5 +1,4 @@
-//! Tokens whose owners are identified differently now: their resolver was renamed, uses other ids, or was replaced by another
-//! one.
+//! Updates token owners when a resolver is renamed, changes its user IDs or is replaced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -17,29 +16,30 @@ use crate::record::IndexKey;
 use crate::resolver_name::{is_local_admins, name_of};
 use crate::user::{ResolverName, ResolverSpec, Serial, UserId};
 
-/// How many tokens one transaction rewrites. They take about a third of a kilobyte each, and a transaction may have four
-/// megabytes.
+/// Maximum number of tokens rewritten in one transaction. Each takes about 330 bytes, and a transaction is limited to 4
+/// MB.
 const TOKENS_MAX: usize = 10_000;
 
-/// The new ids of users, by their former ones.
+/// Maps old user IDs to new ones.
 pub(super) type NewIds = BTreeMap<UserId, UserId>;
 
-/// How many tokens, out of how many, got a new owner.
+/// The number of tokens moved, and the total in the source resolver.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Moved {
     pub(super) tokens: usize,
     pub(super) of: usize,
 }
 
-/// Gives the tokens of one resolver to the same users of another one. With `ids`, users who are not in it keep their tokens
-/// where they are; without, the ids stay the same.
+/// Moves tokens to the same users in another resolver. If `ids` is given, user IDs are mapped and unmapped users are
+/// skipped. Otherwise the IDs stay the same.
 pub(super) fn move_tokens(
     cx: &mut Context<'_>,
     from: &ResolverSpec,
     to: &ResolverSpec,
     ids: Option<&NewIds>,
 ) -> Result<Moved, Stop> {
-    // A token that is assigned meanwhile enters a realm of the resolver, so this decision is made again.
+    // A concurrent assignment adds a token to one of the resolver's realms, which makes this decision conflict and
+    // retry.
     let configuration = cx.view.configuration();
     for (name, _) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(from)) {
         cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
@@ -54,7 +54,7 @@ pub(super) fn move_tokens(
         if moving.len() > TOKENS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
     if moving.len() > TOKENS_MAX {
-        let text = format!("more than {TOKENS_MAX} tokens would get a new owner at once: that is too many");
+        let text = format!("cannot reassign more than {TOKENS_MAX} tokens at once");
         return Err(Refusal::Other(text).into());
     }
     let moved = Moved { tokens: moving.len(), of };
@@ -69,20 +69,19 @@ pub(super) fn move_tokens(
     Ok(moved)
 }
 
-/// The ids that the users of one user store have in another one, by their logins. Both are asked for all their users: one
-/// question each, however many tokens there are.
+/// Maps user IDs between two resolvers by login. Lists each resolver's users once, regardless of the number of tokens.
 pub(super) fn compare_ids(
     cx: &mut Context<'_>,
     from: &ResolverRef,
     to: &ResolverRef,
 ) -> Result<NewIds, Stop> {
-    // One at a time: the request holds the users of two stores, and then thousands of tokens.
+    // Run one at a time, because the request holds two full user lists and then thousands of tokens in memory.
     cx.wait_turn(LongList::Tokens, None)?;
     let mut all = Vec::new();
     for resolver in [from, to] {
         let Some(users) = search_in(cx, resolver, &[])? else {
             let text = format!(
-                "the resolver {} does not answer, so its users cannot be compared",
+                "failed to compare users: resolver {} is unavailable",
                 name_of(&resolver.spec)
             );
             return Err(Refusal::Other(text).into());
@@ -97,13 +96,13 @@ pub(super) fn compare_ids(
             ambiguous.insert(user.login.as_str());
         }
     }
-    // Nobody knows whose tokens these would be.
+    // Skip ambiguous logins, since the right owner cannot be determined.
     by_login.retain(|login, _| !ambiguous.contains(login));
     let same = |login: &str| by_login.get(login).map(|id| (*id).clone());
     Ok(old.iter().filter_map(|user| Some((user.user_id.clone(), same(&user.login)?))).collect())
 }
 
-/// `tools/migrate_resolver`: gives the tokens of one resolver's users to the users with the same logins in another one.
+/// `tools/migrate_resolver`: reassigns tokens to the users with the same logins in another resolver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MigrateResolver {
     /// `from`.
@@ -112,16 +111,15 @@ pub struct MigrateResolver {
     pub to: Option<String>,
 }
 
-/// What a migration did.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Migrated {
     /// The resolver the tokens belonged to.
     pub from: ResolverView,
     /// The resolver they belong to now.
     pub to: ResolverView,
-    /// Tokens with a new owner.
+    /// Number of tokens reassigned.
     pub tokens: usize,
-    /// Tokens the first resolver had.
+    /// Number of tokens that the source resolver had.
     pub of: usize,
 }
 
@@ -161,7 +159,7 @@ fn named(
     let found = view.and_then(|view| Some((resolver_ref(cx, &view.spec)?, view)));
     match found {
         Some((resolver, _)) if is_local_admins(&resolver.spec) => {
-            Err(Refusal::Other("administrators are not migrated".to_owned()).into())
+            Err(Refusal::Other("local administrators cannot be migrated".to_owned()).into())
         }
         Some(found) => Ok(found),
         None => Err(Refusal::Other(format!("there is no resolver {name}")).into()),

@@ -12,16 +12,16 @@ use crate::secret::{Keyring, Purpose, Sealed, SecretText, equal};
 use crate::settings::parse_word;
 use crate::user::ResolverName;
 
-/// The longest parameter, in bytes; the longest are certificates and mappings.
+/// Maximum parameter size in bytes, large enough for certificates and mappings.
 const TEXT_MAX: usize = 64 * 1024;
 
-/// The type of a parameter; `None` if this kind of resolver does not have it.
+/// Returns the type of a parameter, or `None` if this kind of resolver does not have it.
 pub(super) fn field_type(kind: ResolverKind, parameter: &str) -> Option<FieldType> {
     by_key(fields(kind), parameter).map(|field| field.value_type)
 }
 
-/// The parameters that say where a secret is sent. Anyone who changes one must know the secret, so that nobody redirects it to
-/// their own server.
+/// Returns the parameters that determine where a secret is sent. Changing one requires resubmitting the secret, so that
+/// it cannot be redirected to an attacker's server.
 ///
 /// `Connect` and `conParams` can do the same, and `Where` can query other tables; LinOTP does not protect these.
 pub(super) const fn critical(kind: ResolverKind) -> &'static [&'static str] {
@@ -34,12 +34,12 @@ pub(super) const fn critical(kind: ResolverKind) -> &'static [&'static str] {
     }
 }
 
-/// The account a secret belongs to; without one there is no secret.
+/// Returns the parameter that names the account for a secret. Without an account there is no secret.
 fn account(kind: ResolverKind) -> &'static str {
     by_role(fields(kind), Role::Account).map_or("", |field| field.key)
 }
 
-/// A definition in use, whose secrets may be carried over.
+/// The stored definition, whose secrets may be carried over.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Previous<'a> {
     pub(super) name: &'a ResolverName,
@@ -55,12 +55,12 @@ impl Previous<'_> {
     }
 }
 
-/// What secrets of a resolver are bound to (see `record/sealed.rs`).
+/// Returns the identity that a resolver secret's encryption is bound to.
 pub(super) fn place(name: &ResolverName, parameter: &str) -> String {
     format!("{name}/{parameter}")
 }
 
-/// Reads the parameters of a definition as sent.
+/// Parses the submitted parameters of a resolver.
 #[derive(Debug)]
 pub(super) struct Reader<'a> {
     pub(super) name: &'a ResolverName,
@@ -72,7 +72,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// All declared parameters, including those left at their default. Others are ignored.
+    /// Returns all declared parameters, including those left at their default. Others are ignored.
     pub(super) fn read(&self) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
         let mut parameters = BTreeMap::new();
         for &Field { key: name, value_type, presence, .. } in fields(self.kind) {
@@ -94,7 +94,7 @@ impl Reader<'_> {
         Ok(parameters)
     }
 
-    /// A secret as sent, or the stored one if none is sent and its destination is unchanged.
+    /// Returns the submitted secret, or the stored one if none was submitted and its destination is unchanged.
     fn secret(&self, parameter: &'static str) -> Result<Sealed, Stop> {
         let sent = self.sent.get(parameter).map(String::as_str);
         let stored = self.stored(parameter)?;
@@ -114,8 +114,8 @@ impl Reader<'_> {
         self.sealed(parameter, &secret, stored.as_ref())
     }
 
-    /// An optional secret. If none is sent the stored one stays, unless it belongs to something else now; an empty one removes
-    /// it.
+    /// Reads an optional secret. If omitted, the stored one is kept unless its destination changed. An empty value
+    /// removes it.
     fn optional_secret(&self, parameter: &str) -> Result<Option<Sealed>, Stop> {
         let stored = self.stored(parameter)?;
         let secret = match (self.sent.get(parameter), &stored) {
@@ -137,7 +137,7 @@ impl Reader<'_> {
             && previous.name == self.name
             && equal(stored.expose().as_bytes(), secret.expose().as_bytes())
         {
-            // Sealing it again would look like a change.
+            // Re-encrypting would look like a change.
             return Ok((*sealed).clone());
         }
         let place = place(self.name, parameter);
@@ -163,22 +163,22 @@ pub(super) fn plain(name: &str, value_type: FieldType, text: &str) -> Result<Par
     let invalid =
         |problem: &str| Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() };
     if text.len() > TEXT_MAX {
-        return Err(invalid("it is longer than 64 KiB"));
+        return Err(invalid("must not exceed 64 KiB"));
     }
     let text = match value_type {
         Text | Multiline | Secret | Mapping | Json | Choice(_) => text,
         Number if text.parse::<i32>().is_ok() => text,
-        Number => return Err(invalid("a whole number is needed")),
+        Number => return Err(invalid("expected a whole number")),
         Switch => match parse_word(text) {
             Some(true) => "True",
             Some(false) => "False",
-            None => return Err(invalid("expected a boolean word such as 'true' or 'false'")),
+            None => return Err(invalid("expected a boolean such as 'true' or 'false'")),
         },
     };
     Ok(Parameter::Plain(text.into()))
 }
 
-/// A managed definition under another name: the same, with its secrets bound to the new name.
+/// Returns the parameters of a renamed managed resolver, with its secrets re-encrypted for the new name.
 pub(super) fn renamed(
     reader: &Reader<'_>,
     previous: Previous<'_>,
@@ -194,7 +194,7 @@ pub(super) fn renamed(
     Ok(parameters)
 }
 
-/// Whether a definition identifies its users by something other than the old one.
+/// Returns true if the user ID attribute or column has changed.
 pub(super) fn has_other_ids(kind: ResolverKind, old: &ResolverV1, new: &ResolverV1) -> bool {
     let text = |resolver: &ResolverV1, parameter: &str| match resolver.parameters.get(parameter) {
         Some(Parameter::Plain(text)) => text.to_string(),
@@ -207,7 +207,7 @@ pub(super) fn has_other_ids(kind: ResolverKind, old: &ResolverV1, new: &Resolver
     }
 }
 
-/// The user id's column in the mapping of an SQL resolver.
+/// Returns the user id's column in the mapping of an SQL resolver.
 fn id_column(map: &str) -> Option<String> {
     let map = map.trim().trim_matches(['\'', '"']);
     let map: BTreeMap<String, serde_json::Value> = serde_json::from_str(map).ok()?;

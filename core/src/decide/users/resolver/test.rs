@@ -1,4 +1,4 @@
-//! `admin/testresolver`: whether the user store behind a resolver answers.
+//! `admin/testresolver`: tests the connection to a resolver.
 
 use super::required;
 use crate::context::{Context, Request};
@@ -16,12 +16,11 @@ pub struct TestResolver {
     pub name: Option<String>,
 }
 
-/// What a test found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tested {
     /// The type of the resolver, which determines the form of the reply.
     pub kind: ResolverKind,
-    /// What the user store said, or why it did not answer.
+    /// The test result, or the resolver's error.
     pub outcome: Result<ResolverTest, String>,
 }
 

@@ -1,4 +1,4 @@
-//! Definitions: storing, changing, renaming, deleting them.
+//! Tests for creating, updating, renaming and deleting resolvers.
 
 use super::*;
 use crate::decide::sample::{add_admins, add_token, owner_of};
@@ -81,7 +81,7 @@ fn definitions_that_cannot_be_used_are_not_stored() {
         (of_type("httpresolver"), "no resolver type 'httpresolver'"),
         (of_type("ldapresolver"), "Missing parameter: 'LDAPURI'"),
         (of_type("sqlresolver"), "Missing parameter: 'Password'"),
-        (SetResolver { readonly: Some("maybe".into()), ..base() }, "boolean word"),
+        (SetResolver { readonly: Some("maybe".into()), ..base() }, "boolean"),
         (SetResolver { parameters: BTreeMap::new(), ..base() }, "Missing parameter: 'fileName'"),
         (set("pwres", "", ""), "Missing parameter: 'fileName'"),
         (set("staff", "", "/f"), "exists already"),
@@ -99,7 +99,7 @@ fn definitions_that_cannot_be_used_are_not_stored() {
     assert!(refused(&mut state, &base()).contains("unable to instantiate"));
 }
 
-/// The text of a passwd file that is kept in the cluster belongs to its name.
+/// The content of a passwd file stored in the cluster is tied to its file name.
 #[test]
 fn a_file_in_the_cluster_stays_until_another_one_is_named() {
     let mut state = TestState::with_users();
@@ -168,7 +168,7 @@ fn an_import_makes_the_users_of_a_resolver_those_of_the_file() {
     let written = format!("{:?} {:?}", state.record(&Key::Resolver("imported".into())), state.audit);
     assert!(!written.contains("secret-hash") && !written.contains("dave"), "{written}");
 
-    // A rename takes the users along.
+    // Renaming keeps the users.
     let rename = SetResolver {
         kind: Some("sqlresolver".to_owned()),
         parameters: BTreeMap::new(),
@@ -199,7 +199,7 @@ fn an_import_may_leave_nobody() {
     assert_eq!(differences.deleted, BTreeMap::from([("1".to_owned(), "hans".to_owned())]));
 }
 
-/// Otherwise hans would lose his tokens, which belong to his id.
+/// Otherwise the user would lose their tokens, which are tied to the ID.
 #[test]
 fn an_import_refuses_ids_that_a_spreadsheet_has_changed() {
     let import = |id: &str| {
@@ -208,9 +208,9 @@ fn an_import_refuses_ids_that_a_spreadsheet_has_changed() {
         ImportUsers { resolver: "imported".into(), users: vec![hans].into(), dry_run: false }
     };
     for (before, after, problem) in [
-        ("0042", "42", "the userid of hans was 0042, and a spreadsheet has made 42 of it"),
+        ("0042", "42", "the userid of hans was 0042, but a spreadsheet changed it to 42"),
         ("1001", "1,001", "the userid of hans, 1,001, was formatted by a spreadsheet"),
-        ("1001", "1.001", "the userid of hans was 1001, and a spreadsheet has made 1.001 of it"),
+        ("1001", "1.001", "the userid of hans was 1001, but a spreadsheet changed it to 1.001"),
         ("1001", "1001.0", "the userid of hans, 1001.0, was formatted by a spreadsheet"),
     ] {
         let mut state = TestState::with_users();
@@ -297,7 +297,7 @@ fn specifications_are_read_in_all_their_spellings() {
 /// Parameters with their new values; `None` for those that are not sent.
 type Changes<'a> = &'a [(&'a str, Option<&'a str>)];
 
-/// An LDAP resolver as LinOTP's web interface sends it.
+/// Returns an LDAP resolver as LinOTP's web interface sends it.
 fn ldap(name: &str, previous: &str, changes: Changes<'_>) -> SetResolver {
     let mut parameters: BTreeMap<String, String> = [
         ("LDAPURI", "ldap://a.example, ldaps://b.example"),
@@ -325,7 +325,7 @@ fn ldap(name: &str, previous: &str, changes: Changes<'_>) -> SetResolver {
     SetResolver { kind: Some("ldapresolver".to_owned()), parameters, ..set(name, previous, "") }
 }
 
-/// The secret of a stored definition, opened.
+/// Decrypts a secret of a stored resolver.
 fn secret(state: &TestState, name: &str, parameter: &str) -> String {
     let key = Key::Resolver(ResolverName::from(name));
     let Some(Slot { record: Record::Resolver(resolver), .. }) = state.record(&key) else { panic!("{name}") };
@@ -414,7 +414,7 @@ fn another_user_id_attribute_gives_the_tokens_their_owners_new_ids() {
         };
         Answer::Users(logins.iter().map(user).map(Arc::new).collect())
     };
-    // The test directory answers by question, and a question names the definition it is for.
+    // Canned answers are keyed by question, which includes the resolver definition.
     let old = Configuration::load(&state).sources.get(&spec).cloned().unwrap();
     let search = |resolver: ResolverRef| Question::SearchUsers { resolver, terms: Vec::new() };
     state.answers.push((search(old.clone()), users("old", &["alice", "gone"])));
@@ -450,7 +450,7 @@ fn a_migration_moves_the_tokens_of_logins_both_resolvers_know() {
     for (from, to) in [("staff", "missing"), ("", "guests"), ("staff", "staff")] {
         assert!(matches!(state.run(&migrate(from, to)), Err(Refusal::Other(_))), "{from} {to}");
     }
-    // An unavailable user store must not look like one without users.
+    // An unavailable resolver must not look like one without users.
     state.unavailable.insert(TestState::spec("guests"));
     assert!(matches!(state.run(&migrate("guests", "staff")), Err(Refusal::Other(_))));
 }
@@ -474,7 +474,7 @@ fn configure(state: &mut TestState, fields: &[(&str, &str)]) -> Result<(), Refus
     state.run(&SetConfig::Bulk(fields.iter().map(entry).collect())).map(|_| ())
 }
 
-/// How `linotpadm` sets and deletes resolvers.
+/// This is how `linotpadm` creates and deletes resolvers.
 #[test]
 fn fields_can_be_written_and_deleted_one_by_one() {
     let mut state = TestState::with_users();
@@ -505,7 +505,7 @@ fn fields_can_be_written_and_deleted_one_by_one() {
     assert_eq!(data(&mut state, "corp"), None);
 }
 
-/// A stored password does not go where somebody else sends it.
+/// A stored password must not be redirected to another server.
 #[test]
 fn a_field_that_says_where_the_password_goes_takes_it_away() {
     for (fields, password) in [
