@@ -1,4 +1,4 @@
-//! OTP arithmetic, with the published test vectors beside it. No state, no policy.
+//! Stateless OTP algorithms and wire formats, tested against the published test vectors.
 
 pub mod cbc;
 mod counter_mac;

@@ -1,4 +1,4 @@
-//! The audit trail: one row per request, part of the request's own transaction.
+//! The audit log. Each request writes one row as part of its own transaction.
 
 pub mod reason;
 pub mod seal;
@@ -12,30 +12,26 @@ use smol_str::SmolStr;
 use crate::record::TokenType;
 use crate::time::UnixMillis;
 
-/// A row of the audit trail. It gets its number and its place in the hash chain when it is applied.
+/// An audit log row. Its number and its position in the hash chain are assigned when it is applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRowOf<Text> {
     /// When the request was decided.
     pub at: UnixMillis,
     /// Request path without the leading slash.
     pub action: Text,
-    /// Whether the request succeeded.
     pub success: bool,
-    /// Affected tokens, joined by blanks.
+    /// Serials of the affected tokens, separated by spaces.
     pub serial: Text,
-    /// Their types.
     pub token_type: Text,
-    /// Login of the user concerned.
+    /// Login of the affected user.
     pub user: Text,
-    /// The user's realm.
     pub realm: Text,
     /// The administrator, `login@realm (resolver)`, or empty.
     pub administrator: Text,
     /// Reason codes and changed fields.
     pub action_detail: Text,
-    /// Free text.
     pub info: Text,
-    /// Host name of the node that decided.
+    /// Host name of the node that handled the request.
     pub server: Text,
     /// Address of the client.
     pub client: Text,
@@ -43,23 +39,23 @@ pub struct AuditRowOf<Text> {
     pub request_id: Text,
 }
 
-/// An audit row that owns its texts.
+/// An audit row with owned strings.
 pub type AuditRowV1 = AuditRowOf<SmolStr>;
 
-/// Characters of a path, a name or an address in the audit trail.
+/// Maximum characters in a path, name or address.
 const NAME_MAX: usize = 255;
-/// Characters of a list of tokens. Longer than LinOTP's column, so that a long list still names the tokens concerned.
+/// Maximum characters in a token list. Larger than LinOTP's column, so that bulk operations still list their tokens.
 const TOKENS_MAX: usize = 4000;
-/// Characters of a free text.
+/// Maximum characters in a free-text column.
 const TEXT_MAX: usize = 1000;
 
 /// The `action_detail` of a login that was answered with a challenge.
 pub(crate) const CHALLENGE_CREATED: &str = "challenge created";
-/// The `action_detail` of a sign-in whose password was right and that needs a second factor.
+/// The `action_detail` of a sign-in that passed the password check and needs a second factor.
 pub const SECOND_FACTOR_NEEDED: &str = "second factor needed";
 
 impl AuditRowV1 {
-    /// Why the login failed; `None` for a success, a challenge, or a row that states no reason.
+    /// Returns why the login failed, or `None` for a success, a challenge or a row without a reason.
     #[must_use]
     pub fn failure_reason(&self) -> Option<FailureReason> {
         if self.success { None } else { FailureReason::from_detail(&self.action_detail) }
@@ -71,7 +67,7 @@ impl AuditRowV1 {
         matches!(&*self.action_detail, CHALLENGE_CREATED | SECOND_FACTOR_NEEDED)
     }
 
-    /// The row with over-long texts cut and ending in `…`, because clients choose how long they are.
+    /// Truncates overlong fields and appends `…`. Clients control their length.
     #[must_use]
     pub(crate) fn bounded(mut self) -> Self {
         let limits = [
@@ -87,7 +83,7 @@ impl AuditRowV1 {
             (&mut self.client, NAME_MAX),
         ];
         for (text, most) in limits {
-            // A text never has more characters than bytes.
+            // A string never has more characters than bytes.
             if text.len() > most && text.chars().count() > most {
                 *text = text.chars().take(most - 1).chain(['\u{2026}']).collect::<String>().into();
             }
@@ -96,22 +92,22 @@ impl AuditRowV1 {
     }
 }
 
-/// A number of tokens at one moment, written when it changes if a policy of scope `reporting` asks for it.
+/// A token count, recorded whenever it changes if a `reporting` policy requests it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportRowV1 {
-    /// When the number changed.
+    /// When the count changed.
     pub at: UnixMillis,
-    /// What changed it, `token_init` for `admin/init`.
+    /// The event that changed the count, such as `token_init` for `admin/init`.
     pub event: Box<str>,
-    /// The realm; `/:no realm:/` for tokens in none.
+    /// The realm, or `/:no realm:/` for tokens without one.
     pub realm: Box<str>,
     /// Which tokens are counted: `total`, `active&assigned` …
     pub status: Box<str>,
-    /// Their number, after the change.
+    /// The count after the change.
     pub count: u64,
 }
 
-/// The result of a login, for monitoring. Both texts come from closed sets; nothing is copied from the audit row.
+/// Metric labels for a login. Both come from fixed sets; nothing is copied from the audit row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Login {
     /// The type of the tokens involved; `none` without a token, `several` for different types.
@@ -124,7 +120,7 @@ impl Login {
     const ACCEPTED: &'static str = "accepted";
     const REJECTED: &'static str = "rejected";
 
-    /// The results that every cluster produces sooner or later.
+    /// Returns the label combinations that are expected in every cluster.
     pub fn frequent() -> impl Iterator<Item = Self> {
         let types = TokenType::ALL.iter().map(|known| known.name()).chain([Self::no_type()]);
         types
@@ -135,11 +131,11 @@ impl Login {
         "none"
     }
 
-    /// The login a transaction belongs to, taken from its audit row; `None` for other requests.
+    /// Derives the labels from a transaction's audit row. Returns `None` if the request is not a login.
     #[must_use]
     pub fn of(history: &[HistoryRow]) -> Option<Self> {
         let HistoryRow::Audit(row) = history.first()? else { return None };
-        // A phone that sends its key, or a page that asks for a challenge, is no login.
+        // Pairing, challenge initialization and offline refills are not logins.
         let is_other =
             matches!(&*row.action, "validate/pair" | "validate/initialize" | "validate/offlinerefill");
         if !row.action.starts_with("validate/") || is_other {
@@ -162,15 +158,13 @@ impl Login {
     }
 }
 
-/// A row of the history that owns its texts.
+/// A history row with owned strings.
 pub type HistoryRow = HistoryRowOf<SmolStr>;
 
-/// A row of the append-only history. With `&str` for its texts, the row of a login is read in place.
+/// A row of the append-only history. With `Text = &str`, audit rows are decoded without copying.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HistoryRowOf<Text> {
-    /// A row of the audit trail.
     Audit(AuditRowOf<Text>),
-    /// A number of tokens.
     Report(ReportRowV1),
     /// A signature over the rows before it.
     Seal(SealV1),

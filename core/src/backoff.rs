@@ -1,7 +1,7 @@
-//! Which external resources are left alone for a while because they could not be reached.
+//! Exponential backoff for unreachable external resources.
 //!
-//! Whether a resource can be reached depends on the node, so each node keeps its own [`Backoff`] in memory. The longer
-//! a resource stays away, the longer it is left alone: 60, 90, 150, 270, 510 … seconds, at most 7,710.
+//! Reachability differs between nodes, so each node keeps its own [`Backoff`] in memory. The delay grows with each
+//! failure: 60, 90, 150, 270, 510 … seconds, up to 7,710.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ const DELAY_SECONDS: u64 = 30;
 /// The wait stops growing after this many failures in a row.
 const REPETITIONS_MAX: u32 = 8;
 
-/// Resources remembered; beyond that, those that may be tried again are forgotten.
+/// Expired entries are evicted once the map reaches this size.
 const RESOURCES_MAX: usize = 4096;
 
 /// Resources whose last attempt failed.
@@ -28,26 +28,26 @@ struct Trouble {
 }
 
 impl Backoff {
-    /// Until when to leave a resource alone; `None` if it may be tried.
+    /// Returns the end of the backoff period, or `None` if the resource may be tried.
     #[must_use]
     pub fn blocked_until(&self, resource: &str, now: UnixMillis) -> Option<UnixMillis> {
         self.troubled.get(resource).map(|trouble| trouble.blocked_until).filter(|until| now < *until)
     }
 
-    /// How many resources are being left alone.
+    /// Returns the number of resources that are currently blocked.
     #[must_use]
     pub fn count(&self, now: UnixMillis) -> usize {
         self.troubled.values().filter(|trouble| now < trouble.blocked_until).count()
     }
 
-    /// Whether the last attempt failed, however long ago.
+    /// Returns true if the last attempt failed, however long ago.
     #[must_use]
     pub fn has_failed(&self, resource: &str) -> bool {
         self.troubled.contains_key(resource)
     }
 
-    /// Notes that a resource was out of reach and returns until when it is left alone. Of concurrent attempts only the
-    /// first to end counts, or a busy node would mistake one failure for many in a row.
+    /// Records a failure and returns the end of the backoff period. Concurrent attempts count only once, so that a busy
+    /// node does not mistake one failure for a series.
     pub fn failed(&mut self, resource: &str, now: UnixMillis) -> UnixMillis {
         let repetitions = match self.troubled.get(resource) {
             Some(trouble) if now < trouble.blocked_until => return trouble.blocked_until,
@@ -62,7 +62,7 @@ impl Backoff {
         blocked_until
     }
 
-    /// Notes that a resource was reached, which clears its earlier failures.
+    /// Clears the resource's earlier failures.
     pub fn reached(&mut self, resource: &str) {
         self.troubled.remove(resource);
     }
@@ -82,7 +82,7 @@ mod tests {
         for seconds in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710, 7710] {
             assert_eq!(backoff.blocked_until("a", AT(now)), None);
             assert_eq!(backoff.failed("a", AT(now)), AT(now + seconds));
-            assert_eq!(backoff.failed("a", AT(now + 1)), AT(now + seconds), "it was under way already");
+            assert_eq!(backoff.failed("a", AT(now + 1)), AT(now + seconds), "a concurrent failure counts once");
             assert_eq!(backoff.blocked_until("a", AT(now + seconds - 1)), Some(AT(now + seconds)));
             now += seconds;
         }

@@ -1,14 +1,13 @@
-//! Bytes as browsers and apps send them: the URL-safe alphabet without padding (RFC 4648 section 5).
+//! Unpadded URL-safe base64 (RFC 4648 section 5), as used by browsers and apps.
 
 use data_encoding::BASE64URL_NOPAD;
 
-/// Bytes as text.
 #[must_use]
 pub fn encode(bytes: &[u8]) -> String {
     BASE64URL_NOPAD.encode(bytes)
 }
 
-/// Text as bytes. Some senders pad it or use the other alphabet, and forms turn `+` into a blank.
+/// Decodes leniently: some senders add padding or use the standard alphabet, and form decoding turns `+` into a space.
 #[must_use]
 pub fn decode(text: &str) -> Option<Vec<u8>> {
     let plain: String = text

@@ -23,26 +23,21 @@ use crate::zone::Zone;
 pub struct Configuration {
     /// The revision of [`IndexKey::Configuration`] this was loaded at.
     pub revision: Revision,
-    /// The system configuration.
     pub settings: Settings,
-    /// All realms.
     pub realms: BTreeMap<RealmName, Arc<RealmV1>>,
-    /// All resolvers.
     pub resolvers: BTreeMap<ResolverName, Arc<ResolverV1>>,
-    /// The resolvers by the specification that realms and owners use, ready to be asked.
+    /// Resolvers keyed by the specification that realms and token owners use.
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
-    /// The providers of messages.
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
     /// The RADIUS clients, by name.
     pub gateways: Vec<Gateway>,
-    /// All policies, compiled.
     pub policies: PolicySet,
-    /// The time zone of their time columns.
+    /// The time zone for policy time conditions.
     pub zone: Zone,
 }
 
 impl Configuration {
-    /// Compiles the configuration of a state.
+    /// Loads and compiles the configuration from `state`.
     #[must_use]
     pub fn load(state: &dyn StateRead) -> Self {
         let (revision, members) = state.index(&IndexKey::Configuration);
@@ -66,11 +61,11 @@ impl Configuration {
         configuration
     }
 
-    /// The configuration as it would be with these changes of policies.
+    /// Returns a copy with the policy changes applied.
     #[must_use]
     pub fn supposing(&self, changes: &Changes) -> Self {
         let mut supposed = Self { policies: self.policies.with(changes), ..self.clone() };
-        // Directories are only asked for what conditions look at.
+        // Resolvers fetch only the attributes that policy conditions use.
         let (now, then) = (self.policies.attributes(), supposed.policies.attributes());
         let both: BTreeSet<&Box<str>> = now.iter().chain(then.iter()).collect();
         if both.len() > now.len() {
@@ -82,7 +77,6 @@ impl Configuration {
         supposed
     }
 
-    /// The providers of a channel.
     #[must_use]
     pub fn providers_of(&self, channel: Channel) -> Providers {
         let of_channel = self.providers.keys().filter(|(of, _)| *of == channel);

@@ -19,95 +19,89 @@ use std::sync::Arc;
 
 /// A request that can be decided.
 pub trait Request: Send + Sync {
-    /// What the caller gets.
     type Reply: Send;
 
-    /// Whether the request is written to the audit trail.
     const AUDITED: bool = true;
 
-    /// Whether the request lists records without recording each one: a read barrier must then bring the state up to
-    /// date before deciding.
+    /// Whether the request scans records without recording each read. Such requests need a read barrier first.
     const LISTS: bool = false;
 
-    /// Whether it asks user stores for long lists, which may take longer than an ordinary request.
+    /// Whether the request fetches long lists from resolvers and so needs a longer timeout.
     const SLOW: bool = false;
 
-    /// How many questions it may ask, so that it cannot ask for ever.
+    /// Maximum number of questions, which guarantees termination.
     const QUESTIONS_MAX: usize = 512;
 
-    /// The configuration right an administrator needs for it. Requests check rights in realms themselves.
+    /// The system right that an administrator needs. Requests check realm-level rights themselves.
     ///
-    /// The route table names the right each call of the web interface needs. This one is also checked, in the same
-    /// transaction, and a debug build panics if the two differ.
+    /// The route table also declares a right for each endpoint. This one is checked in addition, within the
+    /// transaction, and debug builds panic if the two differ.
     const RIGHT: Option<SystemRight> = None;
 
-    /// A node decides requests with the same lane one after the other, so that they do not overtake each other. Purely
-    /// an optimisation; `None` for requests that do not compete.
+    /// Requests with the same key run sequentially on a node to avoid conflicts. This is only an optimization. Returns
+    /// `None` for requests that do not contend.
     fn lane(&self) -> Option<String> {
         None
     }
 
-    /// The reply if an accompanying message could not be delivered and its challenge is gone.
+    /// Adjusts the reply after a message could not be delivered and its challenge was removed.
     fn undelivered(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
         let _ = challenge;
         reply
     }
 
-    /// Decides the request.
-    ///
-    /// # Errors
-    /// To ask a question, to refuse, or when an invariant is broken.
+    /// Decides the request. Returns [`Stop`] to ask a question, refuse the request or report a broken invariant.
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop>;
 }
 
-/// What a request is decided with.
+/// The inputs and accumulated outputs of one decision.
 #[derive(Debug)]
 pub struct Context<'a> {
     /// The state; everything read through it becomes a precondition.
     pub view: View<'a>,
-    /// Time, keys, caller, answers.
     pub facts: Facts<'a>,
-    /// Random bytes of this attempt.
     pub random: Random,
-    /// The audit row of this request, filled on the way.
+    /// The request's audit row, filled in as the decision proceeds.
     pub audit: AuditRowV1,
-    /// Further audit rows, for requests that concern many tokens and write one for each.
+    /// Additional audit rows, for bulk requests that write one row per token.
     pub rows: Vec<AuditRowV1>,
-    /// What is added to the history besides the audit trail.
+    /// History rows other than audit rows.
     pub history: Vec<HistoryRow>,
-    /// What to do after the commit.
+    /// Side effects to run after the commit.
     pub effects: Vec<Effect>,
-    /// As in [`crate::decision::Decision::about`].
+    /// See [`crate::decision::Decision::subjects`].
     pub about: BTreeSet<LoginSubject>,
-    /// Whose credential was verified: a token's answer or a password. A login that a policy waives verifies none.
+    /// The subject whose token or password was verified. Stays `None` if a policy waives authentication.
     pub verified: Option<LoginSubject>,
     /// Whether the decision is committed; see [`Self::skip_commit`].
     pub(crate) commits: bool,
-    /// Whether a user store did not answer: it may know a user who seems to be unknown or to have no token.
+    /// Set if a resolver did not respond. A user who appears to be unknown or to have no token may exist there.
     pub store_is_silent: bool,
-    /// The client's address that policies see instead of the caller's, for questions about somebody else's login.
+    /// Overrides the client address that policies see, for simulating another user's login.
     pub(crate) imagined_client: Option<String>,
-    /// The self-service session that makes the request. It survives the changes of tokens that it makes.
+    /// The self-service session that makes the request. Its own token changes do not revoke it.
     pub(crate) session: Option<Key>,
-    /// What is asked together with the question that the decision stops at.
+    /// Questions to ask concurrently with the one that stopped the decision.
     pub(crate) beside: Vec<Question>,
 }
 
 impl Context<'_> {
-    /// Whether remembered answers of the user stores suffice. Only for administrators, who have already been let in:
-    /// anybody else is about to log in and must exist at this moment. So must those whose login is explained.
+    /// Returns true if cached resolver results may be used.
+    ///
+    /// This applies only to authenticated administrators. A real or simulated login must check that the user still
+    /// exists.
     #[must_use]
     pub const fn may_remember(&self) -> bool {
         self.facts.caller.administrator.is_some() && self.imagined_client.is_none()
     }
 
-    /// Notes that a login uses this token: a guess at it is a guess at its owner.
+    /// Records that a login uses this token, so that failed attempts count against its owner.
     pub fn note_login_with(&mut self, serial: &Serial) {
         let subject = self.subject_of(serial);
         self.about.extend(subject);
     }
 
-    /// Notes that a token has answered correctly.
+    /// Records that a token was verified.
     pub(crate) fn note_verified(&mut self, serial: &Serial) {
         self.verified = self.subject_of(serial);
     }
@@ -117,29 +111,25 @@ impl Context<'_> {
         Some(token.owner.clone().map_or_else(|| LoginSubject::Token(serial.clone()), LoginSubject::User))
     }
 
-    /// Whether the decision writes more than its audit row and the copy of its reply.
+    /// Returns true if the decision writes anything besides its audit row and stored reply.
     #[must_use]
     pub fn changes_state(&self) -> bool {
         self.view.written_keys().any(|key| !matches!(key, Key::Reply(_)))
     }
 
-    /// Whether the decision issues a challenge.
     #[must_use]
     pub fn issues_challenge(&self) -> bool {
         let is_new = |key: &Key| self.view.unrecorded().record(key).is_none();
         self.view.written_keys().any(|key| matches!(key, Key::Challenge(_)) && is_new(key))
     }
 
-    /// Keeps the decision out of the log, with its audit row, unless it [changes the state](Self::changes_state). The node then
-    /// decides on the newest committed state instead.
+    /// Skips the commit, including the audit row, unless the decision [changes the state](Self::changes_state). The
+    /// node then decides on the latest committed state instead.
     pub const fn skip_commit(&mut self) {
         self.commits = false;
     }
 
-    /// The answer to a question, or the instruction to get it.
-    ///
-    /// # Errors
-    /// [`Stop::Ask`] until the question is answered.
+    /// Returns the answer to `question`, or [`Stop::Ask`] if it has not been answered yet.
     pub fn ask(&self, question: Question) -> Result<&Answer, Stop> {
         match self.facts.answers.iter().find(|(asked, _)| *asked == question) {
             Some((_, answer)) => Ok(answer),
@@ -147,11 +137,7 @@ impl Context<'_> {
         }
     }
 
-    /// Makes sure that all of these questions are answered. They are asked concurrently, so together they take no
-    /// longer than the slowest.
-    ///
-    /// # Errors
-    /// As [`Self::ask`].
+    /// Like [`Self::ask`], but asks all unanswered questions concurrently.
     pub fn ask_together(&mut self, questions: Vec<Question>) -> Result<(), Stop> {
         let mut open: Vec<Question> = Vec::with_capacity(questions.len());
         for question in questions {
@@ -164,17 +150,14 @@ impl Context<'_> {
         Err(Stop::Ask(last))
     }
 
-    /// Whether this request may make such a list.
+    /// Returns true if this request holds a permit to build this kind of list.
     #[must_use]
     pub(crate) fn has_turn(&self, wanted: LongList) -> bool {
         let is_it = |question: &Question| matches!(question, Question::Turn { list, .. } if *list == wanted);
         self.facts.answers.iter().any(|(asked, _)| is_it(asked))
     }
 
-    /// Waits until this request may make a long list. Whoever needs both turns takes the one for tokens first.
-    ///
-    /// # Errors
-    /// As [`Self::ask`].
+    /// Waits for a permit to build a long list. A request that needs two permits must acquire the token permit first.
     pub(crate) fn wait_turn(&self, list: LongList, page: Option<&Arc<FoundPage>>) -> Result<(), Stop> {
         if self.has_turn(list) {
             Ok(())
@@ -183,10 +166,7 @@ impl Context<'_> {
         }
     }
 
-    /// Asks a yes-or-no question. If no answer is available, that counts as no and is noted in the audit row.
-    ///
-    /// # Errors
-    /// As [`Self::ask`]; a defect if the answer is of another kind.
+    /// Asks a yes/no question. A failure to answer counts as "no" and is recorded in the audit row.
     pub fn ask_verdict(&mut self, question: Question) -> Result<bool, Stop> {
         let owner = if let Question::CheckPassword { resolver, user_id, .. } = &question {
             Some(Owner { resolver: resolver.spec.clone(), user_id: user_id.clone() })
@@ -205,10 +185,8 @@ impl Context<'_> {
         Ok(false)
     }
 
-    /// Asks whether something external can be used; returns the problem if it cannot.
-    ///
-    /// # Errors
-    /// As [`Self::ask`]; a defect, which names what was asked, if the answer is of another kind.
+    /// Checks whether an external resource is usable; the inner error says why not. `expected` describes the answer for
+    /// [`Defect::Answer`].
     pub fn ask_usable(&self, question: Question, asked: &'static str) -> Result<Result<(), String>, Stop> {
         let answer = self.ask(question)?;
         if matches!(answer, Answer::Loaded) {
@@ -228,7 +206,7 @@ impl Context<'_> {
             format!("{}{}", self.audit.action_detail, reason.sentence_with(value)).into();
     }
 
-    /// Adds a sentence to the audit row's `info`.
+    /// Appends a note to the audit row's `info`.
     pub fn note(&mut self, text: &str) {
         let info = &self.audit.info;
         self.audit.info = if info.is_empty() { text.into() } else { format!("{info}; {text}").into() };
@@ -236,7 +214,7 @@ impl Context<'_> {
 }
 
 impl Answer {
-    /// Why nobody answered, where `asked` was expected.
+    /// Returns the error message of a failed question, or a defect for any other kind of answer.
     fn problem(&self, asked: &'static str) -> Result<&str, Defect> {
         if let Self::ResolverFailed(failure) = self {
             return Ok(&failure.message);
@@ -244,7 +222,7 @@ impl Answer {
         if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(asked)) }
     }
 
-    /// Why a resolver did not answer; `None` if it did. The node itself answers `Unavailable` when time runs out.
+    /// Returns the resolver's failure, if any. The node itself answers `Unavailable` on a timeout.
     #[must_use]
     pub fn resolver_failure(&self) -> Option<ResolverFailure> {
         if let Self::ResolverFailed(failure) = self {
@@ -254,7 +232,7 @@ impl Answer {
     }
 }
 
-/// Reading an answer: what was asked for, or else why nobody answered. Another kind of answer is a defect.
+/// Generates accessors that return the expected value or an error message. Any other kind of answer is a defect.
 macro_rules! answers {
     ($($name:ident: $variant:ident($type:ty) = $asked:literal;)*) => {
         impl Answer {
@@ -272,12 +250,12 @@ answers! {
     hash: Hash(SecretText) = "a hash";
     signing_key: SigningKey(SecretText) = "a key";
     remote: Remote(RemoteReply) = "the reply of a server";
-    tested: Tested(ResolverTest) = "how a resolver works";
-    provider_tested: ProviderTested(ProviderTest) = "how a provider works";
+    tested: Tested(ResolverTest) = "a resolver test result";
+    provider_tested: ProviderTested(ProviderTest) = "a provider test result";
 }
 
-/// The format level. What a higher level introduced must not be stored yet, because members running an older version
-/// would not understand it.
+/// Returns the cluster's format level. Formats from higher levels must not be written, because members running an older
+/// version cannot read them.
 pub(crate) fn format_level(cx: &mut Context<'_>) -> u32 {
     match cx.view.get(&Key::FormatLevel) {
         Some(Record::FormatLevel(level)) => level,
@@ -285,24 +263,26 @@ pub(crate) fn format_level(cx: &mut Context<'_>) -> u32 {
     }
 }
 
-/// The format level from which the list of upgrades may be written. No member of such a cluster stores the old way.
+/// Minimum format level for writing the list of completed upgrades. At this level, no member writes the old formats.
 pub const UPGRADES_LEVEL: u32 = 2;
 
-/// The format level from which there are tokens of phones and security keys.
+/// Minimum format level for phone and security key tokens.
 pub const PHONES_LEVEL: u32 = 4;
 
-/// The format level from which users have sessions, and get e-mails without an OTP.
+/// Minimum format level for user sessions and notification e-mails.
 pub const SESSIONS_LEVEL: u32 = 4;
 
-/// The format level from which there are RADIUS clients, and logins that may be repeated.
+/// Minimum format level for RADIUS clients and idempotent logins.
 pub const GATEWAYS_LEVEL: u32 = 4;
 
-/// The format level from which challenges are bound to their login, prompts and messages are counted, pairings have keys of
-/// their own, and administrators can be signed out everywhere.
+/// Minimum format level for binding challenges to their login, limiting prompts and messages, per-pairing keys, and
+/// signing administrators out everywhere.
 pub const GUARDS_LEVEL: u32 = 5;
 
-/// Whether passwords in URLs may be sealed. Members running an older version would misread the sealed form, so until
-/// all are upgraded passwords are stored the old way; [`crate::decide::cluster::upgrade::SealUrls`] seals them later.
+/// Returns true if passwords in URLs may be encrypted.
+///
+/// Older members would misread the encrypted form, so the old form is stored until all members are upgraded.
+/// [`crate::decide::cluster::upgrade::SealUrls`] converts it later.
 pub(crate) fn seals_urls(cx: &mut Context<'_>) -> bool {
     format_level(cx) >= UPGRADES_LEVEL
 }

@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 
-/// A field as read from the start of a text.
 pub(crate) struct CsvField<'a> {
     /// The value, without quotation marks.
     pub(crate) value: Cow<'a, str>,
@@ -12,7 +11,7 @@ pub(crate) struct CsvField<'a> {
     pub(crate) rest: &'a str,
 }
 
-/// Reads the first field of a text; `None` if a quotation mark is not closed. Whitespace may precede the opening quotation mark.
+/// Parses the first field. Returns `None` for an unclosed quote. Whitespace may precede the opening quote.
 pub(crate) fn field(text: &str, delimiter: char, quote: char) -> Option<CsvField<'_>> {
     let is_end = |c: char| c == delimiter || matches!(c, '\r' | '\n');
     let is_padding = |c: char| c.is_whitespace() && c != quote && !is_end(c);
@@ -29,7 +28,7 @@ pub(crate) fn field(text: &str, delimiter: char, quote: char) -> Option<CsvField
     Some(CsvField { value, has_trailing_text, rest })
 }
 
-/// Splits a text at the closing quotation mark. A doubled quotation mark stands for one.
+/// Splits `text` at the closing quote and unescapes doubled quotes.
 fn unquote(mut text: &str, quote: char) -> Option<(Cow<'_, str>, &str)> {
     let mut value = Cow::Borrowed("");
     loop {

@@ -1,7 +1,7 @@
-//! Faster ways to read parts of records. They write what serde's own implementations write.
+//! Fast deserializers for record fields, compatible with serde's default encoding.
 //!
-//! A record is read whenever a login needs it, and every node reads everything written. Serde reads byte strings byte
-//! by byte and builds shared values in two steps.
+//! Records are decoded on every login and by every node. By default, serde reads byte strings one byte at a time and
+//! builds `Arc` values in two steps.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,8 +9,8 @@ use std::sync::Arc;
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-/// The name under which fixed-length byte strings are requested. A decoder that knows it may hand them over in one
-/// piece; for others they are tuples.
+/// Marker name for fixed-length byte strings. A decoder that recognizes it can return all bytes at once; other decoders
+/// see a tuple.
 pub const OCTETS: &str = "octets";
 
 /// Reads a byte string of fixed length.
@@ -63,7 +63,7 @@ impl Visitor<'_> for Bytes {
     }
 }
 
-/// Reads a value that is shared.
+/// Deserializes a value directly into an `Arc`.
 pub(crate) fn shared<'de, T: Deserialize<'de>, D: Deserializer<'de>>(from: D) -> Result<Arc<T>, D::Error> {
     T::deserialize(from).map(Arc::new)
 }

@@ -1,4 +1,4 @@
-//! What a decision is given besides the state: time, random bytes, keys, the caller, and answers from outside.
+//! The inputs to a decision other than the state: time, random bytes, keys, the caller and external answers.
 
 use std::sync::Arc;
 
@@ -18,31 +18,29 @@ use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
 /// An authenticated administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Administrator {
-    /// Login name, as the user store has it.
+    /// The login as spelled in the resolver.
     pub login: String,
-    /// The login in lower case, if its user store ignores case.
+    /// The lowercase login, if the resolver is case-insensitive.
     pub folded: Option<String>,
-    /// The administrator realm.
     pub realm: String,
     /// The resolver that checked the password.
     pub resolver: ResolverSpec,
 }
 
-/// A session of an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdminSession {
-    /// Its id, which renewals keep.
+    /// Stays the same when the session is renewed.
     pub id: String,
-    /// The administrator, as tokens name their owner.
+    /// The administrator's resolver and user ID.
     pub owner: Owner,
     /// When the administrator's password was checked.
     pub began_at: UnixMillis,
 }
 
-/// Who sends a request, and to which node.
+/// The origin of a request and the node that handles it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Caller {
-    /// The client's address as the front end determined it.
+    /// The client address, as determined by the API layer.
     pub client: String,
     /// Host name of this node.
     pub server: String,
@@ -52,7 +50,7 @@ pub struct Caller {
     pub administrator: Option<Administrator>,
     /// The administrator's session; `None` for API keys.
     pub session: Option<AdminSession>,
-    /// Identifies the request in the log, in the reply and in the audit trail; empty for the node's own requests.
+    /// Identifies the request in logs, the reply and the audit log. Empty for internal requests.
     pub request_id: String,
     /// Whether the request was not UTF-8 and was read as Latin-1, which may be wrong.
     pub latin1: bool,
@@ -61,45 +59,41 @@ pub struct Caller {
 /// A resolver that a question is addressed to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResolverRef {
-    /// Its specification.
     pub spec: ResolverSpec,
-    /// Its definition, which may not be stored yet (`setResolver` tries it first).
+    /// The definition may not be stored yet, because `setResolver` tests it first.
     pub definition: Arc<ResolverV1>,
-    /// How old, in seconds, a remembered answer about a single user may be. With 0 the user store is asked and its
-    /// answer remembered; with `None` nothing is remembered.
+    /// Maximum age in seconds of a cached user. 0 forces a lookup and caches the result; `None` disables caching.
     pub max_age: Option<u64>,
-    /// Attributes that policy conditions look at, ordered by name: a directory has far more than needed.
+    /// The attributes that policy conditions need, sorted by name. This avoids fetching all attributes.
     pub attributes: Arc<[Box<str>]>,
 }
 
-/// How a provider did in a test (`system/testProvider`).
+/// The result of `system/testProvider`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProviderTest {
-    /// Why it did not take the message, or cannot be reached; `None` if all is well.
+    /// Why the test failed, or `None` on success.
     pub problem: Option<String>,
-    /// What the server said to the message, with stars for passwords. Empty if it said nothing.
+    /// The server's response, with passwords masked. May be empty.
     pub said: String,
 }
 
-/// What the test of a resolver found (`admin/testresolver`).
+/// The result of `admin/testresolver`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResolverTest {
-    /// The store answers and holds this many users.
+    /// The resolver works and has this many users.
     Rows(u64),
-    /// The same, but something about its users is wrong.
+    /// The resolver works, but there is a problem with its users.
     Partly {
-        /// The number of users.
         rows: u64,
-        /// What is wrong, for administrators.
+        /// A warning for administrators.
         problem: String,
     },
-    /// The store answers with a list of users, possibly cut off at its size limit.
+    /// The resolver returned a list of users, possibly truncated at its size limit.
     Users {
         /// The ids that were received.
         uids: Vec<String>,
-        /// Whether the store holds more.
         size_limit_exceeded: bool,
-        /// What is wrong with them, for administrators; empty if nothing is.
+        /// A warning for administrators; may be empty.
         problem: String,
     },
 }
@@ -109,135 +103,106 @@ pub enum ResolverTest {
 pub struct SearchTerm {
     /// LinOTP's field name, or `searchTerm` for any field.
     pub field: String,
-    /// The pattern.
     pub pattern: String,
 }
 
-/// A list that takes so much memory that a node makes only a few of its kind at a time.
+/// Kinds of lists that use so much memory that a node limits how many it builds concurrently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LongList {
-    /// Of tokens.
     Tokens,
-    /// Of a user store's users, as it returns them.
     Users,
-    /// Of rows of the audit trail and of reports, by their numbers.
+    /// Row numbers from the audit log or reports.
     History,
 }
 
-/// A question for the outside world.
+/// A request for I/O or a slow computation, which the node performs on behalf of a decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Question {
-    /// Which user has this login? The answer is a list if several have it.
+    /// Looks up a user by login. The answer is a list if the login is ambiguous.
     UserByLogin {
-        /// The resolver asked.
         resolver: ResolverRef,
-        /// The login.
         login: String,
     },
-    /// Which user has this id?
     UserById {
-        /// The resolver asked.
         resolver: ResolverRef,
-        /// The id.
         user_id: UserId,
     },
-    /// Is this the user's password in the user store?
+    /// Checks a user's password against the resolver.
     CheckPassword {
-        /// The resolver asked.
         resolver: ResolverRef,
-        /// The user.
         user_id: UserId,
-        /// The password.
         password: SecretText,
     },
-    /// Which users match?
     SearchUsers {
-        /// The resolver asked.
         resolver: ResolverRef,
         /// All terms have to match.
         terms: Vec<SearchTerm>,
     },
-    /// Can this definition be used?
+    /// Checks that a resolver definition is usable.
     LoadResolver {
-        /// The definition to try.
         resolver: ResolverRef,
     },
-    /// Does the user store behind this definition answer, and with how many users?
+    /// Connects to a resolver and counts its users.
     TestResolver {
-        /// The definition to test.
         resolver: ResolverRef,
     },
-    /// Does a provider accept a message? Without a message, only whether it is reachable and accepts the login.
+    /// Sends a test message. Without `content`, only checks the connection and credentials.
     TestProvider {
-        /// What it sends.
         channel: Channel,
-        /// The provider.
         provider: ProviderRef,
-        /// What is to be sent.
         content: Option<Box<Content>>,
     },
-    /// Is this the password behind an argon2id hash in PHC form? Slow on purpose, hence done outside.
+    /// Verifies a password against an argon2id hash in PHC format. This is deliberately slow, so the node runs it.
     VerifyPasswordHash {
-        /// The hash.
         hash: SecretText,
-        /// The password.
         password: SecretText,
     },
-    /// The argon2id hash in PHC form of this password.
+    /// Hashes a password with argon2id, in PHC format.
     HashPassword {
-        /// The password.
         password: SecretText,
     },
-    /// A new key pair that signs requests to phones. Outside, because finding its primes takes a while.
+    /// Generates the RSA key pair that signs push requests. This is slow, so the node runs it.
     MakeSigningKey,
-    /// What does a Yubico validation server reply to this OTP? The asker draws the nonce.
+    /// Validates an OTP with a Yubico server. The connector generates the nonce.
     ValidateYubico {
         /// The servers, in the order in which to try them.
         urls: Vec<String>,
-        /// The number under which the server knows this installation.
+        /// This installation's Yubico API client ID.
         client_id: String,
-        /// The key that its replies are signed with, in Base64.
+        /// The base64-encoded key that the server signs replies with.
         secret: SecretText,
-        /// The OTP.
         otp: SecretText,
     },
-    /// What does another server say about this login?
+    /// Forwards a login to another server.
     AskServer {
         /// The servers; the next one is asked only if the previous one cannot be reached.
         servers: Vec<RemoteServer>,
-        /// What is asked.
         login: ForwardedLogin,
     },
-    /// Which users have these ids? Ids that nobody has are missing from the answer.
+    /// Looks up several users. Unknown IDs are omitted from the answer.
     UsersById {
-        /// The resolver asked.
         resolver: ResolverRef,
         /// The ids, in order.
         user_ids: Vec<UserId>,
-        /// The page of tokens they are wanted for, so that it need not be searched again once the answer arrives.
+        /// The page of tokens that these users own, kept so that the search need not be repeated.
         page: Option<Arc<FoundPage>>,
     },
-    /// Has the user's password changed? The answer is a text that changes with it.
+    /// Fetches a value that changes whenever the user's password does.
     PasswordMark {
-        /// The resolver asked.
         resolver: ResolverRef,
-        /// The user.
         user_id: UserId,
     },
-    /// Is this the signature of the message under one of the keys (RSA PKCS #1 v1.5 with SHA-256)?
+    /// Verifies an RSA PKCS #1 v1.5 signature with SHA-256 against any of the keys.
     VerifySignature {
         /// Public keys in PEM form.
         public_key: String,
-        /// What is signed.
         message: String,
-        /// The signature.
         signature: Vec<u8>,
     },
-    /// May this request make a long list now? The node itself answers, when it is the request's turn.
+    /// Requests a permit to build a long list. The node answers once a permit is available.
     Turn {
-        /// What is listed.
         list: LongList,
-        /// The page of tokens that was found already, as in [`Self::UsersById`].
+        /// The page of tokens found so far, as in [`Self::UsersById`].
         page: Option<Arc<FoundPage>>,
     },
 }
@@ -245,9 +210,8 @@ pub enum Question {
 /// A page of the token list that still lacks the owners' names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundPage {
-    /// The tokens in their order.
     pub serials: Vec<Serial>,
-    /// Number of the page, counted from 1.
+    /// The 1-based page number.
     pub number: u64,
     /// Tokens per page.
     pub size: u64,
@@ -255,53 +219,48 @@ pub struct FoundPage {
     pub pages: u64,
     /// Number of tokens on all pages.
     pub tokens: u64,
-    /// Numbers of tokens in each state, if asked for.
+    /// Token counts by state, if requested.
     pub groups: [u64; 6],
 }
 
-/// A server that decides about logins.
+/// A server that logins can be forwarded to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RemoteServer {
-    /// One with LinOTP's web interface.
+    /// A server with LinOTP's HTTP API.
     Http {
-        /// Where the login is sent, without a query.
+        /// The endpoint URL, without a query string.
         url: String,
-        /// Whether its certificate has to be valid.
         verifies: bool,
     },
-    /// A RADIUS server.
     Radius {
         /// Name or address; an IPv6 address without brackets.
         host: String,
         /// UDP port.
         port: u16,
-        /// The secret shared with it.
         secret: SecretText,
-        /// How this server calls itself.
+        /// The name that Tessera sends to identify itself.
         nas_identifier: String,
-        /// Whether a reply counts only with a Message-Authenticator. Otherwise this is required from the first reply
-        /// that has one.
+        /// If false, a Message-Authenticator is only required once the server has sent one.
         signs: bool,
     },
 }
 
-/// A login as another server receives it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForwardedLogin {
     /// The login, without a realm.
     pub user: String,
-    /// What the client sent as `pass`.
+    /// The client's `pass` parameter.
     pub pass: SecretText,
-    /// The transaction being answered, as the server named it.
+    /// The remote server's transaction ID, when answering a challenge.
     pub transaction: Option<String>,
-    /// Further parameters for a web interface.
+    /// Additional HTTP parameters.
     pub parameters: Vec<(String, String)>,
 }
 
-/// What another server says.
+/// The response to a forwarded login.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RemoteReply {
-    /// The body of a web interface's reply with status 200, as it came.
+    /// The raw body of an HTTP 200 response.
     Http(String),
     /// RADIUS Access-Accept.
     Accepted,
@@ -316,50 +275,45 @@ pub enum RemoteReply {
     },
 }
 
-/// The outside world's answer.
+/// The answer to a [`Question`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// To `UserByLogin`, `UserById`.
+    /// Answers `UserByLogin` and `UserById`.
     User(Option<Arc<UserEntry>>),
-    /// To `SearchUsers`, `UsersById`; to `UserByLogin` if several users have the login.
+    /// Answers `SearchUsers` and `UsersById`, and `UserByLogin` if the login is ambiguous.
     Users(Vec<Arc<UserEntry>>),
-    /// To `CheckPassword`, `VerifyPasswordHash`, `VerifySignature`.
+    /// Answers `CheckPassword`, `VerifyPasswordHash`, `VerifySignature`.
     Verdict(bool),
-    /// To `LoadResolver`: it can be used. To `Turn`: it is the request's turn.
+    /// Signals success for `LoadResolver` and `ListPermit`.
     Loaded,
-    /// To `HashPassword`, `PasswordMark`.
+    /// Answers `HashPassword` and `PasswordFingerprint`.
     Hash(SecretText),
-    /// To `MakeSigningKey`: an RSA key in PKCS#8 and base64.
+    /// Answers `MakeSigningKey` with an RSA key in base64-encoded PKCS#8.
     SigningKey(SecretText),
-    /// To `ValidateYubico`: a reply that says whether the OTP is right.
+    /// Answers `ValidateYubico`.
     Yubico {
         /// The nonce that was sent.
         nonce: String,
-        /// The body of the reply.
         body: String,
     },
-    /// To `AskServer`.
+    /// Answers `ForwardLogin`.
     Remote(RemoteReply),
-    /// To `TestResolver`.
     Tested(ResolverTest),
-    /// To `TestProvider`.
     ProviderTested(ProviderTest),
-    /// The outside world did not answer, or the definition is unusable; the text is for administrators.
+    /// The external service did not respond or is misconfigured. The message is meant for administrators.
     Unavailable(String),
-    /// To any question for a resolver: as [`Self::Unavailable`], with the cause.
+    /// Like [`Self::Unavailable`], but for resolvers and with a typed cause.
     ResolverFailed(ResolverFailure),
 }
 
-/// Everything a decision is given besides the state.
+/// All inputs to a decision other than the state.
 #[derive(Clone, Copy, Debug)]
 pub struct Facts<'a> {
     /// Cluster time.
     pub now: UnixMillis,
     /// Fresh random bytes of this attempt; every serial, salt and nonce is derived from them.
     pub entropy: &'a [u8; 32],
-    /// The cluster keys.
     pub keyring: &'a Keyring,
-    /// Who asks.
     pub caller: &'a Caller,
     /// The questions answered so far.
     pub answers: &'a [(Question, Answer)],
@@ -368,7 +322,7 @@ pub struct Facts<'a> {
 /// A deterministic stream of random bytes, expanded from the entropy of an attempt with HMAC-SHA-256 in counter mode.
 pub struct Random {
     entropy: Zeroizing<[u8; 32]>,
-    /// Made for the first byte: most decisions need none.
+    /// Initialized lazily, because most decisions need no random bytes.
     mac: Option<Hmac<Sha256>>,
     block: [u8; 32],
     used: usize,
@@ -382,13 +336,11 @@ impl std::fmt::Debug for Random {
 }
 
 impl Random {
-    /// A stream from this entropy.
     #[must_use]
     pub fn new(entropy: &[u8; 32]) -> Self {
         Self { entropy: Zeroizing::new(*entropy), mac: None, block: [0; 32], used: 32, counter: 0 }
     }
 
-    /// The next bytes of the stream.
     pub fn bytes<const N: usize>(&mut self) -> [u8; N] {
         let mut out = [0; N];
         self.fill(&mut out);
@@ -410,7 +362,7 @@ impl Random {
         }
     }
 
-    /// A uniform number below `bound` (0 if `bound` is 0), without modulo bias.
+    /// Returns a uniform number below `bound` (0 if `bound` is 0), without modulo bias.
     pub fn below(&mut self, bound: u32) -> u32 {
         let Some(limit) = (u32::MAX - u32::MAX.checked_rem(bound).unwrap_or(0)).checked_sub(1) else {
             return 0;
@@ -426,7 +378,7 @@ impl Random {
 
 pub(crate) const API_KEYS: &str = "useridresolver.ApiKeyResolver.IdResolver.api-keys";
 
-/// Whether an administrator is a program with a key.
+/// Returns true if the administrator authenticated with an API key.
 pub(crate) fn is_key(administrator: &Administrator) -> bool {
     administrator.resolver.as_str() == API_KEYS
 }

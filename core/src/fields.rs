@@ -1,7 +1,7 @@
 //! The configuration fields of each kind of resolver and provider.
 //!
 //! The tables in [`resolver`] and [`provider`] are the single source of keys, types and defaults for validation, the
-//! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's. Labels and help texts are English; the web interface
+//! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's. Labels and help are in English; the admin UI
 //! translates them by key.
 
 pub mod provider;
@@ -39,7 +39,7 @@ pub enum Presence {
     Optional(&'static str),
 }
 
-/// The purpose of a field that several kinds have under different keys. CLI flags map to roles.
+/// The purpose of a field whose key differs between resolver or provider types. CLI flags map to roles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// The host name or URL of the server.
@@ -58,12 +58,10 @@ pub enum Role {
     CaCertificate,
 }
 
-/// A configuration field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Field {
     /// The parameter name. In a provider's settings, a dot separates an object from its member.
     pub key: &'static str,
-    /// The type of the value.
     pub value_type: FieldType,
     /// Whether the field must be given, and its default.
     pub presence: Presence,
@@ -114,26 +112,24 @@ impl Field {
         Self { help, ..self }
     }
 
-    /// The value that applies if the field is omitted; empty if there is none.
+    /// Returns the default value, or an empty string if there is none.
     #[must_use]
     pub const fn default_value(&self) -> &'static str {
         if let Presence::Optional(default) = self.presence { default } else { "" }
     }
 
-    /// Whether the value must never be shown.
+    /// Returns true if the value must never be shown.
     #[must_use]
     pub const fn is_secret(&self) -> bool {
         matches!(self.value_type, FieldType::Secret)
     }
 }
 
-/// The field with this key.
 #[must_use]
 pub fn by_key(fields: &'static [Field], key: &str) -> Option<&'static Field> {
     fields.iter().find(|field| field.key == key)
 }
 
-/// The field with this role.
 #[must_use]
 pub fn by_role(fields: &'static [Field], role: Role) -> Option<&'static Field> {
     fields.iter().find(|field| field.role == Some(role))

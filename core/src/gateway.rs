@@ -1,4 +1,4 @@
-//! The RADIUS clients of a cluster, and which of them an address belongs to.
+//! RADIUS clients and their lookup by address.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -10,12 +10,9 @@ use crate::record::{GatewayCredential, GatewayV1};
 use crate::secret::{Keyring, Purpose, SealError};
 use crate::user::GatewayName;
 
-/// A RADIUS client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Gateway {
-    /// Its name.
     pub name: GatewayName,
-    /// As it is stored.
     pub record: Arc<GatewayV1>,
     pub(crate) networks: Vec<IpNet>,
 }
@@ -25,7 +22,7 @@ impl Gateway {
         Self { name, networks: record.networks.iter().filter_map(|text| text.parse().ok()).collect(), record }
     }
 
-    /// Its networks as people write them: single addresses without a prefix length.
+    /// Formats the client's networks, omitting the prefix length for single addresses.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
         let is_single = |network: &IpNet| network.prefix_len() == network.max_prefix_len();
@@ -35,7 +32,7 @@ impl Gateway {
         self.networks.iter().map(text).collect()
     }
 
-    /// The name in its certificate, if it asks over TLS.
+    /// Returns the expected certificate name if the client connects over TLS.
     #[must_use]
     pub fn certificate(&self) -> Option<&str> {
         match &self.record.credential {
@@ -44,10 +41,7 @@ impl Gateway {
         }
     }
 
-    /// The shared secret; over TLS it is a fixed one (RFC 6614 section 2.3).
-    ///
-    /// # Errors
-    /// When it cannot be opened.
+    /// Decrypts the shared secret. TLS clients use a fixed secret (RFC 6614 section 2.3).
     pub fn secret(&self, keyring: &Keyring) -> Result<Zeroizing<Vec<u8>>, SealError> {
         match &self.record.credential {
             GatewayCredential::Secret(sealed) => keyring.open(Purpose::Gateway, self.name.as_str(), sealed),
@@ -56,7 +50,7 @@ impl Gateway {
     }
 }
 
-/// Of the gateways that fit, the one with the smallest network around an address.
+/// Returns the eligible client with the most specific network that contains `address`.
 pub fn closest(gateways: &[Gateway], address: IpAddr, fits: impl Fn(&Gateway) -> bool) -> Option<&Gateway> {
     let around = gateways.iter().filter_map(|gateway| {
         let networks = gateway.networks.iter().filter(|network| network.contains(&address));

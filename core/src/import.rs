@@ -1,7 +1,7 @@
-//! Token files: what vendors deliver with hardware tokens, read into enrolments.
+//! Parsers for the seed files that vendors ship with hardware tokens.
 //!
-//! Every parser is a function from text to [`Parsed`]. Files are untrusted: size, number and length are bounded,
-//! nothing panics, and no message repeats a seed.
+//! Each parser turns a string into a [`ParsedTokens`]. Files are untrusted, so all sizes are bounded, parsers never
+//! panic, and error messages never contain a seed.
 
 pub mod assignments;
 pub mod device;
@@ -22,84 +22,75 @@ use std::borrow::Cow;
 
 pub use device::{Device, Holder};
 
-/// The most tokens in one file.
+/// Maximum number of tokens per file.
 pub const TOKENS_MAX: usize = 1_000_000;
-/// The longest line, in bytes.
+/// Maximum line length in bytes.
 pub const LINE_MAX: usize = 16 * 1024;
 
-/// The description of an imported token unless the file has one.
+/// Default description for imported tokens.
 const DESCRIPTION: &str = "imported";
 
-/// A token of a file.
+/// A token read from a file.
 #[derive(Clone, Debug)]
 pub struct Row {
-    /// The line it is on or begins at, or the number of its element; from 1.
+    /// The 1-based line where the token starts, or its element number.
     pub place: usize,
-    /// What the file says about it.
     pub token: Device,
-    /// The counter of the device, if the file tells.
+    /// The device's counter, if the file includes it.
     pub counter: Option<u64>,
-    /// The identity of the device, if it is a Yubikey that sends one.
+    /// Set for Yubikeys that send a public ID.
     pub identity: Option<Box<Identity>>,
 }
 
-/// The public identity of a Yubikey, only the beginning of which is in its serial.
+/// A Yubikey's public ID. The short serial contains only its first bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// What precedes each OTP, in modhex.
+    /// The modhex prefix of each OTP.
     pub public_id: String,
-    /// The serial with the whole identity, for a key that cannot have the short one.
+    /// A serial with the full ID, used if the short serial is taken.
     pub serial: String,
-    /// Which other keys in the file have the same short serial.
     pub sharing: Sharing,
 }
 
-/// Whether other keys of a file have the same short serial.
+/// Whether other keys in the file have the same short serial.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sharing {
-    /// No other key has.
     Nobody,
-    /// Only later keys have.
+    /// This is the first of several keys with the serial.
     First,
-    /// An earlier key has.
+    /// An earlier key has the same serial.
     Later,
 }
 
 impl Row {
-    /// The serial.
     #[must_use]
     pub fn serial(&self) -> &str {
         &self.token.serial
     }
 }
 
-/// A row that is not a token to be imported.
+/// A row that contains no importable token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Skipped {
-    /// As in [`Row`].
     pub place: usize,
-    /// Why.
     pub reason: &'static str,
 }
 
-/// A file that was read.
 #[derive(Clone, Debug, Default)]
 pub struct Parsed {
-    /// The tokens, in their order.
+    /// The tokens in file order.
     pub rows: Vec<Row>,
     /// Rows that were skipped because they are not tokens.
     pub skipped: Vec<Skipped>,
-    /// Tokens that cannot be read. The others are not affected.
+    /// Tokens that failed to parse. They do not affect the others.
     pub failed: Vec<ImportError>,
 }
 
-/// Why a file, or a token in it, cannot be imported. Names the place, never a value that may be secret.
+/// An error in a token file. It gives the line number but never a value that may be secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {place}: {problem}")]
 pub struct ImportError {
-    /// As in [`Row`].
     pub place: usize,
-    /// What is wrong, and what would be right.
     pub problem: String,
 }
 
@@ -110,7 +101,7 @@ impl ImportError {
 }
 
 impl Parsed {
-    /// For a file with a token in each line. A list that grows step by step leaves as much behind as it takes in the end.
+    /// Preallocates one row per non-empty line, because growing the vector would double the memory use.
     fn for_lines_of(text: &str) -> Self {
         let filled = lines(text).map_while(Result::ok).filter(|(_, line)| !line.trim().is_empty());
         Self { rows: Vec::with_capacity(filled.take(TOKENS_MAX).count()), ..Self::default() }
@@ -118,31 +109,30 @@ impl Parsed {
 
     fn add(&mut self, row: Row) -> Result<(), ImportError> {
         if row.token.seed.expose().trim().is_empty() {
-            // Everybody would know its OTPs.
+            // With an empty seed, anyone could compute the OTPs.
             self.skip(row.place, "no key");
             return Ok(());
         }
         if self.rows.len() >= TOKENS_MAX {
-            return Err(ImportError::at(row.place, format!("a file may have {TOKENS_MAX} tokens")));
+            return Err(ImportError::at(row.place, format!("a file may contain at most {TOKENS_MAX} tokens")));
         }
         self.rows.push(row);
         Ok(())
     }
 
-    /// Notes a token that cannot be read.
     fn fail(&mut self, error: ImportError) {
-        // As for skipped rows.
+        // Limit memory use.
         if self.failed.len() < TOKENS_MAX {
             self.failed.push(error);
         }
     }
 
-    /// The cells of a row with its line number. An unreadable row is noted.
+    /// Returns a row's line number and cells, or records the error if the row is malformed.
     fn cells<'t>(&mut self, (place, cells): table::Row<'t>) -> Option<(usize, Vec<Cow<'t, str>>)> {
         cells.map_err(|problem| self.fail(problem)).ok().map(|cells| (place, cells))
     }
 
-    /// Takes a token, or why it could not be read.
+    /// Records a parsed token or its error.
     fn take(&mut self, row: Result<Row, ImportError>) -> Result<(), ImportError> {
         match row {
             Ok(row) => self.add(row),
@@ -154,15 +144,14 @@ impl Parsed {
     }
 
     fn skip(&mut self, place: usize, reason: &'static str) {
-        // If very many rows are skipped, the first ones tell enough.
+        // Limit memory use; the first entries are enough to diagnose the file.
         if self.skipped.len() < TOKENS_MAX {
             self.skipped.push(Skipped { place, reason });
         }
     }
 }
 
-/// The numbered lines of a text without their ends, which may be those of Unix, Windows or old Macs. A leading byte
-/// order mark is dropped.
+/// Returns numbered lines, split at LF, CRLF or CR. Strips a leading byte order mark.
 fn lines(text: &str) -> impl Iterator<Item = Result<(usize, &str), ImportError>> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let lines = text.lines().flat_map(|line| line.split('\r'));
@@ -174,7 +163,7 @@ fn lines(text: &str) -> impl Iterator<Item = Result<(usize, &str), ImportError>>
     })
 }
 
-/// The hash that a seed with this many hex digits is made for.
+/// Infers the hash algorithm from the number of hex digits in a seed.
 const fn hash_by_length(digits: usize) -> &'static str {
     match digits {
         128 => "sha512",
@@ -183,7 +172,7 @@ const fn hash_by_length(digits: usize) -> &'static str {
     }
 }
 
-/// What the tests of the formats compare: everything that matters of a row, the seed included.
+/// Formats each row, including its seed, for comparison in tests.
 #[cfg(test)]
 fn shown(parsed: &Parsed) -> Vec<String> {
     parsed

@@ -1,9 +1,9 @@
-//! The OTP core of Tessera: what is replicated, and the decision of every request.
+//! Tessera's core: the replicated data model and the logic that decides every request.
 //!
-//! Everything here is a pure function over plain data. A request is decided on a [`view::View`] of the replicated state
-//! and [`facts::Facts`] (time, random bytes, answers from the outside world). The result is either a question for the
-//! outside world or a decision: a reply, record writes, audit rows and effects. The crate performs no I/O, reads no
-//! clock, draws no randomness and starts no thread; a test over its dependencies and lints guards that.
+//! All code here consists of pure functions. A request is decided from a [`view::View`] of the replicated state and
+//! [`facts::Facts`] (time, random bytes and external answers). The result is either a question for the node or a
+//! decision: a reply, record writes, audit rows and effects. The crate uses no I/O, clock, random source or threads.
+//! Lints and a dependency test enforce this.
 //!
 //! Start reading at [`decide`], then [`view`] (what a decision reads becomes its preconditions), [`record`] (what is
 //! replicated) and [`token`] (one file per token type).

@@ -1,4 +1,4 @@
-//! LinOTP's subscription files: read, counted and shown. They never prevent a login or an enrolment.
+//! LinOTP subscription files. They are informational and never block a login or an enrollment.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -14,10 +14,9 @@ const END: &str = "-----END LICENSE-----";
 const BEGIN_SIGNATURE: &str = "-----BEGIN LICENSE SIGNATURE-----";
 const END_SIGNATURE: &str = "-----END LICENSE SIGNATURE-----";
 
-/// The fewest entries a file may have.
 const ENTRIES_MIN: usize = 10;
 
-/// How many tokens or users above the volume are tolerated.
+/// Number of tokens or users tolerated above the licensed volume.
 const GRACE: u64 = 2;
 
 const DAY: u64 = 86_400;
@@ -25,32 +24,29 @@ const DAY: u64 = 86_400;
 /// A subscription file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Licence {
-    /// Its entries in the order of the file.
+    /// The entries in file order.
     pub entries: Vec<(String, String)>,
-    /// What is signed: the lines of the entries.
+    /// The entry lines, as covered by the signature.
     pub signed: String,
     /// RSA PKCS #1 v1.5 with SHA-256.
     pub signature: Vec<u8>,
 }
 
-/// Why a text is not a subscription file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LicenceError {
-    /// A line that begins or ends a part is missing.
+    /// A BEGIN or END line is missing.
     #[error("the line '{0}' is missing")]
     Frame(&'static str),
     /// A line without `=`.
     #[error("line {0} has no '='")]
     Entry(usize),
-    /// Too few entries.
-    #[error("there are {0} entries, at least 10 are needed")]
+    #[error("expected at least 10 entries, found {0}")]
     Few(usize),
-    /// The signature is not base64.
-    #[error("the signature is not in base64")]
+    #[error("the signature is not valid base64")]
     Signature,
 }
 
-/// What a subscription is for.
+/// The quantity that a subscription covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Volume {
     /// Active tokens, except those that forward to another one.
@@ -60,10 +56,6 @@ pub enum Volume {
 }
 
 impl Licence {
-    /// Reads a file.
-    ///
-    /// # Errors
-    /// [`LicenceError`].
     pub fn parse(text: &str) -> Result<Self, LicenceError> {
         let lines = between(text, BEGIN, END)?;
         let mut entries = Vec::new();
@@ -82,38 +74,38 @@ impl Licence {
         Ok(Self { entries, signed, signature })
     }
 
-    /// An entry that is not empty.
+    /// Returns an entry's value unless it is empty.
     #[must_use]
     pub fn get(&self, key: &str) -> Option<&str> {
         let found = self.entries.iter().find(|(known, _)| known == key);
         found.map(|(_, value)| value.as_str()).filter(|value| !value.is_empty())
     }
 
-    /// What the subscription is for; `None` if it names no number.
+    /// Returns the licensed volume, if the file specifies one.
     #[must_use]
     pub fn volume(&self) -> Option<Volume> {
         let number = |key| self.get(key).and_then(|text| text.parse().ok());
         number("user-num").map(Volume::Users).or_else(|| number("token-num").map(Volume::Tokens))
     }
 
-    /// The text that says when it ends.
+    /// Returns the unparsed expiry date.
     fn end(&self) -> Option<&str> {
         ["expire", "subscription", "date"].into_iter().find_map(|key| self.get(key))
     }
 
-    /// The beginning of its last day; `None` if it has no end, or one that cannot be read. A number of days counts from
-    /// `installed`.
+    /// Returns the start of the last valid day, or `None` if the expiry is missing, invalid or `never`. A relative
+    /// expiry counts from `installed`.
     #[must_use]
     pub fn last_day(&self, installed: UnixMillis) -> Option<UnixMillis> {
         let day = self.end().and_then(|text| last_day(text, installed)).flatten()?;
         day.checked_mul(DAY).map(UnixMillis::from_seconds)
     }
 
-    /// Why it is not valid now; `None` if it is. A number of days counts from `installed`, the time of installation.
+    /// Returns why the subscription is invalid, if it is. A relative expiry counts from `installed`.
     #[must_use]
     pub fn problem(&self, state: &dyn StateRead, now: UnixMillis, installed: UnixMillis) -> Option<String> {
         match self.end().map(|text| last_day(text, installed)) {
-            Some(None) => return Some("the end of the subscription cannot be read".to_owned()),
+            Some(None) => return Some("the subscription has an invalid expiry date".to_owned()),
             Some(Some(Some(last))) if now.seconds() / DAY > last => {
                 return Some("the subscription has expired".to_owned());
             }
@@ -135,8 +127,8 @@ fn between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<
     rest.split_once(end).map(|(inner, _)| inner).ok_or(LicenceError::Frame(end))
 }
 
-/// The last day, counted from 1970, in any of the ways to write it; `Some(None)` for never.
-#[expect(clippy::option_option, reason = "unreadable, without end, and with an end are three answers")]
+/// Parses an expiry date into days since 1970. Returns `Some(None)` for `never`.
+#[expect(clippy::option_option, reason = "distinguishes an invalid date from no expiry")]
 fn last_day(text: &str, installed: UnixMillis) -> Option<Option<u64>> {
     if text.eq_ignore_ascii_case("never") {
         return Some(None);
@@ -167,7 +159,7 @@ fn last_day(text: &str, installed: UnixMillis) -> Option<Option<u64>> {
     Some(Some(date.instant()?.seconds() / DAY))
 }
 
-/// How much of a volume is used.
+/// Counts the tokens or users that `volume` applies to.
 #[must_use]
 pub fn used(state: &dyn StateRead, volume: Volume) -> u64 {
     let mut tokens = 0;
@@ -195,7 +187,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::test_state::TestState;
 
-    /// A file with these entries and eight further ones.
+    /// Builds a file with these entries plus a fixed set.
     pub(crate) fn file(entries: &str) -> String {
         format!(
             "{BEGIN}\ncomment=a\nissuer=b\nlicensee=c\nlicense-number=1\naddress=d\ncontact-name=e\n\

@@ -1,7 +1,7 @@
-//! Users that are imported from a file and kept in the cluster, so that they are the same on all nodes.
+//! Users imported from a file and stored in the cluster.
 //!
-//! All users of a resolver are one sealed parameter of its definition. So an import takes effect completely or not at
-//! all, renaming or deleting the resolver includes its users, and nothing is readable without the cluster key.
+//! All users of a resolver are kept in one encrypted parameter of its definition. As a result, imports are atomic,
+//! renaming or deleting the resolver includes its users, and nothing is readable without the cluster key.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,49 +11,39 @@ use crate::csv;
 use crate::import::spelling::is_rounded;
 use crate::import::table;
 
-/// The parameter with the users.
+/// The resolver parameter that holds the users.
 pub const USERS: &str = "Users";
 
-/// Bytes of the stored form: about 15,000 users. A transaction may have four megabytes.
+/// Maximum serialized size, enough for about 15,000 users. Transactions are limited to 4 MB.
 pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
 
 /// There are more users than a managed resolver can hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the users take {0} bytes, and a managed resolver holds {STORED_BYTES_MAX}: use a database for so many"
+    "the users need {0} bytes, but a managed resolver holds at most {STORED_BYTES_MAX}: use a database instead"
 )]
 pub struct TooMany(pub usize);
 
-/// Rows of a file that are kept while it is read: all but empty ones, and comments of a passwd file.
+/// Maximum number of rows in a file, excluding empty rows and passwd comments.
 const ROWS_MAX: usize = 200_000;
-/// Fields of all those rows, without the empty ones at their ends.
+/// Maximum total number of fields, excluding trailing empty ones.
 const FIELDS_MAX: usize = 20 * ROWS_MAX;
 
-/// The stored form of users, before it is sealed.
-///
-/// # Errors
-/// If it is too long.
+/// Serializes users for storage, before encryption.
 pub fn stored_form(users: &[ManagedUser]) -> Result<Vec<u8>, TooMany> {
     let text = serde_json::to_vec(users).unwrap_or_default();
     if text.len() > STORED_BYTES_MAX { Err(TooMany(text.len())) } else { Ok(text) }
 }
 
-/// A user as imported. The `Debug` form does not show the password.
+/// An imported user. `Debug` output omits the password.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManagedUser {
-    /// Id inside the resolver.
     pub userid: String,
-    /// Login.
     pub username: String,
-    /// Surname.
     pub surname: String,
-    /// Given name.
     pub givenname: String,
-    /// E-mail address.
     pub email: String,
-    /// Phone number.
     pub phone: String,
-    /// Mobile phone number.
     pub mobile: String,
     /// The hash of the password; empty if there is none.
     pub password: String,
@@ -69,7 +59,7 @@ impl std::fmt::Debug for ManagedUser {
 }
 
 impl ManagedUser {
-    /// The field that a column of a file is mapped to.
+    /// Returns the field with the given name.
     fn field(&mut self, name: &str) -> Option<&mut String> {
         Some(match name {
             "userid" => &mut self.userid,
@@ -84,7 +74,7 @@ impl ManagedUser {
         })
     }
 
-    /// What others see: everything but the password.
+    /// Returns all fields except the password.
     #[must_use]
     pub fn attributes(&self) -> BTreeMap<String, String> {
         [
@@ -101,22 +91,20 @@ impl ManagedUser {
     }
 }
 
-/// The format of a file with users.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileForm {
-    /// One user per line, with a character between the fields.
+    /// One user per line, with delimited fields.
     Csv {
-        /// Separates the fields; by default the one that most lines have.
+        /// Detected automatically if `None`.
         delimiter: Option<char>,
         /// Encloses a field that contains the delimiter; doubled inside it.
         quote: char,
         /// Whether the first line names the columns.
         skip_header: bool,
-        /// The column of each field, counted from 0. By default a line with column names decides, or else the usual
-        /// order applies.
+        /// The 0-based column of each field. If `None`, the header row or the default order is used.
         columns: Option<BTreeMap<String, usize>>,
     },
-    /// As `/etc/passwd`.
+    /// The `/etc/passwd` format.
     Passwd,
 }
 
@@ -124,7 +112,7 @@ pub enum FileForm {
 const COLUMNS: [&str; 8] =
     ["username", "userid", "surname", "givenname", "email", "phone", "mobile", "password"];
 
-/// What the columns are called elsewhere, in letters and digits.
+/// Alternative column names, normalized to lowercase letters and digits.
 const OTHER_NAMES: [(&str, &[&str]); 8] = [
     ("username", &["login", "loginname", "user", "samaccountname", "benutzername", "benutzer"]),
     ("userid", &["id", "uid", "employeeid", "employeenumber", "personalnummer"]),
@@ -139,7 +127,7 @@ const OTHER_NAMES: [(&str, &[&str]); 8] = [
 /// The column of each field, counted from 0.
 type Columns = BTreeMap<String, usize>;
 
-/// How many titles may precede the column names.
+/// Maximum number of title rows before the header.
 const TITLES_MAX: usize = 5;
 
 impl Default for FileForm {
@@ -151,48 +139,43 @@ impl Default for FileForm {
 /// Why a file cannot be imported.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
-    /// Not read to its end: a row takes a kilobyte meanwhile.
+    /// Parsing stopped early, because each row takes about a kilobyte of memory.
     #[error(
         "the file has more than {ROWS_MAX} rows or {FIELDS_MAX} fields, far more than a managed resolver holds: \
-         use a database for so many"
+         use a database instead"
     )]
     TooLong,
-    /// A field that users do not have.
     #[error(
-        "there is no field '{0}': username, userid, surname, givenname, email, phone, mobile and password are known"
+        "unknown field '{0}'; expected username, userid, surname, givenname, email, phone, mobile or password"
     )]
     UnknownField(String),
     /// Two lines have the same id or login.
-    #[error("line {line}: there is another user with this {what}")]
+    #[error("line {line}: duplicate {what}")]
     Duplicate {
         /// The second line.
         line: usize,
-        /// `userid` or `username`; not the text, which is a password if the columns are mixed up.
+        /// `userid` or `username`. The value is omitted because it could be a password if the columns are mixed up.
         what: &'static str,
     },
-    /// Everything after it would be one field.
-    #[error("line {0}: a quotation mark is not closed")]
+    /// The rest of the file would be parsed as one field.
+    #[error("line {0}: unclosed quote")]
     OpenQuote(usize),
-    /// A user who is not read would be removed.
-    #[error("line {line}: there is no {what}")]
+    /// Skipping the row instead would delete that user.
+    #[error("line {line}: missing {what}")]
     Incomplete {
-        /// The line.
         line: usize,
         /// `userid` or `username`.
         what: &'static str,
     },
-    /// The columns have names, but a required one is missing.
-    #[error("line {line}: no column is called {what}; say which one it is")]
+    /// The header lacks a required column.
+    #[error("line {line}: no column is named {what}; specify the column mapping")]
     NoColumn {
-        /// The line with the names.
         line: usize,
         /// `userid` or `username`.
         what: &'static str,
     },
-    /// Nobody can type it.
     #[error("line {line}: there is a control character in the {what}")]
     Control {
-        /// The line.
         line: usize,
         /// `userid` or `username`.
         what: &'static str,
@@ -200,13 +183,11 @@ pub enum FileError {
     /// The missing digits are lost.
     #[error("line {line}: a spreadsheet has rounded the {what}: format the column as text")]
     Rounded {
-        /// The line.
         line: usize,
-        /// The field.
         what: &'static str,
     },
-    /// There are lines, but none names a user.
-    #[error("the file names no user")]
+    /// The file has content but no users.
+    #[error("the file contains no users")]
     Empty,
 }
 
@@ -214,9 +195,6 @@ pub enum FileError {
 ///
 /// An empty file means no users. Users missing from the file are removed, so a line that cannot be read is an error; in
 /// a passwd file, lines without an id or a login are skipped.
-///
-/// # Errors
-/// [`FileError`]; nothing in the file is usable then.
 pub fn parse(text: &str, form: &FileForm) -> Result<Vec<ManagedUser>, FileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut users = Vec::new();
@@ -241,7 +219,7 @@ pub fn parse(text: &str, form: &FileForm) -> Result<Vec<ManagedUser>, FileError>
     if users.is_empty() && !text.trim().is_empty() { Err(FileError::Empty) } else { Ok(users) }
 }
 
-/// The users of a table with their line numbers.
+/// Converts rows to users, keeping their line numbers.
 fn csv_users(
     mut rows: Vec<(usize, Vec<String>)>,
     skip_header: bool,
@@ -273,12 +251,12 @@ fn usual_columns() -> Columns {
     COLUMNS.iter().enumerate().map(|(column, field)| ((*field).to_owned(), column)).collect()
 }
 
-/// `sep=;`, which may have been split at the separator it names.
+/// Detects a `sep=;` line, which may already have been split at that delimiter.
 fn is_separator(row: &[String]) -> bool {
     matches!(row, [only] if table::separator(only.trim()).is_some() || only.trim().eq_ignore_ascii_case("sep="))
 }
 
-/// The row with the column names, and the column of each field. Titles, which fill one column, may precede it.
+/// Finds the header row and maps each field to its column. Single-cell title rows may precede the header.
 fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, FileError> {
     for (place, (line, row)) in rows.iter().enumerate().take(TITLES_MAX) {
         let (mut columns, mut known) = (Columns::new(), 0);
@@ -294,12 +272,12 @@ fn header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, Fil
         let filled = row.iter().filter(|field| !field.trim().is_empty()).count();
         let missing = ["username", "userid"].into_iter().find(|field| !columns.contains_key(*field));
         match missing {
-            // In the usual order the other titles may be anything.
+            // If the known columns are in default order, the other headers do not matter.
             None if columns.iter().all(|(field, column)| COLUMNS.get(*column) == Some(&field.as_str())) => {
                 return Ok(Some((place, usual_columns())));
             }
             None => return Ok(Some((place, columns))),
-            // No user is named like all of their columns.
+            // A row with this many known column names is a header, not a user.
             Some(what) if columns.len() > 2 || (filled > 1 && known == filled) => {
                 return Err(FileError::NoColumn { line: *line, what });
             }
@@ -337,13 +315,12 @@ fn from_row(
     Ok(user)
 }
 
-/// The rows of a CSV file while it is read. A spreadsheet may save a million empty rows and thousands of empty columns, which
-/// take no memory here.
+/// Accumulates CSV rows without storing empty rows or trailing empty fields. Spreadsheets can emit millions of them.
 #[derive(Default)]
 struct Rows {
     full: Vec<(usize, Vec<String>)>,
     last: Vec<String>,
-    /// Blank fields behind those of `last`.
+    /// Number of empty fields seen since the end of `last`.
     blanks: usize,
     fields: usize,
 }
@@ -371,7 +348,7 @@ impl Rows {
     }
 }
 
-/// The rows of a CSV file (RFC 4180) with the lines they begin on. Lines end as on Unix, Windows or old Macs.
+/// Splits a CSV file (RFC 4180) into rows with their starting line numbers. Accepts LF, CRLF and CR.
 fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<String>)>, FileError> {
     let mut rows = Rows::default();
     let (mut rest, mut line, mut begin) = (text, 1_usize, 1_usize);
@@ -417,16 +394,14 @@ fn passwd_rows(text: &str) -> Result<Vec<(usize, ManagedUser)>, FileError> {
     if rows.len() > ROWS_MAX { Err(FileError::TooLong) } else { Ok(rows) }
 }
 
-/// What an import does, as ids with logins. The names are LinOTP's: `updated` users are those that stay as they are.
+/// The changes made by an import, as maps from ID to login. Following LinOTP's naming, `updated` means unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Differences {
-    /// New users.
     pub created: BTreeMap<String, String>,
-    /// Users that stay as they are.
+    /// Unchanged users.
     pub updated: BTreeMap<String, String>,
-    /// Users that change.
     pub modified: BTreeMap<String, String>,
-    /// Users that the file does not name.
+    /// Users missing from the file.
     pub deleted: BTreeMap<String, String>,
 }
 
@@ -506,7 +481,7 @@ mod tests {
         );
     }
 
-    /// As spreadsheets and old Macs save them, and with the personnel office's column names.
+    /// Covers spreadsheet exports, CR line endings and HR column names.
     #[test]
     fn a_list_is_the_same_however_it_was_saved() {
         let expected = [

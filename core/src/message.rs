@@ -1,6 +1,6 @@
-//! Messages that carry an OTP: which provider gets them ([`route`]) and what they say ([`text`]).
+//! Outgoing OTP messages: provider failover ([`route`]) and templates ([`text`]).
 //!
-//! [`crate::decide::messages::wording`] asks what policies say about them.
+//! The policies that configure them are evaluated in [`crate::decide::messages::wording`].
 
 pub mod class;
 pub mod mask;
@@ -15,18 +15,16 @@ use self::text::Content;
 use crate::record::ProviderV1;
 use crate::user::{ProviderName, TransactionId};
 
-/// The providers of one channel that are configured.
+/// The configured providers of one channel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Providers {
-    /// All of them.
     pub names: BTreeSet<ProviderName>,
-    /// The one chosen as default; it may have been deleted since.
+    /// The configured default, which may have been deleted since.
     pub chosen: Option<ProviderName>,
 }
 
 impl Providers {
-    /// The provider used where no policy names one: the chosen one, else the first by name, which is the same on every
-    /// node.
+    /// Returns the provider to use if no policy names one. Falls back to the first by name, so that all nodes agree.
     #[must_use]
     pub fn default_provider(&self) -> Option<&ProviderName> {
         let chosen = self.chosen.as_ref().filter(|name| self.names.contains(*name));
@@ -34,24 +32,19 @@ impl Providers {
     }
 }
 
-/// A provider a message may be handed to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProviderRef {
-    /// Its name.
     pub name: ProviderName,
-    /// Its definition.
     pub definition: Arc<ProviderV1>,
 }
 
-/// A message as the node that delivers it needs it.
+/// A message that is ready for delivery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outgoing {
-    /// Its id: that of its challenge, or one of its own.
+    /// The challenge's ID, or a separate ID for messages without a challenge.
     pub id: TransactionId,
-    /// How it reaches its user.
     pub channel: Channel,
     /// The providers that may be tried, in this order.
     pub providers: Vec<ProviderRef>,
-    /// What it says, and to whom.
     pub content: Content,
 }

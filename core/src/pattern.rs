@@ -1,6 +1,6 @@
 //! Patterns with `*`, for filtering lists.
 
-/// Whether a text matches a pattern in which `*` stands for any sequence and everything else for itself.
+/// Matches `text` against a pattern in which `*` is the only wildcard.
 #[must_use]
 pub fn matches_pattern(pattern: &str, text: &str) -> bool {
     let Some((first, rest)) = pattern.split_once('*') else { return pattern == text };
@@ -18,7 +18,7 @@ pub fn matches_pattern(pattern: &str, text: &str) -> bool {
     true
 }
 
-/// As [`matches_pattern`], without regard to case.
+/// Like [`matches_pattern`], but case-insensitive.
 #[must_use]
 pub fn matches_folded(pattern: &str, text: &str) -> bool {
     matches_pattern(&pattern.to_lowercase(), &text.to_lowercase())

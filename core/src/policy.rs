@@ -1,9 +1,9 @@
-//! Policies: what administrators define for logins, enrolment, self-service and their own rights.
+//! Policies: administrator-defined rules for logins, enrollment, self-service and administrative rights.
 //!
-//! A policy names a scope, actions with values, and the realms, users, client addresses and times it applies to. It is
-//! compiled when the configuration is loaded, not per request. One file per grammar: [`items`] for actions,
-//! [`condition`] for the rest. [`catalogue`] knows every action. [`query`] is the only way to ask what applies to a
-//! request; nothing outside this module compares action names.
+//! A policy has a scope, a list of actions, and conditions on realm, user, client address and time. Policies are
+//! compiled when the configuration is loaded. [`items`] parses actions, [`condition`] parses conditions, and
+//! [`catalogue`] defines every action. All evaluation goes through [`query`]; no code outside this module compares
+//! action names.
 //!
 //! Start reading at [`PolicySet`], then [`query`].
 
@@ -27,5 +27,5 @@ pub use query::{Directory, Identity, Subject};
 pub use scope::Scope;
 pub use set::{Changes, Fault, Fields, Policy, PolicySet};
 
-/// The realm of tokens that are in no realm; only `*` matches it in policies.
+/// The pseudo-realm of tokens without a realm. In policies, only `*` matches it.
 pub const NO_REALM: &str = "/:no realm:/";

@@ -8,11 +8,11 @@ const UPPER: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const DIGITS: &str = "0123456789";
 const SPECIAL: &str = "!#$%&()*+,-./:;<=>?@[]^_";
 
-/// The longest text generated, in characters.
+/// Maximum length in characters.
 pub const LENGTH_MAX: u32 = 255;
 
-/// The characters that the letters of a policy value select: `c` lower case, `C` upper case, `n` digits, `s` special ones.
-/// A value without any of these letters stands for letters and digits.
+/// Returns the alphabet for a policy value: `c` lowercase, `C` uppercase, `n` digits, `s` special characters. Defaults
+/// to letters and digits.
 #[must_use]
 pub fn alphabet(contents: &str) -> String {
     let groups = [('c', LOWER), ('C', UPPER), ('n', DIGITS), ('s', SPECIAL)];
@@ -21,7 +21,7 @@ pub fn alphabet(contents: &str) -> String {
     if chosen.is_empty() { [LOWER, UPPER, DIGITS].concat() } else { chosen }
 }
 
-/// A text of this many random characters, at most [`LENGTH_MAX`]; it need not contain every group.
+/// Generates a random string of up to [`LENGTH_MAX`] characters. It need not contain every character class.
 pub fn make(random: &mut Random, length: u32, alphabet: &str) -> SecretText {
     let letters: Vec<char> = alphabet.chars().collect();
     let count = u32::try_from(letters.len()).unwrap_or(u32::MAX);

@@ -1,4 +1,4 @@
-//! What is replicated: records under typed keys, and the indexes over them.
+//! The replicated data model: records, their typed keys, and indexes.
 //!
 //! Everything reachable from [`Key`] and [`Record`] is stored and sent in a positional encoding: enum variants are only
 //! ever appended, structs never change once released (a changed struct is a new variant `…V2`), and no serde attribute
@@ -43,16 +43,15 @@ pub use policy::PolicyV1;
 pub use session::{SessionV1, Stage};
 pub use token::{AutoResync, CREDENTIAL_ID, InfoValue, PAIRING, Pin, TokenInfo, TokenType, TokenV1, UsageV1};
 
-/// The place of a record. Ordered, so that listings and snapshots are the same on every node.
+/// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Key {
-    /// A token's definition: what changes by administration.
+    /// A token's definition, which changes only through administration.
     Token(Serial),
-    /// A token's usage: what changes with every login.
+    /// A token's counters and timestamps, which change with every login.
     Usage(Serial),
     /// An open or recently closed challenge.
     Challenge(TransactionId),
-    /// A realm.
     Realm(RealmName),
     /// A resolver definition.
     Resolver(ResolverName),
@@ -64,25 +63,23 @@ pub enum Key {
     Revocation(Arc<str>),
     /// A secret of the cluster itself, by name.
     ClusterSecret(Arc<str>),
-    /// The answer to a request that may be repeated, by a hash of the caller and the key the client gave it.
+    /// The stored reply to an idempotent request, by a hash of the caller and the idempotency key.
     Reply(Arc<str>),
-    /// Where the retained history begins.
+    /// The start of the retained history.
     HistoryAnchor,
     /// The format level all members support.
     FormatLevel,
     /// The nodes of the cluster; there is one such record.
     Nodes,
-    /// A policy.
     Policy(PolicyName),
-    /// A provider of messages.
     Provider(Channel, ProviderName),
-    /// A message to be delivered, by the id of its challenge or one of its own.
+    /// An outbox message, by its challenge's ID or its own.
     Message(TransactionId),
-    /// Which reports were deleted.
+    /// Markers for deleted reports.
     ReportFloors,
     /// An API key, by its name.
     ApiKey(AdminLogin),
-    /// Which repairs of earlier versions' data were made. Format level 2.
+    /// The completed data migrations. Format level 2.
     Upgrades,
     /// A user's session or link, by a hash of its secret. Format level 4.
     Session(Arc<str>),
@@ -92,73 +89,48 @@ pub enum Key {
     CachedLogin(Arc<str>),
     /// The login that opened a transaction, by its root id. Format level 5.
     ChallengeOrigin(TransactionId),
-    /// What was sent to a user lately, by [`Owner::key_text`], or by the serial of a token without owner. Format level 5.
+    /// A user's recent messages and prompts, by [`Owner::key_text`] or an unassigned token's serial. Format level 5.
     Quota(Arc<str>),
     /// When an administrator was last signed out everywhere. Format level 5.
     SignedOut(Arc<str>),
 }
 
-/// A record. Cheap to clone: the contents are shared.
+/// A record. Cloning is cheap because the contents are shared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Record {
-    /// Under [`Key::Token`].
     Token(#[serde(deserialize_with = "crate::encoding::shared")] Arc<TokenV1>),
-    /// Under [`Key::Usage`].
     Usage(#[serde(deserialize_with = "crate::encoding::shared")] Arc<UsageV1>),
-    /// Under [`Key::Challenge`].
     Challenge(Arc<ChallengeV1>),
-    /// Under [`Key::Realm`].
     Realm(Arc<RealmV1>),
-    /// Under [`Key::Resolver`].
     Resolver(Arc<ResolverV1>),
-    /// Under [`Key::Setting`].
     Setting(Arc<SettingV1>),
-    /// Under [`Key::Admin`].
     Admin(Arc<AdminV1>),
-    /// Under [`Key::Revocation`].
     Revocation(RevocationV1),
-    /// Under [`Key::ClusterSecret`].
     ClusterSecret(Arc<ClusterSecretV1>),
-    /// Under [`Key::Reply`].
     Reply(Arc<ReplyV1>),
-    /// Under [`Key::HistoryAnchor`].
     HistoryAnchor(HistoryAnchorV1),
-    /// Under [`Key::FormatLevel`]; level 1 as long as there is no record.
+    /// The level is 1 if this record is absent.
     FormatLevel(u32),
-    /// Under [`Key::Nodes`].
     Nodes(Arc<NodesV1>),
-    /// Under [`Key::Policy`].
     Policy(Arc<PolicyV1>),
-    /// Under [`Key::Provider`].
     Provider(Arc<ProviderV1>),
-    /// Under [`Key::Message`].
     Message(Arc<MessageV1>),
-    /// Under [`Key::ReportFloors`].
     ReportFloors(Arc<ReportFloorsV1>),
-    /// Under [`Key::ApiKey`].
     ApiKey(Arc<ApiKeyV1>),
-    /// Under [`Key::Upgrades`].
     Upgrades(Arc<UpgradesV1>),
-    /// Under [`Key::Session`].
     Session(Arc<SessionV1>),
-    /// Under [`Key::Gateway`].
     Gateway(Arc<GatewayV1>),
-    /// Under [`Key::CachedLogin`].
     CachedLogin(Arc<CachedLoginV1>),
-    /// Under [`Key::ChallengeOrigin`].
     ChallengeOrigin(Arc<ChallengeOriginV1>),
-    /// Under [`Key::Quota`].
     Quota(Arc<QuotaV1>),
-    /// Under [`Key::SignedOut`].
     SignedOut(SignedOutV1),
 }
 
-/// A set of keys with its own revision, derived from the records, so that a decision notices when something *appears*
-/// that it would have looked at.
+/// A derived set of keys with its own revision. It lets a transaction conflict when a relevant record is added.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum IndexKey {
-    /// Settings, realms, resolvers, policies, providers and gateways: everything in [`crate::configuration::Configuration`].
-    /// Unlike for the other indexes, the revision also changes when the *content* of a member does.
+    /// All records that make up [`crate::configuration::Configuration`]. Unlike other indexes, its revision also
+    /// changes when a member's content does.
     Configuration,
     /// The tokens of one owner.
     TokensOfOwner(Owner),
@@ -170,20 +142,18 @@ pub enum IndexKey {
     ChallengesOfToken(Serial),
     /// The challenges of one transaction, by its root id.
     ChallengesOfTransaction(TransactionId),
-    /// The local administrators.
     Admins,
-    /// The messages that are not delivered yet.
+    /// Undelivered messages.
     Outbox,
-    /// The API keys.
     ApiKeys,
-    /// The tokens with a credential, by the id that its authenticator gave it. Format level 4.
+    /// Tokens by authenticator credential ID. Format level 4.
     TokensWithCredential(Arc<str>),
     /// The sessions and links of one user. Format level 4.
     SessionsOfOwner(Owner),
 }
 
 impl IndexKey {
-    /// Whether a change of a member's content changes the index, not only a change of membership.
+    /// Returns true if the revision also changes when a member is modified.
     #[must_use]
     pub const fn follows_content(&self) -> bool {
         matches!(self, Self::Configuration)
@@ -191,7 +161,7 @@ impl IndexKey {
 }
 
 impl Record {
-    /// The indexes the record belongs to while it is stored under `key`.
+    /// Returns the indexes the record belongs to while it is stored under `key`.
     #[must_use]
     pub fn indexes(&self, key: &Key) -> Vec<IndexKey> {
         match (self, key) {
@@ -242,7 +212,7 @@ impl Record {
         }
     }
 
-    /// When the record may be removed; `None` if it stays until it is deleted.
+    /// Returns when the record may be removed, or `None` if it never expires.
     #[must_use]
     pub fn expires_at(&self) -> Option<UnixMillis> {
         match self {

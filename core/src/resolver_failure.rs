@@ -1,4 +1,4 @@
-//! Why a resolver cannot answer.
+//! Typed resolver errors.
 
 /// The cause of a resolver's failure.
 ///
@@ -11,7 +11,7 @@ pub enum FailureCause {
     CredentialsRefused,
     /// The server's certificate is for other host names, which are listed if known.
     CertificateNameMismatch(Vec<String>),
-    /// The server's certificate is not signed by a trusted authority.
+    /// The server's certificate is not signed by a trusted CA.
     UnknownCertificateAuthority,
     /// The server's certificate has expired or is not valid yet.
     CertificateExpired,
@@ -42,7 +42,7 @@ pub enum FailureCause {
 }
 
 impl FailureCause {
-    /// The stable code for replies.
+    /// Returns the stable code used in replies.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
@@ -78,19 +78,16 @@ pub struct ResolverFailure {
 }
 
 impl ResolverFailure {
-    /// A failure with this cause and message.
     #[must_use]
     pub fn new(cause: FailureCause, message: impl Into<String>) -> Self {
         Self { cause, message: message.into() }
     }
 
-    /// A failure without a specific cause.
     #[must_use]
     pub fn other(message: impl Into<String>) -> Self {
         Self::new(FailureCause::Other, message)
     }
 
-    /// A server that did not answer in time.
     #[must_use]
     pub fn no_response(message: impl Into<String>) -> Self {
         Self::new(FailureCause::NoResponse, message)

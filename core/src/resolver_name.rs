@@ -1,16 +1,16 @@
-//! Names of user stores: a specification is a class and a name.
+//! Resolver specifications, which consist of a class and a name.
 
 use crate::facts::ResolverRef;
 use crate::record::{Parameter, ResolverKind, ResolverV1};
 use crate::user::ResolverSpec;
 
-/// The resolver of the local administrators, made at the first start; it cannot be changed or deleted.
+/// The resolver of the local administrators, created at the first start; it cannot be changed or deleted.
 pub const LOCAL_ADMIN_RESOLVER: &str = "LinOTP_local_admins";
 
-/// Parameters of a passwd resolver.
+/// The parameter that holds a passwd resolver's file name.
 pub(crate) const PASSWD_PARAMETER: &str = "fileName";
 
-/// Kind, `type` in the API, class in the specification, and other classes treated as the same.
+/// Each resolver kind with its API `type`, its class name and aliases for that class.
 pub(crate) const KINDS: [(ResolverKind, &str, &str, [&str; 3]); 3] = [
     (
         ResolverKind::Passwd,
@@ -32,7 +32,7 @@ pub(crate) const KINDS: [(ResolverKind, &str, &str, [&str; 3]); 3] = [
     ),
 ];
 
-/// The `type` of a kind in the API and in configuration keys.
+/// Returns the `type` used in the API and in configuration keys.
 #[must_use]
 pub const fn type_name(kind: ResolverKind) -> &'static str {
     match kind {
@@ -42,14 +42,14 @@ pub const fn type_name(kind: ResolverKind) -> &'static str {
     }
 }
 
-/// The specification of a resolver: class and name.
+/// Builds the specification `<class>.<name>`.
 #[must_use]
 pub fn spec(kind: ResolverKind, name: &str) -> ResolverSpec {
     let class = KINDS.iter().find(|known| known.0 == kind).map_or("", |known| known.2);
     ResolverSpec::from(format!("{class}.{name}"))
 }
 
-/// Reads a specification in any of its spellings; `None` if the class is unknown or the name is missing.
+/// Parses a specification, accepting class aliases. Returns `None` if the class is unknown or the name is missing.
 #[must_use]
 pub fn parse_spec(text: &str) -> Option<(ResolverKind, &str)> {
     let (class, name) = text.rsplit_once('.')?;
@@ -57,26 +57,26 @@ pub fn parse_spec(text: &str) -> Option<(ResolverKind, &str)> {
     (!name.is_empty()).then_some((known.0, name))
 }
 
-/// The resolver's name inside its specification.
+/// Extracts the resolver name from a specification.
 #[must_use]
 pub fn name_of(spec: &ResolverSpec) -> &str {
     name_in(spec.as_str())
 }
 
-/// As [`name_of`], for a specification that is read in place.
+/// Like [`name_of`], for a borrowed string.
 pub(crate) fn name_in(spec: &str) -> &str {
-    // Names are short, and `rsplit_once` takes long to begin.
+    // For short names, this is faster than setting up `rsplit_once`.
     spec.bytes().rposition(|byte| byte == b'.').and_then(|dot| spec.get(dot + 1..)).unwrap_or(spec)
 }
 
-/// Whether this is the resolver of the local administrators, whose users are records of this cluster.
+/// Returns true for the local administrators' resolver, whose users are stored in the cluster.
 #[must_use]
 pub fn is_local_admins(spec: &ResolverSpec) -> bool {
     name_of(spec) == LOCAL_ADMIN_RESOLVER
 }
 
-/// The id string of a resolver in `LinOtp.IdResolver`: the file of a passwd resolver, else short class and name.
-/// Nothing is keyed on it.
+/// Returns the informational `LinOtp.IdResolver` value: the file of a passwd resolver, otherwise the short class and
+/// name.
 #[must_use]
 pub fn resolver_id(resolver: &ResolverRef) -> String {
     let name = name_of(&resolver.spec);
@@ -93,7 +93,7 @@ pub fn resolver_id(resolver: &ResolverRef) -> String {
 /// The realm whose members are administrators; it cannot be deleted.
 pub const ADMIN_REALM: &str = "linotp_admins";
 
-/// Whether a resolver is for Active Directory, whose disabled and expired accounts must not log in.
+/// Returns true if a resolver is for Active Directory, whose disabled and expired accounts must not log in.
 ///
 /// The definition stores no such type, so Active Directory is recognised by the attributes that only it has.
 #[must_use]

@@ -1,4 +1,4 @@
-//! Where the sealed secrets of a record are: the only list of them, for counting and resealing.
+//! Enumerates the encrypted fields of every record type, for counting and re-encryption.
 
 use std::sync::Arc;
 
@@ -12,15 +12,11 @@ use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_place};
 use crate::user::ProviderName;
 
-/// Receives a sealed secret, its purpose and what it is bound to; returns its replacement, if any.
+/// Receives a secret's purpose, associated data and ciphertext, and optionally returns a replacement.
 pub type Visit<'a, E> = &'a mut dyn FnMut(Purpose, &str, &Sealed) -> Result<Option<Sealed>, E>;
 
 impl Record {
-    /// Passes every sealed secret of the record to `visit` and returns the record with the replacements; `None` if
-    /// there are none.
-    ///
-    /// # Errors
-    /// Those of `visit`.
+    /// Calls `visit` on each encrypted secret. Returns the updated record, or `None` if nothing was replaced.
     pub fn reseal<E>(&self, key: &Key, visit: Visit<'_, E>) -> Result<Option<Self>, E> {
         Ok(match (self, key) {
             (Self::Token(token), Key::Token(serial)) => {
@@ -58,7 +54,7 @@ impl Record {
                     Self::Gateway(Arc::new(GatewayV1 { credential, ..(**gateway).clone() }))
                 })
             }
-            // Nothing sealed, or a record stored under a key of another kind, which no decision writes.
+            // The record has no secrets, or it is stored under a mismatched key, which never happens.
             (
                 Self::Token(_)
                 | Self::Usage(_)
@@ -90,14 +86,13 @@ impl Record {
         })
     }
 
-    /// Whether anything in the record is sealed.
+    /// Returns true if the record contains an encrypted secret.
     #[must_use]
     pub fn has_sealed(&self, key: &Key) -> bool {
         // The error means "found" and ends the visit.
         self.reseal(key, &mut |_, _, _| Err(())).is_err()
     }
 
-    /// The PIN hash in the record.
     #[must_use]
     pub fn pin_hash(&self) -> Option<&PinHash> {
         match self {
@@ -128,19 +123,19 @@ impl Record {
             | Self::Quota(_)
             | Self::SignedOut(_)
             | Self::Upgrades(_) => None,
-            // Its hash is made like that of a PIN, and is forgotten a minute later.
+            // A reply uses the same kind of hash, but expires after a minute.
             Self::Reply(_) => None,
         }
     }
 }
 
-/// What the settings of a provider are bound to.
+/// Returns the associated data for a provider's encrypted settings.
 #[must_use]
 pub fn provider_place(channel: Channel, name: &ProviderName) -> String {
     format!("{}/{name}", channel.name())
 }
 
-/// What the password of a provider is bound to.
+/// Returns the associated data for a provider's encrypted password.
 #[must_use]
 pub fn managed_place(provider: &str) -> String {
     format!("{provider}/managed")
@@ -213,8 +208,7 @@ fn setting_with<E>(setting: &SettingV1, name: &str, visit: Visit<'_, E>) -> Resu
     Ok(fresh.map(|fresh| SettingV1 { value: SettingValue::Secret(fresh), ..setting.clone() }))
 }
 
-/// The secrets of the servers that logins are forwarded to. An action that cannot be parsed, which no decision writes, has
-/// none.
+/// Visits the `forward_server` secrets. An unparsable action, which is never stored, is treated as having none.
 fn policy_with<E>(policy: &PolicyV1, visit: Visit<'_, E>) -> Result<Option<PolicyV1>, E> {
     match replace_sealed(&policy.action, |sealed| visit(Purpose::Policy, SEALED_IN, sealed)) {
         Ok(action) if action == *policy.action => Ok(None),
@@ -285,7 +279,7 @@ mod tests {
         ]
     }
 
-    /// The purpose and identity shown must be those the secret was sealed for: it opens only with them.
+    /// Decryption only succeeds if the visitor receives the original purpose and associated data.
     #[test]
     fn every_sealed_secret_is_shown_with_its_place_and_can_be_replaced() {
         let (old, new) = (Keyring::new(KeyId(1), &[7; 32]), Keyring::new(KeyId(2), &[8; 32]));

@@ -1,9 +1,9 @@
-//! Secrets: plaintext that is cleared on drop, sealed secrets as they are replicated, and PIN hashes.
+//! Secret handling: zeroized plaintext, encrypted ("sealed") secrets, and PIN hashes.
 //!
-//! Every secret is sealed with AES-256-GCM under the cluster key before it enters a transaction, and the key's id
-//! travels with it so that the key can be rotated. PINs are stored as HMAC-SHA-256 under a key derived from the cluster
-//! key, with a salt per token: a slow hash cannot protect a short PIN, but a stolen data directory reveals nothing
-//! without the key.
+//! Every secret is encrypted with AES-256-GCM under the cluster key before it enters a transaction. The key ID is
+//! stored alongside to allow rotation. PINs are stored as a salted HMAC-SHA-256 under a key derived from the cluster
+//! key. A slow hash cannot protect a short PIN, whereas a keyed hash reveals nothing if only the data directory is
+//! stolen.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,19 +20,17 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use crate::encoding;
 
-/// Secret text in the clear: a submitted password, a PIN, a seed as typed. Cleared on drop, never printed, compared in
-/// constant time.
+/// A plaintext password, PIN or seed. It is zeroized on drop, never printed, and compared in constant time.
 #[derive(Clone, Default, Zeroize, ZeroizeOnDrop)]
 pub struct SecretText(String);
 
 impl SecretText {
-    /// Takes ownership of secret text.
     #[must_use]
     pub const fn new(text: String) -> Self {
         Self(text)
     }
 
-    /// The text itself; the caller must not let it reach a log, an error or a record.
+    /// Returns the plaintext. The caller must keep it out of logs, errors and records.
     #[must_use]
     pub fn expose(&self) -> &str {
         &self.0
@@ -59,7 +57,7 @@ impl fmt::Debug for SecretText {
     }
 }
 
-/// Serializes a secret text inside something that is sealed as a whole: `#[serde(with = "in_clear")]`.
+/// Serializes a secret as plaintext, for structures that are encrypted as a whole.
 pub(crate) mod in_clear {
     use serde::{Deserialize as _, Deserializer, Serializer};
 
@@ -80,11 +78,11 @@ pub fn equal(a: &[u8], b: &[u8]) -> bool {
     a.ct_eq(b).into()
 }
 
-/// Identifies one cluster key; ids only grow.
+/// A cluster key ID. IDs increase monotonically.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct KeyId(pub u32);
 
-/// What a sealed secret is for. Part of the authenticated data, so that a sealed value cannot be moved elsewhere.
+/// The purpose of a secret. It is part of the associated data, so a ciphertext cannot be reused elsewhere.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
     /// A token's seed; bound to the serial.
@@ -103,7 +101,7 @@ pub enum Purpose {
     Policy,
     /// The settings of a message provider, or its password; bound to its channel and name.
     Provider,
-    /// A message on its way, bound to its id.
+    /// An outbox message, bound to its id.
     Message,
     /// The secret shared with a RADIUS client, bound to its name.
     Gateway,
@@ -138,7 +136,7 @@ impl Purpose {
 /// A secret as it is stored and replicated: AES-256-GCM ciphertext with tag, nonce and the id of the key.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
-    /// The key it was sealed under.
+    /// The key used for encryption.
     pub key: KeyId,
     /// The GCM nonce, never used twice under one key.
     #[serde(deserialize_with = "encoding::octets")]
@@ -149,13 +147,13 @@ pub struct Sealed {
 }
 
 impl Sealed {
-    /// The text form for values that clients know: key id, nonce and ciphertext in hex, separated by colons.
+    /// Formats the secret for client-visible values as `<key id>:<hex nonce>:<hex ciphertext>`.
     #[must_use]
     pub fn to_text(&self) -> String {
         format!("{}:{}:{}", self.key.0, HEXLOWER.encode(&self.nonce), HEXLOWER.encode(&self.ciphertext))
     }
 
-    /// Reads [`Self::to_text`]; `None` for anything else.
+    /// Parses the output of [`Self::to_text`].
     #[must_use]
     pub fn from_text(text: &str) -> Option<Self> {
         let mut parts = text.split(':');
@@ -178,7 +176,7 @@ impl fmt::Debug for Sealed {
 /// therefore kept as a cluster secret under the new one ([`crate::decide::cluster::rotation`]).
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PinHash {
-    /// The cluster key whose PIN key the MAC was made with.
+    /// The cluster key from which the MAC key was derived.
     pub key: KeyId,
     /// Random salt of this PIN.
     #[serde(deserialize_with = "encoding::octets")]
@@ -194,14 +192,13 @@ impl fmt::Debug for PinHash {
     }
 }
 
-/// Why a sealed secret could not be opened or made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SealError {
-    /// This node does not hold the key the secret was sealed under.
+    /// This node does not have the encryption key.
     #[error("cluster key {} is not in this node's key file", .0.0)]
     UnknownKey(KeyId),
-    /// The ciphertext is damaged, or was sealed for another place.
-    #[error("sealed secret does not verify under cluster key {}", .0.0)]
+    /// The ciphertext is corrupt, or its associated data does not match.
+    #[error("secret is corrupt or was not encrypted with cluster key {}", .0.0)]
     Damaged(KeyId),
 }
 
@@ -212,27 +209,26 @@ struct ClusterKey {
     opened: AtomicU64,
 }
 
-/// How often a node has used a cluster key; only for monitoring, no decision depends on it.
+/// Usage counters for a cluster key on this node. For monitoring only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyUse {
-    /// The key.
     pub key: KeyId,
-    /// Secrets sealed under it.
+    /// Number of encryptions.
     pub sealed: u64,
-    /// Secrets opened with it.
+    /// Number of decryptions.
     pub opened: u64,
 }
 
-/// The key under which PINs are hashed while a cluster key is current.
+/// The PIN hashing key derived from a cluster key.
 struct PinKey {
     bytes: Zeroizing<[u8; 32]>,
     mac: Hmac<Sha256>,
 }
 
-/// The cluster keys a node holds, ready for use. New secrets are sealed under the active one.
+/// A node's cluster keys. New secrets are encrypted with the active key.
 pub struct Keyring {
     keys: BTreeMap<KeyId, ClusterKey>,
-    /// Those derived from `keys`, and those the cluster keeps for keys that are gone.
+    /// PIN keys derived from `keys`, plus those retained for retired cluster keys.
     pins: BTreeMap<KeyId, PinKey>,
     active: KeyId,
 }
@@ -258,7 +254,7 @@ fn unreachable_key_length() -> Hmac<Sha256> {
     panic!("HMAC refused a key")
 }
 
-/// HMAC-SHA-256 (RFC 2104) of the concatenated parts.
+/// Computes the HMAC-SHA-256 (RFC 2104) of the concatenated parts.
 #[must_use]
 pub fn hmac_sha256(key: &[u8], parts: &[&[u8]]) -> [u8; 32] {
     let mut mac = mac_with(key);
@@ -273,7 +269,7 @@ fn derive(master: &[u8; 32], label: &str) -> Zeroizing<[u8; 32]> {
 }
 
 impl Keyring {
-    /// A keyring with one key.
+    /// Creates a keyring with one key.
     #[must_use]
     pub fn new(active: KeyId, master: &[u8; 32]) -> Self {
         let mut ring = Self::empty(active);
@@ -281,7 +277,7 @@ impl Keyring {
         ring
     }
 
-    /// A keyring without keys; the active one has yet to be added.
+    /// Creates an empty keyring. The active key must be added before use.
     #[must_use]
     pub const fn empty(active: KeyId) -> Self {
         Self { keys: BTreeMap::new(), pins: BTreeMap::new(), active }
@@ -311,31 +307,29 @@ impl Keyring {
         self.pins.insert(id, PinKey { bytes: Zeroizing::new(*bytes), mac: mac_with(bytes) });
     }
 
-    /// The PIN key of a cluster key.
     #[must_use]
     pub fn pin_key(&self, id: KeyId) -> Option<&[u8; 32]> {
         self.pins.get(&id).map(|key| &*key.bytes)
     }
 
-    /// Makes a key the one that new secrets are sealed under. Nothing can be sealed until the keyring holds it.
+    /// Selects the key for new secrets. Encryption fails until that key has been added.
     pub const fn activate(&mut self, id: KeyId) {
         self.active = id;
     }
 
-    /// The key new secrets are sealed under.
+    /// Returns the ID of the key used for new secrets.
     #[must_use]
     pub const fn active(&self) -> KeyId {
         self.active
     }
 
-    /// A value that is equal on two nodes if and only if they hold the same key under this id; reveals nothing about
-    /// the key.
+    /// Returns a key check value, which lets nodes compare keys without revealing them.
     #[must_use]
     pub fn check_value(&self, id: KeyId) -> Option<[u8; 8]> {
         self.keys.get(&id).map(|key| key.check)
     }
 
-    /// How often each key was used since the node started, by id.
+    /// Returns the usage counters of each key since startup.
     pub fn uses(&self) -> impl Iterator<Item = KeyUse> {
         self.keys.iter().map(|(id, key)| KeyUse {
             key: *id,
@@ -344,7 +338,7 @@ impl Keyring {
         })
     }
 
-    /// The ids of all keys held, each with its [check value](Self::check_value).
+    /// Returns each key's ID and [check value](Self::check_value).
     pub fn check_values(&self) -> impl Iterator<Item = (KeyId, [u8; 8])> {
         self.keys.iter().map(|(id, key)| (*id, key.check))
     }
@@ -353,10 +347,7 @@ impl Keyring {
         self.keys.get(&id).ok_or(SealError::UnknownKey(id))
     }
 
-    /// Seals a secret under the active key. The nonce must be fresh random bytes.
-    ///
-    /// # Errors
-    /// When the active key is missing or the plaintext is longer than GCM allows.
+    /// Encrypts a secret with the active key. The nonce must be fresh random bytes.
     pub fn seal(
         &self,
         purpose: Purpose,
@@ -367,10 +358,7 @@ impl Keyring {
         self.seal_under(self.active, purpose, identity, plaintext, nonce)
     }
 
-    /// Seals a secret under a given key, which is about to become the active one. The nonce must be fresh random bytes.
-    ///
-    /// # Errors
-    /// When that key is missing or the plaintext is longer than GCM allows.
+    /// Encrypts a secret with a key that is about to become active. The nonce must be fresh random bytes.
     pub fn seal_under(
         &self,
         key: KeyId,
@@ -389,10 +377,7 @@ impl Keyring {
         Ok(Sealed { key, nonce, ciphertext: ciphertext.into_boxed_slice() })
     }
 
-    /// Opens a sealed secret.
-    ///
-    /// # Errors
-    /// When the key is not held by this node, or the secret is damaged or belongs elsewhere.
+    /// Decrypts a secret. `purpose` and `identity` must match those used for encryption.
     pub fn open(
         &self,
         purpose: Purpose,
@@ -410,29 +395,20 @@ impl Keyring {
     }
 
     /// Hashes a PIN with a fresh random salt.
-    ///
-    /// # Errors
-    /// When the active key is missing.
     pub fn hash_pin(&self, pin: &str, salt: [u8; 16]) -> Result<PinHash, SealError> {
         let mac = self.pin_mac(self.active, pin, &salt)?;
         Ok(PinHash { key: self.active, salt, mac })
     }
 
-    /// Whether this is the PIN behind the hash, in constant time.
-    ///
-    /// # Errors
-    /// When the hash's key is not held by this node.
+    /// Verifies a PIN in constant time.
     pub fn verify_pin(&self, hash: &PinHash, pin: &str) -> Result<bool, SealError> {
         Ok(equal(&self.pin_mac(hash.key, pin, &hash.salt)?, &hash.mac))
     }
 
-    /// A value that is the same for the same text on every node, and reveals nothing about it without the cluster key.
-    ///
-    /// # Errors
-    /// When the active key is missing.
+    /// Returns a keyed hash of `text` that is the same on all nodes and reveals nothing without the cluster key.
     pub fn fingerprint(&self, text: &[u8]) -> Result<[u8; 32], SealError> {
         let key = self.pin_key(self.active).ok_or(SealError::UnknownKey(self.active))?;
-        // Longer than a salt, so that no PIN hash is a fingerprint.
+        // The label is longer than a salt, which separates fingerprints from PIN hashes.
         Ok(hmac_sha256(key, &[b"tessera fingerprint 1", text]))
     }
 
@@ -507,7 +483,7 @@ mod tests {
         assert!(next.verify_pin(&hash, "1234").unwrap());
         assert!(!next.verify_pin(&hash, "1235").unwrap());
         assert_eq!(next.hash_pin("1234", [3; 16]).unwrap().key, KeyId(2));
-        assert_eq!(next.check_value(KeyId(1)), None, "a PIN key is no cluster key");
+        assert_eq!(next.check_value(KeyId(1)), None, "a PIN key is not a cluster key");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Seeds as text: what administrators type, what is stored, and the resulting key bytes.
+//! Parsing and generation of hex-encoded seeds.
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use zeroize::Zeroizing;
@@ -6,30 +6,24 @@ use zeroize::Zeroizing;
 use crate::facts::Random;
 use crate::secret::SecretText;
 
-/// The longest seed accepted, in hex digits: what a LinOTP server can store.
+/// Maximum seed length, matching LinOTP's limit.
 pub const HEX_DIGITS_MAX: usize = 1024;
 
-/// Why a text cannot be a hexadecimal seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SeedError {
-    /// The sentence is LinOTP's: administrators' scripts match on it.
+    /// This message must match LinOTP's, because scripts depend on it.
     #[error("The provided token seed contains non-hexadecimal characters")]
     NotHex,
-    /// The number of digits is odd.
     #[error("the token seed has an odd number of hexadecimal digits")]
     OddLength,
-    /// Nothing remains after blanks and hyphens are removed.
+    /// Nothing remains after spaces and hyphens are removed.
     #[error("the token seed is empty")]
     Empty,
-    /// Longer than [`HEX_DIGITS_MAX`].
     #[error("the token seed is longer than {HEX_DIGITS_MAX} hexadecimal digits")]
     TooLong,
 }
 
-/// Removes the blanks and hyphens that people group digits with; what remains are hex digits, possibly an odd number.
-///
-/// # Errors
-/// If other characters remain, or too many, or none.
+/// Removes spaces and hyphens, and checks that only hex digits remain. An odd number of digits is allowed.
 pub fn clean_hex(typed: &SecretText) -> Result<SecretText, SeedError> {
     let kept = typed.expose().chars().filter(|c| !matches!(c, ' ' | '-'));
     let mut digits = String::with_capacity(typed.expose().len().min(HEX_DIGITS_MAX));
@@ -48,10 +42,7 @@ pub fn clean_hex(typed: &SecretText) -> Result<SecretText, SeedError> {
     Ok(SecretText::new(digits))
 }
 
-/// The key bytes of a hex text.
-///
-/// # Errors
-/// If it is not hex text, or has an odd number of digits, or none.
+/// Decodes a hex seed.
 pub fn key_bytes(hex: &[u8]) -> Result<Zeroizing<Vec<u8>>, SeedError> {
     if hex.is_empty() {
         return Err(SeedError::Empty);
@@ -62,7 +53,7 @@ pub fn key_bytes(hex: &[u8]) -> Result<Zeroizing<Vec<u8>>, SeedError> {
     HEXLOWER_PERMISSIVE.decode(hex).map(Zeroizing::new).map_err(|_| SeedError::NotHex)
 }
 
-/// A fresh random seed of this many bytes, as lower-case hex.
+/// Generates a random seed of `bytes` bytes, as lowercase hex.
 pub fn generate(random: &mut Random, bytes: usize) -> SecretText {
     let mut key = Zeroizing::new(vec![0; bytes]);
     random.fill(&mut key);
@@ -77,7 +68,7 @@ mod tests {
     fn blanks_and_hyphens_are_removed() {
         let clean = |text: &str| clean_hex(&SecretText::from(text)).map(|seed| seed.expose().to_owned());
         assert_eq!(clean("31 32-33\u{20}3A").as_deref(), Ok("3132333A"));
-        assert_eq!(clean("abc").as_deref(), Ok("abc"), "an odd number is noticed by whoever needs the bytes");
+        assert_eq!(clean("abc").as_deref(), Ok("abc"), "an odd length is only rejected when decoding");
         for bad in ["3x", "3132\n", "３１", "+1"] {
             assert_eq!(clean(bad), Err(SeedError::NotHex), "{bad:?}");
         }

@@ -1,4 +1,4 @@
-//! Serial numbers: generated ones, and proposals for free ones.
+//! Validation and generation of token serial numbers.
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -10,18 +10,15 @@ use crate::view::View;
 /// The longest serial number, in characters.
 pub const LENGTH_MAX: usize = 40;
 
-/// The fewest characters that number and random digits have together.
+/// Minimum combined length of the sequence number and the random digits.
 const BEHIND_PREFIX: usize = 8;
-/// The same for tokens that phones pair with. Where pairings share a key, the serial is their only secret.
+/// The suffix length for phone tokens. If pairings share a key, the serial is their only secret.
 const BEHIND_PREFIX_OF_PHONES: usize = 24;
 
-/// How many random parts are tried before the number is raised.
+/// Number of random suffixes to try before incrementing the sequence number.
 const TRIES_PER_NUMBER: u64 = 16;
 
-/// Checks a serial number given by an administrator. A `*` would act as a wild card wherever the serial is used.
-///
-/// # Errors
-/// When it is too long or contains a wild card or control character.
+/// Validates a serial number. `*` is forbidden because it would act as a wildcard wherever the serial is used.
 pub fn parse(text: &str) -> Result<Serial, Refusal> {
     let refuse = |problem: &str| {
         Err(Refusal::InvalidParameter { name: "serial".to_owned(), problem: problem.to_owned() })
@@ -35,10 +32,7 @@ pub fn parse(text: &str) -> Result<Serial, Refusal> {
     Ok(Serial::from(text))
 }
 
-/// An unused serial number: prefix, number of tokens of the type plus one, random digits.
-///
-/// # Errors
-/// When the prefix leaves no room or cannot be part of a serial.
+/// Generates an unused serial from the prefix, the type's token count plus one, and random digits.
 pub fn generate(
     view: &mut View<'_>,
     random: &mut Random,
@@ -47,7 +41,7 @@ pub fn generate(
 ) -> Result<Serial, Refusal> {
     let prefix =
         prefix.filter(|prefix| !prefix.is_empty()).unwrap_or(token_type.rules().profile().serial_prefix);
-    // Only an estimate, hence not recorded: what matters is that the candidate is free, and that read is recorded.
+    // The count is only a hint, so it is not a precondition. The check that the candidate is free is recorded.
     let tokens = view.unrecorded().index_len(&IndexKey::TokensOfType(token_type));
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
     let has_phone = matches!(token_type, TokenType::Qr | TokenType::Push);
@@ -81,19 +75,18 @@ fn is_free(view: &mut View<'_>, serial: &Serial) -> bool {
     view.get(&Key::Token(serial.clone())).is_none()
 }
 
-/// `admin/check_serial`: is this serial number free, and if not, which similar one is?
+/// `admin/check_serial`: checks whether a serial is free, and suggests an alternative if not.
 #[derive(Clone, Debug)]
 pub struct CheckSerialFree {
-    /// The wanted serial number.
     pub serial: String,
 }
 
 /// The answer to [`CheckSerialFree`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SerialProposal {
-    /// Whether the wanted serial number is free.
+    /// Whether the requested serial number is free.
     pub unique: bool,
-    /// The wanted serial number, or the first free one with `_01`, `_02`, … appended.
+    /// The requested serial number, or the first free one with `_01`, `_02`, … appended.
     pub new_serial: Serial,
 }
 
@@ -107,10 +100,9 @@ impl Request for CheckSerialFree {
     }
 }
 
-/// Asks for the serial number that the next token of a type would get, for forms that name it beforehand.
+/// Generates a serial for the next token of a type, so that forms can show it in advance.
 #[derive(Clone, Copy, Debug)]
 pub struct NextSerial {
-    /// The type.
     pub token_type: TokenType,
 }
 
@@ -123,7 +115,7 @@ impl Request for NextSerial {
     }
 }
 
-/// The wanted serial number if it is free, else the first free one with a number appended.
+/// Returns `requested` if it is free, otherwise the first free serial with a number appended.
 pub fn propose(view: &mut View<'_>, wanted: &str) -> SerialProposal {
     let mut new_serial = Serial::from(wanted);
     let unique = is_free(view, &new_serial);

@@ -1,4 +1,4 @@
-//! The system configuration: LinOTP's keys with their types and fall-backs.
+//! System settings, with LinOTP's keys, types and defaults.
 
 mod duration;
 pub mod security;
@@ -17,22 +17,22 @@ use crate::user::{RealmName, SettingKey};
 use crate::zone;
 use crate::zone::Zone;
 
-/// Keys whose values are always stored sealed, whatever type is given.
+/// Keys whose values are always encrypted, regardless of their declared type.
 const ALWAYS_SECRET: [&str; 4] =
     ["EmailProviderConfig", "SMSProviderConfig", "radius.secret", "yubico.secret"];
 
 /// Audit rows older than this many days are removed.
 const RETENTION_DAYS: &str = "audit.retention_days";
-/// About this many audit rows are kept at most.
+/// Approximate maximum number of audit rows to keep.
 const RETENTION_ROWS: &str = "audit.retention_rows";
 
-/// The realm of a login without one.
+/// The realm for logins that do not specify one.
 pub(crate) const DEFAULT_REALM: &str = "DefaultRealm";
 
-/// When the lock of a token ends by itself, unless a policy says otherwise.
+/// The default duration of a token lock. Policies can override it.
 const LOCK_ENDS: &str = "DefaultLockEnds";
 
-/// How much of the audit trail is kept.
+/// Retention limits for the audit log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AuditRetention {
     /// Age in days after which a row is removed; `None` for never.
@@ -45,37 +45,38 @@ pub struct AuditRetention {
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     entries: BTreeMap<SettingKey, Arc<SettingV1>>,
-    /// The same, ordered by the length of the key first. A login looks up half a dozen, and mostly need not compare texts.
+    /// The same entries, sorted by key length first. Each login looks up several keys, and this avoids most string
+    /// comparisons.
     by_length: Vec<(SettingKey, Arc<SettingV1>)>,
-    /// Kept ready, because most logins need it.
+    /// Cached, because most logins need it.
     default_realm: Option<RealmName>,
 }
 
-/// Whether and how precisely logins are dated (`token.last_access`).
+/// Whether and how precisely login times are recorded (`token.last_access`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LastAccess<'a> {
     /// Not recorded.
     Off,
     /// Recorded to the second.
     Exact,
-    /// Recorded as this strftime format shows it; whatever the format omits is lost.
+    /// Recorded with only the precision of this strftime format.
     Coarse(&'a str),
 }
 
-/// The stored spelling of a key: without the `linotp.` prefix.
+/// Strips the optional `linotp.` prefix from a key.
 #[must_use]
 pub fn stored_key(key: &str) -> &str {
     key.strip_prefix("linotp.").unwrap_or(key)
 }
 
-/// Whether values under this key are always stored sealed.
+/// Returns true if this key's value is always encrypted.
 #[must_use]
 pub fn is_always_secret(key: &str) -> bool {
     let key = stored_key(key);
     ALWAYS_SECRET.contains(&key) || key.starts_with("SecretKey.Partition.")
 }
 
-/// A value in the form in which it is stored.
+/// Normalizes a value for storage.
 #[must_use]
 pub fn stored_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
     match stored_key(key) {
@@ -97,12 +98,11 @@ impl Settings {
         }
     }
 
-    /// All entries by key.
     pub fn iter(&self) -> impl Iterator<Item = (&SettingKey, &Arc<SettingV1>)> {
         self.entries.iter()
     }
 
-    /// An entry, however its key is spelled.
+    /// Looks up an entry, with or without the `linotp.` prefix.
     #[must_use]
     pub fn entry(&self, key: &str) -> Option<&Arc<SettingV1>> {
         self.by_length.get(self.place(stored_key(key)).ok()?).map(|(_, entry)| entry)
@@ -113,7 +113,7 @@ impl Settings {
             .binary_search_by(|(known, _)| (known.as_str().len(), known.as_str()).cmp(&(key.len(), key)))
     }
 
-    /// An entry's plain text; `None` if absent or sealed.
+    /// Returns a plaintext value, or `None` if the entry is missing or encrypted.
     #[must_use]
     pub fn text(&self, key: &str) -> Option<&str> {
         match &self.entry(key)?.value {
@@ -122,10 +122,7 @@ impl Settings {
         }
     }
 
-    /// An entry's text, opened if it is sealed; `None` if absent.
-    ///
-    /// # Errors
-    /// If it is sealed and does not open.
+    /// Returns a value, decrypting it if necessary.
     pub fn opened(&self, key: &str, keyring: &Keyring) -> Result<Option<SecretText>, SealError> {
         let Some(entry) = self.entry(key) else { return Ok(None) };
         match &entry.value {
@@ -137,13 +134,13 @@ impl Settings {
         }
     }
 
-    /// A number, or the fall-back.
+    /// Returns a numeric setting, or `fallback` if it is missing or invalid.
     #[must_use]
     pub fn number(&self, key: &str, fallback: u32) -> u32 {
         self.text(key).and_then(|text| text.trim().parse().ok()).unwrap_or(fallback)
     }
 
-    /// A switch that is on for `True`, `true`, `1`, `yes` and `on`, in any case.
+    /// Returns a boolean setting. `true`, `1`, `yes` and `on` are true, ignoring case.
     #[must_use]
     pub fn switch(&self, key: &str, fallback: bool) -> bool {
         self.text(key).map_or(fallback, |text| {
@@ -152,19 +149,19 @@ impl Settings {
         })
     }
 
-    /// A duration in seconds, or the fall-back.
+    /// Returns a duration in seconds, or `fallback` if it is missing or invalid.
     #[must_use]
     pub fn seconds(&self, key: &str, fallback: u64) -> u64 {
         self.text(key).and_then(parse_duration).unwrap_or(fallback)
     }
 
-    /// A switch that only the word `true`, in any case, turns on.
+    /// Returns a boolean setting for which only `true` is true, ignoring case.
     fn literal_true(&self, key: &str, fallback: bool) -> bool {
         self.text(key).map_or(fallback, |text| text.trim().eq_ignore_ascii_case("true"))
     }
 }
 
-/// The keys by area.
+/// Accessors for individual settings.
 impl Settings {
     /// `DefaultMaxFailCount`: fail counter limit of new tokens.
     #[must_use]
@@ -172,8 +169,8 @@ impl Settings {
         self.number("DefaultMaxFailCount", 10)
     }
 
-    /// `DefaultLockEnds`: after how many seconds a first lock of a token ends unless a policy says otherwise; `None` if
-    /// it lasts until a reset.
+    /// `DefaultLockEnds`: the default duration of a token's first lock in seconds, or `None` to stay locked until a
+    /// reset.
     #[must_use]
     pub fn lock_ends(&self) -> Option<u64> {
         Some(self.seconds(LOCK_ENDS, 0)).filter(|seconds| *seconds > 0)
@@ -203,8 +200,10 @@ impl Settings {
         self.text("DefaultResetFailCount") == Some("True")
     }
 
-    /// Seconds a challenge can be answered: `<Type>ChallengeValidityTime`, spelled as given, in capitals or in lower case
-    /// (the last one present wins), else `DefaultChallengeValidityTime`.
+    /// Returns the challenge lifetime from `<Type>ChallengeValidityTime`, falling back to
+    /// `DefaultChallengeValidityTime`.
+    ///
+    /// The type is tried as given, in uppercase and in lowercase. The last match wins.
     #[must_use]
     pub fn challenge_validity_seconds(&self, token_type: &str) -> u32 {
         let mut seconds = self.number("DefaultChallengeValidityTime", 120);
@@ -238,7 +237,7 @@ impl Settings {
         self.number("TransactionIdLength", 17)
     }
 
-    /// `hotp.hashlib`: the hash of HOTP tokens that name none.
+    /// `hotp.hashlib`: the default hash for HOTP tokens.
     #[must_use]
     pub fn hotp_hash(&self) -> &str {
         self.text("hotp.hashlib").unwrap_or("sha1")
@@ -256,7 +255,7 @@ impl Settings {
         self.number("totp.timeStep", 30)
     }
 
-    /// `totp.timeWindow` of new tokens in seconds; shown, not used.
+    /// `totp.timeWindow` of new tokens in seconds; informational only.
     #[must_use]
     pub fn totp_time_window_seconds(&self) -> u32 {
         self.number("totp.timeWindow", 180)
@@ -268,7 +267,7 @@ impl Settings {
         self.text("totp.timeShift").and_then(|text| text.trim().parse().ok()).unwrap_or(0)
     }
 
-    /// `token.last_access`: whether logins are dated.
+    /// `token.last_access`: whether login times are recorded.
     #[must_use]
     pub fn last_access(&self) -> LastAccess<'_> {
         match self.text("token.last_access") {
@@ -282,31 +281,31 @@ impl Settings {
         }
     }
 
-    /// `DefaultRealm`: the realm of a login without one.
+    /// `DefaultRealm`: the realm for logins that do not specify one.
     #[must_use]
     pub fn default_realm(&self) -> Option<RealmName> {
         self.default_realm.clone()
     }
 
-    /// `splitAtSign`: logins contain their realm.
+    /// `splitAtSign`: whether logins are parsed as `user@realm`.
     #[must_use]
     pub fn split_at_sign(&self) -> bool {
         self.literal_true("splitAtSign", true)
     }
 
-    /// `PassOnUserNotFound`: unknown users are let in.
+    /// `PassOnUserNotFound`: unknown users are accepted.
     #[must_use]
     pub fn passes_unknown_users(&self) -> bool {
         self.literal_true("PassOnUserNotFound", false)
     }
 
-    /// `PassOnUserNoToken`: users without a token are let in.
+    /// `PassOnUserNoToken`: users without a token are accepted.
     #[must_use]
     pub fn passes_users_without_token(&self) -> bool {
         self.literal_true("PassOnUserNoToken", false)
     }
 
-    /// `user_lookup_cache.enabled` and `.expiration` in seconds; `None` while switched off.
+    /// `user_lookup_cache.enabled` and `.expiration` in seconds; `None` if caching is disabled.
     #[must_use]
     pub fn user_cache_seconds(&self) -> Option<u64> {
         self.cache_seconds("user_lookup_cache")
@@ -341,7 +340,7 @@ impl Settings {
         self.switch("policy_action_validation", false)
     }
 
-    /// `audit.retention_days` and `audit.retention_rows`: how much of the audit trail is kept. Everything, unless set.
+    /// `audit.retention_days` and `audit.retention_rows`: audit log retention. Unlimited by default.
     #[must_use]
     pub fn audit_retention(&self) -> AuditRetention {
         let limit = |key| self.text(key).and_then(parse_retention).filter(|limit| *limit > 0);
@@ -373,7 +372,7 @@ impl Settings {
         self.text("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR").is_some_and(|word| parse_auto(word) != Some(false))
     }
 
-    /// `linotpGetotp.active`: token values can be fetched before they are due.
+    /// `linotpGetotp.active`: whether administrators can fetch future OTPs.
     #[must_use]
     pub fn tells_otps(&self) -> bool {
         self.switch("linotpGetotp.active", false)
@@ -385,7 +384,7 @@ impl Settings {
         Some(self.seconds("selfservice.auth_expiry", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)
     }
 
-    /// `selfservice.url`: where people reach the cluster, without the path of the portal.
+    /// `selfservice.url`: the cluster's public base URL, without the portal path.
     #[must_use]
     pub fn selfservice_site(&self) -> Option<&str> {
         let url = self.text("selfservice.url")?.trim().trim_end_matches('/');
@@ -399,13 +398,13 @@ impl Settings {
     }
 }
 
-/// A limit of the audit trail; an empty value means no limit.
+/// Parses a retention limit. An empty value means no limit.
 fn parse_retention(text: &str) -> Option<u64> {
     let text = text.trim();
     if text.is_empty() { Some(0) } else { text.parse().ok() }
 }
 
-/// The boolean words that requests may use.
+/// Parses a boolean request parameter.
 #[must_use]
 pub fn parse_word(text: &str) -> Option<bool> {
     match text.trim().to_ascii_lowercase().as_str() {
@@ -415,7 +414,7 @@ pub fn parse_word(text: &str) -> Option<bool> {
     }
 }
 
-/// As [`parse_word`], plus `on` and `off`, which the configuration also accepts.
+/// Like [`parse_bool`], but also accepts `on` and `off`, as settings do.
 pub(crate) fn parse_switch(text: &str) -> Option<bool> {
     match text.trim().to_ascii_lowercase().as_str() {
         "on" => Some(true),
@@ -424,8 +423,7 @@ pub(crate) fn parse_switch(text: &str) -> Option<bool> {
     }
 }
 
-/// Whether something is always required, or depends on how the other side behaves (`auto`); `None` if the word is
-/// neither.
+/// Parses an always-or-`auto` option. Returns true for a true value, false for `auto` or empty, and `None` otherwise.
 pub(crate) fn parse_auto(text: &str) -> Option<bool> {
     if text.trim().is_empty() || text.trim().eq_ignore_ascii_case("auto") {
         return Some(false);

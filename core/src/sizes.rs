@@ -1,8 +1,7 @@
-//! The size limits of stored texts. Every decision is checked against them before it is committed, because each node keeps all
-//! records in memory.
+//! Size limits for stored strings. Every decision is checked before commit, because nodes keep all records in memory.
 //!
-//! Requests may have lower limits of their own. A text that an earlier version stored beyond its limit may stay or shrink, so
-//! that its record can still be changed.
+//! Individual requests may impose lower limits. An oversized value stored by an earlier version may stay or shrink, so
+//! that its record remains editable.
 
 use crate::decision::Refusal;
 use crate::record::{
@@ -17,21 +16,21 @@ const PHONE_MAX: usize = 64;
 const EMAIL_MAX: usize = 254;
 /// A name or a keyword.
 const NAME_MAX: usize = 255;
-/// A description, a PIN, a URL, or a parameter of a token that another server checks.
+/// A description, PIN, URL or remote token parameter.
 const LINE_MAX: usize = 2048;
 /// Any other value of a token. The longest are keys and passkeys with a certificate.
 const VALUE_MAX: usize = 16 * 1024;
-/// A setting, a list, or all information of one token.
+/// A setting, a list, or a token's entire info map.
 const TEXT_MAX: usize = 64 * 1024;
-/// A text that its request has limited to [`TEXT_MAX`] before it was encoded or its secrets were sealed.
+/// A string that was limited to [`TEXT_MAX`] before it was encoded or its secrets were encrypted.
 const ENCODED_MAX: usize = 4 * TEXT_MAX;
-/// What sealing adds to a secret.
+/// The overhead of encryption.
 const TAG_BYTES: usize = 16;
 
-/// Receives the name, the length and the limit of a text.
+/// Receives a field's name, length and limit.
 type Visit<'a> = &'a mut dyn FnMut(&str, usize, usize);
 
-/// Refuses the pending writes if one of them has a text that is too long.
+/// Rejects the pending writes if any field exceeds its limit.
 pub(crate) fn check_writes(view: &View<'_>) -> Result<(), Refusal> {
     view.written().try_for_each(|(key, record)| {
         check(&|visit| texts(key, record, visit), &|visit| {
@@ -42,7 +41,7 @@ pub(crate) fn check_writes(view: &View<'_>) -> Result<(), Refusal> {
     })
 }
 
-/// The same for one token, for requests that continue with other tokens after a refusal.
+/// Checks a single token, for bulk requests that continue after a failure.
 pub(crate) fn check_token(token: &TokenV1, stored: Option<&TokenV1>) -> Result<(), Refusal> {
     check(&|visit| token_texts(token, visit), &|visit| {
         if let Some(stored) = stored {
@@ -62,7 +61,7 @@ fn check(new: &dyn Fn(Visit<'_>), stored: &dyn Fn(Visit<'_>)) -> Result<(), Refu
             was_as_long |= stored_name == name && stored_length >= length;
         });
         if !was_as_long {
-            let problem = format!("it has {length} bytes, and the limit is {limit}");
+            let problem = format!("the value is {length} bytes long, but the limit is {limit}");
             result = Err(Refusal::InvalidParameter { name: name.chars().take(NAME_MAX).collect(), problem });
         }
     });
@@ -120,7 +119,7 @@ fn texts(key: &Key, record: &Record, visit: Visit<'_>) {
         Record::ChallengeOrigin(origin) => {
             visit("calling_station_id", origin.station.as_deref().map_or(0, str::len), LINE_MAX);
         }
-        // These hold numbers, hashes, and texts that were limited where they came from.
+        // These contain only numbers, hashes and strings that are limited at their source.
         Record::Admin(_)
         | Record::Revocation(_)
         | Record::ClusterSecret(_)
@@ -138,10 +137,10 @@ fn texts(key: &Key, record: &Record, visit: Visit<'_>) {
 }
 
 fn resolver_texts(resolver: &ResolverV1, visit: Visit<'_>) {
-    // The users of a managed resolver are among its parameters, and have a limit of their own.
+    // A managed resolver stores its users in a parameter, which has its own limit.
     let limit = if resolver.readonly { usize::MAX } else { ENCODED_MAX };
     for (name, value) in &resolver.parameters {
-        visit("name of a parameter", name.len(), NAME_MAX);
+        visit("parameter name", name.len(), NAME_MAX);
         match value {
             Parameter::Plain(text) => visit(name, text.len(), limit),
             Parameter::Secret(sealed) => visit(name, length(sealed), limit),
@@ -172,7 +171,7 @@ fn info_texts(info: &TokenInfo, visit: Visit<'_>) {
             _ if name.starts_with("remote.") || name.starts_with("radius.") => LINE_MAX,
             _ => VALUE_MAX,
         };
-        visit("name in the token information", name.len(), NAME_MAX);
+        visit("token info key", name.len(), NAME_MAX);
         visit(name, length, limit);
         // An oversized value of an earlier version must leave room for the others.
         total = total.saturating_add(name.len().min(NAME_MAX) + length.min(limit));
@@ -180,7 +179,7 @@ fn info_texts(info: &TokenInfo, visit: Visit<'_>) {
     visit("token information", total, TEXT_MAX);
 }
 
-/// The length of a secret before it was sealed.
+/// Returns the plaintext length.
 fn length(sealed: &Sealed) -> usize {
     sealed.ciphertext.len().saturating_sub(TAG_BYTES)
 }
@@ -194,7 +193,7 @@ mod tests {
     use crate::token::init::Init;
     use crate::user::Serial;
 
-    /// Stores a text of this length in the information of the token `S`.
+    /// Stores a string of the given length in the info of token `S`.
     struct Store(String, usize);
 
     impl Request for Store {

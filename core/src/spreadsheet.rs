@@ -1,24 +1,24 @@
-//! Untrusted texts in CSV files. An unknown login name is written to the audit trail like any other, and a spreadsheet
-//! that opens the export treats a cell that begins like a formula as one.
+//! Protection against CSV formula injection. Exports contain untrusted strings, such as unknown logins in the audit
+//! log, which a spreadsheet could evaluate as formulas.
 
-/// What a formula begins with; the wide forms count in East Asian editions.
+/// Characters that start a formula. East Asian editions also accept the full-width forms.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
-/// Where a cell may begin within a text: spreadsheets for languages with a decimal comma separate cells by semicolons,
-/// and ignore quotation marks inside what they see as one long cell.
+/// Characters that may start a new cell even inside quotes. In decimal-comma locales, spreadsheets split at semicolons
+/// and ignore quotes in the middle of a cell.
 const BREAKS: &[char] = &[';', '\t', '\n', '\r'];
-/// The same for an unquoted text: in all other spreadsheets a cell begins after a comma.
+/// Characters that may start a new cell in an unquoted value.
 const BREAKS_UNQUOTED: &[char] = &[',', ';', '\t', '\n', '\r'];
 
-/// The text with an apostrophe before everything that would be a formula, which makes spreadsheets treat it as text.
+/// Prefixes each potential formula with an apostrophe, so that spreadsheets treat it as text.
 ///
-/// Control characters other than tabs and line breaks become spaces, because a terminal that prints the file would obey them.
-/// Numbers, including telephone numbers, stay as they are. The caller must quote a text that contains a comma.
+/// Control characters other than tabs and line breaks become spaces, to prevent terminal escape injection. Numbers,
+/// including phone numbers, are unchanged. The caller must quote values that contain a comma.
 #[must_use]
 pub fn harmless(text: &str) -> String {
     guarded(text, BREAKS)
 }
 
-/// As [`harmless`], for a file whose texts are unquoted, or quoted in a way that spreadsheets do not know.
+/// Like [`escape_formulas`], for values that are unquoted or use quoting that spreadsheets do not recognize.
 #[must_use]
 pub fn harmless_unquoted(text: &str) -> String {
     guarded(text, BREAKS_UNQUOTED)
@@ -41,7 +41,7 @@ fn guarded(text: &str, breaks: &[char]) -> String {
     out
 }
 
-/// A sign followed by nothing that could name a cell or call a function.
+/// Returns true for a signed number, which cannot reference a cell or call a function.
 fn is_number(cell: &str) -> bool {
     let rest = cell.strip_prefix(['+', '-']).unwrap_or(cell);
     rest.starts_with(|c: char| c.is_ascii_digit() || c == '(' || c == '.')
@@ -52,7 +52,7 @@ fn is_number(cell: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// The beginnings are those of <https://owasp.org/www-community/attacks/CSV_Injection>.
+    /// The prefixes come from <https://owasp.org/www-community/attacks/CSV_Injection>.
     #[test]
     fn no_cell_begins_like_a_formula() {
         for (text, expected) in [

@@ -7,14 +7,13 @@ use crate::user::Serial;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// A record as the state holds it.
+/// A record with its metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Slot {
-    /// When it was last written.
+    /// The revision of the last write.
     pub revision: Revision,
-    /// Counts created records; stays the same while the key exists.
+    /// The creation sequence number, which is stable while the key exists.
     pub created: u64,
-    /// The record.
     pub record: Record,
 }
 
@@ -30,27 +29,24 @@ pub type ReadUsage<'a> = &'a mut dyn FnMut() -> UsageV1;
 
 /// A pinned version of the replicated state.
 pub trait StateRead {
-    /// The record under a key.
     fn record(&self, key: &Key) -> Option<Slot>;
-    /// Revision and members of an index, in key order; revision 0 and no members if it has always been empty.
+    /// Returns an index's revision and its members in key order. An index that was never populated has revision 0.
     fn index(&self, index: &IndexKey) -> (Revision, Vec<Key>);
-    /// Revision of an index.
     fn index_revision(&self, index: &IndexKey) -> Revision;
-    /// Number of members of an index.
     fn index_len(&self, index: &IndexKey) -> usize;
-    /// Visits the records from `from` on in key order.
+    /// Visits records in key order, starting at `from`.
     fn scan(&self, from: &Key, step: ScanStep<'_>);
-    /// Visits the tokens from the serial `from` on. For lists: much faster than [`Self::scan`], because nothing is copied.
+    /// Visits tokens starting at serial `from`. Much faster than [`Self::scan`], because nothing is copied.
     fn tokens<'s>(&'s self, from: &str, step: TokenStep<'_, 's>);
-    /// The replicated time: the latest time stamp of any transaction.
+    /// Returns the replicated time, which is the latest timestamp of any transaction.
     fn time(&self) -> UnixMillis;
 
-    /// Revision of the record under a key; 0 if there is none.
+    /// Returns a record's revision, or 0 if it does not exist.
     fn record_revision(&self, key: &Key) -> Revision {
         self.record(key).map_or(Revision(0), |slot| slot.revision)
     }
 
-    /// A token's usage; a token without one has never been used.
+    /// Returns a token's usage, or the default if it has never been used.
     fn usage(&self, serial: &Serial) -> Arc<UsageV1> {
         match self.record(&Key::Usage(serial.clone())).map(|slot| slot.record) {
             Some(Record::Usage(usage)) => usage,

@@ -1,5 +1,5 @@
-//! A small in-memory state for tests: applies transactions with the semantics the store promises, and answers questions
-//! from a directory of users. Compiled into the unit tests and, by path, into the integration tests.
+//! An in-memory state for tests that applies transactions like the real store and answers questions from a fake
+//! directory. The integration tests include this file by path.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -34,7 +34,7 @@ pub(crate) struct DirectoryUser {
 }
 
 impl DirectoryUser {
-    /// Like directories, which find a user by each value of the attribute, and some in any case.
+    /// Mimics LDAP, which matches any value of the login attribute and may ignore case.
     fn answers_to(&self, login: &str) -> bool {
         let UserEntry { login: own, several, ignores_case, .. } = &*self.entry;
         let others = several.get("username").into_iter().flatten();
@@ -44,7 +44,7 @@ impl DirectoryUser {
     }
 }
 
-/// The state, and everything a decision is given besides it.
+/// The replicated state plus all other inputs to a decision.
 #[derive(Debug)]
 pub(crate) struct TestState {
     slots: BTreeMap<Key, Slot>,
@@ -57,11 +57,11 @@ pub(crate) struct TestState {
     pub(crate) audit: Vec<AuditRowV1>,
     /// All committed reporting rows.
     pub(crate) reports: Vec<ReportRowV1>,
-    /// The clock of the next decision.
+    /// The time for the next decision.
     pub(crate) now: UnixMillis,
     pub(crate) keyring: Keyring,
     pub(crate) caller: Caller,
-    /// Answers user questions.
+    /// The users that resolver queries return.
     pub(crate) directory: Vec<DirectoryUser>,
     /// Answers that take precedence over the directory.
     pub(crate) answers: Vec<(Question, Answer)>,
@@ -69,13 +69,13 @@ pub(crate) struct TestState {
     pub(crate) unavailable: BTreeSet<ResolverSpec>,
     /// All questions asked, in order; each once per request.
     pub(crate) asked: Vec<Question>,
-    /// All turns that were waited for.
+    /// All list permits that were requested.
     pub(crate) turns: Vec<LongList>,
-    /// The most questions asked at the same time.
+    /// Peak number of concurrent questions.
     pub(crate) asked_at_once: usize,
     /// All messages that were delivered.
     pub(crate) messages: Vec<Outgoing>,
-    /// Providers that accept no message.
+    /// Providers that fail every delivery.
     pub(crate) silent: BTreeSet<&'static str>,
 }
 
@@ -128,7 +128,7 @@ impl StateRead for TestState {
     }
 }
 
-#[allow(dead_code, reason = "each of the test binaries this file is compiled into uses a part of it")]
+#[allow(dead_code, reason = "each test binary uses only part of this file")]
 impl TestState {
     /// An empty state at 2026-11-21T20:30:00Z.
     pub(crate) fn new() -> Self {
@@ -163,8 +163,10 @@ impl TestState {
         }
     }
 
-    /// A state with the default realm `corp` (resolver `staff`) and the realm `lab` (resolver `guests`), and the users
-    /// alice (u1), bob (u2) in `staff` and carol (u3) in `guests`, whose passwords are `<login>-password`.
+    /// Creates a state with sample users, whose passwords are `<login>-password`.
+    ///
+    /// The default realm `corp` has resolver `staff` with alice (u1) and bob (u2). The realm `lab` has resolver
+    /// `guests` with carol (u3).
     pub(crate) fn with_users() -> Self {
         let mut state = Self::new();
         state.add_realm("corp", &["staff"]);
@@ -179,7 +181,7 @@ impl TestState {
         state
     }
 
-    /// The specification under which [`Self::add_realm`] knows a resolver.
+    /// Returns the specification that [`Self::add_realm`] uses for a resolver.
     pub(crate) fn spec(resolver: &str) -> ResolverSpec {
         ResolverSpec::from(format!("useridresolver.PasswdIdResolver.IdResolver.{resolver}"))
     }
@@ -220,7 +222,7 @@ impl TestState {
         self.put(Key::FormatLevel, Record::FormatLevel(level));
     }
 
-    /// Fails if a transaction reads or writes a key that a member of the cluster's format level cannot decode.
+    /// Panics if the transaction uses a key that members at the current format level cannot decode.
     fn assert_readable_by_members(&self, txn: &Txn) {
         let level = self.record(&Key::FormatLevel).map(|slot| slot.record);
         if matches!(level, Some(Record::FormatLevel(GUARDS_LEVEL..))) {
@@ -249,11 +251,10 @@ impl TestState {
         let txn = Txn { now: self.now, writes, ..Txn::default() };
         assert!(
             matches!(self.apply(txn), Outcome::Committed(_)),
-            "a transaction without expectations conflicts"
+            "a transaction without expectations should not conflict"
         );
     }
 
-    /// A token's definition.
     #[track_caller]
     pub(crate) fn token(&self, serial: &str) -> Arc<TokenV1> {
         match self.record(&Key::Token(Serial::from(serial))) {
@@ -262,7 +263,7 @@ impl TestState {
         }
     }
 
-    /// A token's usage; the default one if it was never used.
+    /// Returns a token's usage, or the default if it has never been used.
     pub(crate) fn usage(&self, serial: &str) -> Arc<UsageV1> {
         match self.record(&Key::Usage(Serial::from(serial))) {
             Some(Slot { record: Record::Usage(usage), .. }) => usage,
@@ -285,7 +286,6 @@ impl TestState {
         self.put(Key::Usage(Serial::from(serial)), Record::Usage(usage));
     }
 
-    /// The audit row of the last request.
     #[track_caller]
     pub(crate) fn last_audit(&self) -> &AuditRowV1 {
         self.audit.last().expect("nothing was audited")
@@ -298,7 +298,7 @@ impl TestState {
         let outcome = self.apply(txn);
         assert!(
             matches!(outcome, Outcome::Committed(_)),
-            "a decision on the newest state conflicts: {outcome:?}"
+            "a decision on the newest state should not conflict: {outcome:?}"
         );
         for effect in effects {
             let (id, stands) = match effect {
@@ -326,7 +326,7 @@ impl TestState {
         sent
     }
 
-    /// Delivers what waits for the leader.
+    /// Delivers unclaimed outbox messages, as the leader would.
     pub(crate) fn deliver_later(&mut self) {
         for id in unclaimed(self, self.now) {
             if let Some(message) = self.run(&Claim { id }).unwrap() {
@@ -448,7 +448,7 @@ impl TestState {
         }
     }
 
-    /// Applies a transaction if everything it expects still holds.
+    /// Applies a transaction if its preconditions still hold.
     pub(crate) fn apply(&mut self, txn: Txn) -> Outcome {
         for expected in &txn.expects {
             let current = match &expected.dependency {
@@ -513,10 +513,9 @@ impl TestState {
     }
 }
 
-/// What a provider says that takes a message.
 fn taken() -> ProviderTest {
     ProviderTest { problem: None, said: "250 taken".to_owned() }
 }
 
-/// A key that is worthless outside of tests.
+/// An insecure key, for tests only.
 const SIGNING_KEY: &str = "MIIEvAIBADANBgkqhkiG9w0BAQEFAASCBKYwggSiAgEAAoIBAQCQAADAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAGAAAEDQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAD/9XAgMBAAECggEAVlMqH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gEB/v4BAf7+AQH+/gE7fWFpb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQT2+wkE9vsJBPb7CQ6JQQKBgQDAAAEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAD8wKBgQDAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAEDQKBgGG5XsjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxHI7jcRyO43EcjuNxPLAoGASq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9VIKrfVSCq31Ugqt9uUCgYAKiZyil4T+XuK/rHyX6ZrnhiEIfvvtaonPJo1TvC4k24roV7VgPdxd0PDRrFVDvUMbm3Gzc+tJM7AGPLdR2U2c2+25FTuNYljVxnga0qPdKpNWsbNgHIhkvU7D9Ot/opEGR+zMPQO6GDM9VPIUdORDaP4Za6AnvsgnZOISrzDwpQ==";

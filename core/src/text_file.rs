@@ -1,39 +1,33 @@
-//! The text of a file as editors and spreadsheets save it.
+//! Character encoding detection and decoding for uploaded files.
 
 use encoding_rs::Encoding;
 use zeroize::Zeroizing;
 
-/// Why the text of a file cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotText {
-    /// It is not in a supported encoding.
     #[error(
-        "line {0} is not text in UTF-8; save the file as UTF-8, or say how it was saved: encoding=windows-1252 (--encoding \
-         windows-1252) is the ANSI of Windows"
+        "line {0} is not valid UTF-8; save the file as UTF-8 or specify its encoding, for example \
+         encoding=windows-1252 (--encoding windows-1252) for Windows ANSI"
     )]
     NotUtf8(usize),
-    /// It is not in the encoding it was said to be in.
-    #[error("the file is not text in {0}")]
+    /// The content does not match the declared encoding.
+    #[error("the file is not valid {0}")]
     NotAsSaid(&'static str),
-    /// The encoding is unknown.
     #[error(
-        "the encoding '{0}' is not known; utf-8, utf-16, windows-1252, iso-8859-15 and macintosh are among those that are"
+        "unknown encoding '{0}'; supported encodings include utf-8, utf-16, windows-1252, iso-8859-15 and macintosh"
     )]
     Unknown(String),
 }
 
-/// Reads a file in UTF-8 or UTF-16, with or without a byte order mark, or in the encoding that its XML declares or its sender
-/// names.
+/// Decodes a file as UTF-8 or UTF-16, or else in the encoding given by `label` or the XML declaration.
 ///
-/// Encodings have the names that browsers know; an empty name means unspecified.
-///
-/// # Errors
-/// [`NotText`]. The encoding is never guessed: every file could be Windows-1252, with other letters.
+/// `label` is a WHATWG encoding label, or empty if unspecified. Other encodings are never guessed, because any file
+/// would decode as Windows-1252, possibly with the wrong characters.
 pub fn decoded(file: Vec<u8>, named: &str) -> Result<String, NotText> {
     if let Some(text) = in_unicode(&file) {
         return text.ok_or(NotText::NotAsSaid("UTF-16"));
     }
-    // Even if another one is named: text in another encoding is hardly ever valid UTF-8 by chance.
+    // Try UTF-8 regardless of the label. Other encodings are rarely valid UTF-8 by chance.
     let file = match String::from_utf8(file) {
         Ok(text) => return Ok(text),
         Err(problem) => Zeroizing::new(problem.into_bytes()),
@@ -50,7 +44,7 @@ pub fn decoded(file: Vec<u8>, named: &str) -> Result<String, NotText> {
     text.map(std::borrow::Cow::into_owned).ok_or(NotText::NotAsSaid(encoding.name()))
 }
 
-/// The text of a file in UTF-16; the inner `None` if it cannot be read.
+/// Returns `None` if the file is not UTF-16, and `Some(None)` if it is malformed UTF-16.
 fn in_unicode(file: &[u8]) -> Option<Option<String>> {
     let units = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks::<2>();
@@ -60,14 +54,14 @@ fn in_unicode(file: &[u8]) -> Option<Option<String>> {
     match file {
         [0xff, 0xfe, text @ ..] => Some(units(text, u16::from_le_bytes)),
         [0xfe, 0xff, text @ ..] => Some(units(text, u16::from_be_bytes)),
-        // Every file begins with an ASCII letter, whose other byte is zero.
+        // Without a BOM, rely on the first character being ASCII, which has one zero byte.
         [first, 0, ..] if *first != 0 => Some(units(file, u16::from_le_bytes)),
         [0, second, ..] if *second != 0 => Some(units(file, u16::from_be_bytes)),
         _ => None,
     }
 }
 
-/// The encoding in the first line of an XML file (XML 1.0, section 4.3.3).
+/// Returns the encoding from an XML declaration (XML 1.0, section 4.3.3).
 fn declared(file: &[u8]) -> Option<&str> {
     let start = file.strip_prefix(b"<?xml")?;
     let end = start.iter().position(|byte| *byte == b'>')?;
@@ -105,7 +99,7 @@ mod tests {
             assert_eq!(
                 decoded(file, "windows-1252").as_deref(),
                 Ok(TEXT),
-                "what the file says itself counts"
+                "the detected encoding takes precedence"
             );
         }
         assert_eq!(decoded(marked.clone().into_bytes(), ""), Ok(marked));
@@ -113,7 +107,7 @@ mod tests {
         assert_eq!(decoded(vec![0xff, 0xfe, b'a'], ""), Err(NotText::NotAsSaid("UTF-16")));
     }
 
-    /// `ü` is 0xfc in Windows-1252 and 0x9f in the encoding of old Macs (the tables of the Unicode Consortium).
+    /// `ü` is 0xfc in Windows-1252 and 0x9f in Mac Roman, according to the Unicode Consortium's tables.
     #[test]
     fn other_encodings_are_read_if_they_are_named() {
         let ansi = b"A1,M\xfcller\n".to_vec();

@@ -23,19 +23,18 @@ impl UnixMillis {
         EPOCH.saturating_add(SignedDuration::from_millis(i64::try_from(self.0).unwrap_or(i64::MAX)))
     }
 
-    /// The whole second that contains this instant.
+    /// Returns whole seconds, rounding down.
     #[must_use]
     pub const fn seconds(self) -> u64 {
         self.0 / 1000
     }
 
-    /// This instant moved into the future, saturating.
+    /// Adds `seconds`, saturating on overflow.
     #[must_use]
     pub const fn plus_seconds(self, seconds: u64) -> Self {
         Self(self.0.saturating_add(seconds.saturating_mul(1000)))
     }
 
-    /// An instant at a whole second.
     #[must_use]
     pub const fn from_seconds(seconds: u64) -> Self {
         Self(seconds.saturating_mul(1000))
@@ -60,7 +59,7 @@ pub struct DateTime {
 }
 
 impl DateTime {
-    /// The second that contains an instant.
+    /// Converts a timestamp, discarding the milliseconds.
     #[must_use]
     pub fn of(instant: UnixMillis) -> Self {
         // `jiff` ends at the year 9999. The calendar repeats every 400 years, so a later instant keeps its real year.
@@ -73,7 +72,7 @@ impl DateTime {
         Self { year, month, day, hour, minute, second }
     }
 
-    /// The instant at which this second begins; `None` if the date does not exist or lies outside 1970 to 9999.
+    /// Converts to a timestamp. Returns `None` if the date is invalid or outside the years 1970 to 9999.
     #[must_use]
     pub fn instant(self) -> Option<UnixMillis> {
         let [month, day, hour, minute, second] =

@@ -1,8 +1,8 @@
-//! Token types: one file each, their questions and answers (`exchange.rs`), and the registry.
+//! Token types, one per file, and their registry.
 //!
-//! A type defines what differs from the others by implementing [`TokenRules`]; the flow of enrolment, login and
-//! resynchronisation is in [`crate::decide`]. To add a type: a file here, a variant at the end of [`TokenType`], a line
-//! in `token_types!` below.
+//! Each type implements [`TokenRules`], whose argument and result types are in `exchange.rs`. The shared enrollment,
+//! login and resync flows are in [`crate::decide`]. To add a type, create a file here, append a variant to
+//! [`TokenType`], and add a line to `token_types!` below.
 
 pub mod challenge;
 mod dpw;
@@ -58,33 +58,27 @@ use crate::settings::Settings;
 use crate::typed::without_blanks;
 use crate::user::Serial;
 
-/// What a token type does in its own way. The defaults are what most types do.
+/// Type-specific token behavior. The default methods suit most types.
 pub trait TokenRules: Sync {
-    /// What is the same for all tokens of the type.
+    /// Returns the type's static properties.
     fn profile(&self) -> &'static Profile;
 
-    /// Sets up the type's part of a token: seed, digits, information.
-    ///
-    /// # Errors
-    /// If a parameter is missing or cannot be used.
+    /// Initializes the type-specific parts of a token, such as seed, digits and info.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop>;
 
-    /// Whether the request completes what an earlier one began: the token keeps its owner, realms and PIN.
+    /// Returns true if the request is the second step of an enrollment. The token then keeps its owner, realms and PIN.
     fn completes(&self, request: &Init) -> bool {
         let _ = request;
         false
     }
 
-    /// The existing token that an enrolment without a serial is meant for, if any.
-    ///
-    /// # Errors
-    /// If there is no such token, or several.
+    /// Finds the existing token that an enrollment request without a serial refers to, if the type supports that.
     fn find_serial(&self, cx: &mut Context<'_>, request: &Init) -> Result<Option<Serial>, Stop> {
         let _ = (cx, request);
         Ok(None)
     }
 
-    /// Splits what was submitted into PIN and OTP.
+    /// Splits the submitted password into PIN and OTP.
     fn split<'p>(
         &self,
         token: &TokenV1,
@@ -99,28 +93,23 @@ pub trait TokenRules: Sync {
         }
     }
 
-    /// Whether the PIN is checked here rather than by the server that checks the OTP.
+    /// Returns true if the PIN is checked locally rather than by the remote server.
     fn checks_pin(&self, token: &TokenV1) -> bool {
         let _ = token;
         true
     }
 
     /// Checks an OTP. Read-only.
-    ///
-    /// # Errors
-    /// If the token cannot be used at all.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault>;
 
-    /// Returns true if the OTP is the one that was accepted last. Types that cannot tell say no.
-    ///
-    /// # Errors
-    /// If the token cannot be used at all.
+    /// Returns true if the OTP is the most recently accepted one. Types that cannot tell return false.
     fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
         let _ = attempt;
         Ok(false)
     }
 
-    /// Moves the token past an accepted OTP: nothing else but enrolment writes counters. A counter never goes back.
+    /// Advances the token past an accepted OTP. Only this method and enrollment write counters, and this method never
+    /// lowers one.
     fn advance(&self, usage: &mut UsageV1, proof: Proof) {
         usage.next_counter = usage.next_counter.max(proof.counter.saturating_add(1));
         if let Some(shift) = proof.time_shift {
@@ -130,11 +119,8 @@ pub trait TokenRules: Sync {
         usage.info.extend(proof.learned.into_iter().map(|Learned { key, value }| (key.into(), value)));
     }
 
-    /// Invalidates the OTPs that may have been used since a backup, for a cluster that is restored from it. Types that
-    /// count time invalidate everything up to now.
-    ///
-    /// # Errors
-    /// If the token cannot be used at all.
+    /// Invalidates the OTPs that may have been used since the backup that is being restored. Time-based types
+    /// invalidate all OTPs up to now.
     fn give_up(&self, token: &TokenV1, usage: &mut UsageV1, spent: Spent<'_>) -> Result<(), TokenFault> {
         let _ = token;
         usage.next_counter = usage.next_counter.saturating_add(spent.counters);
@@ -142,116 +128,92 @@ pub trait TokenRules: Sync {
         Ok(())
     }
 
-    /// Looks for two consecutive OTPs; the proof is that of the second one. Read-only; ignores the `otp` of the
-    /// attempt. `None` if they are not found.
-    ///
-    /// # Errors
-    /// If the token cannot be used at all.
+    /// Searches for two consecutive OTPs and returns the proof for the second. Read-only; ignores `attempt.otp`.
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenFault> {
         let _ = (attempt, pair);
         Ok(None)
     }
 
-    /// The earlier time step that an OTP belongs to, at most this many seconds ago, and the length of a step. `None` if
-    /// there is none, and for types without time steps.
-    ///
-    /// # Errors
-    /// If the token cannot be used at all.
+    /// Searches the last `seconds` for the OTP and returns its time step and the step length. Returns `None` for types
+    /// that are not time-based.
     fn shown_before(&self, attempt: &Attempt<'_>, seconds: u64) -> Result<Option<(u64, u64)>, TokenFault> {
         let _ = (attempt, seconds);
         Ok(None)
     }
 
-    /// This many values, beginning with the currently valid one. Read-only; ignores the `otp` of the attempt.
-    ///
-    /// # Errors
-    /// If the token cannot be used at all, and for types without [`Profile::listing_limit`].
+    /// Computes the next `count` OTPs, starting with the current one. Read-only; ignores `attempt.otp`. Fails for types
+    /// without a [`Profile::listing_limit`].
     fn foretell(&self, attempt: &Attempt<'_>, count: u32) -> Result<Foretold, TokenFault> {
         let _ = (attempt, count);
-        Err(TokenFault::Unusable("its values cannot be told before they are due"))
+        Err(TokenFault::Unusable("this token type cannot list future OTPs"))
     }
 
-    /// What to ask the outside world before an OTP can be checked.
-    ///
-    /// # Errors
-    /// If the token cannot be used at all.
+    /// Returns the external query that must be answered before the OTP can be verified.
     fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenFault> {
         let _ = attempt;
         Ok(None)
     }
 
-    /// Whether a request with `data` or `challenge` triggers a challenge without any PIN, by serial.
-    ///
-    /// # Errors
-    /// As a policy look-up.
+    /// Returns true if a request by serial with `data` or `challenge` triggers a challenge without a PIN.
     fn is_challenged_without_pin(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
         let _ = (cx, token);
         Ok(false)
     }
 
-    /// The token with the key of a phone.
-    ///
-    /// # Errors
-    /// If it has a phone already, and for types without one.
+    /// Returns the token paired with a phone. Fails if it is already paired or the type does not support pairing.
     fn pair(&self, cx: &mut Context<'_>, token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
         let _ = (cx, token, paired);
         Err(Refusal::Unsupported { operation: "pair", token_type: self.profile().name }.into())
     }
 
-    /// The token without its phone; `None` for types without one.
+    /// Returns the token with its pairing removed, or `None` if the type does not support pairing.
     fn unpair(&self, token: &TokenV1) -> Option<TokenV1> {
         let _ = token;
         None
     }
 
-    /// What the phone says about a challenge, when the client asks with some text.
-    ///
-    /// # Errors
-    /// If the challenge is damaged.
+    /// Returns the confirmation status of a phone challenge, given the client's input.
     fn hear(&self, keyring: &Keyring, earlier: &ChallengeV1, submitted: &str) -> Result<Heard, TokenFault> {
         let _ = (keyring, earlier, submitted);
         Ok(Heard::Nothing)
     }
 
-    /// What its owner should know after a success.
+    /// Returns a warning to show the owner after a successful login.
     fn warning(&self, usage: &UsageV1) -> Option<String> {
         let _ = usage;
         None
     }
 
-    /// Whether its device has sent the key by which it is known. Without it nobody can log in, enabled or not.
+    /// Returns true if the device has registered its key. Until then, the token cannot be used even if it is enabled.
     fn is_connected(&self, info: &TokenInfo) -> bool {
         let _ = info;
         true
     }
 
-    /// How far the connection of its device is, in LinOTP's word; `None` once it is complete.
+    /// Returns LinOTP's name for the pairing state, or `None` once pairing is complete.
     fn unfinished<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
         (!self.is_connected(info)).then_some("unpaired")
     }
 
-    /// How many codes are left, for types that have a list of them.
+    /// Returns the number of unused codes, for types with a code list.
     fn codes_left(&self, usage: &UsageV1) -> Option<usize> {
         let _ = usage;
         None
     }
 
-    /// What a computer needs to check this token without the cluster; `None` for types that cannot be used so.
+    /// Returns the data that a client needs to verify this token offline, if the type supports that.
     fn offline(&self, token: &TokenV1, usage: &UsageV1) -> Option<serde_json::Value> {
         let _ = (token, usage);
         None
     }
 
-    /// How long a challenge blocks the next one, for types where each challenge sends something.
+    /// Returns the minimum interval between challenges, for types that send a message with each one.
     fn rest(&self, settings: &Settings) -> Option<Rest> {
         let _ = settings;
         None
     }
 
     /// Called after a successful login with this token.
-    ///
-    /// # Errors
-    /// As a policy look-up.
     fn follow_up(
         &self,
         cx: &mut Context<'_>,
@@ -263,50 +225,44 @@ pub trait TokenRules: Sync {
         Ok(())
     }
 
-    /// Whether a challenge may still be answered after this many wrong answers.
+    /// Returns true if a challenge may still be answered after this many wrong answers.
     fn may_answer(&self, settings: &Settings, wrong_answers: u32) -> bool {
         let _ = (settings, wrong_answers);
         true
     }
 
-    /// The data of a challenge that a single request poses and answers, without storing it.
+    /// Returns the data of a client-supplied challenge, which is answered in the same request and never stored.
     fn posed_by_client(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
         let _ = (token, options);
         None
     }
 
-    /// The configured prompt, or else the type's own.
+    /// Returns the configured prompt or the type's default.
     fn prompt_in(&self, settings: &Settings) -> String {
         let key = format!("{}_CHALLENGE_PROMPT", self.profile().stored_name.to_uppercase());
         settings.text(&key).unwrap_or(self.profile().prompt).to_owned()
     }
 
-    /// Words a challenge.
-    ///
-    /// # Errors
-    /// If the token cannot be challenged.
+    /// Creates a challenge for this token.
     fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
         let message = self.prompt_in(&cx.view.configuration().settings);
         let data = serde_json::json!({ "serial": trigger.serial.as_str() }).to_string();
         Ok(Posed { message, data, attributes: Vec::new() })
     }
 
-    /// The definition after a success, if it changes.
+    /// Returns the updated definition if a successful login changes it.
     fn accepted(&self, token: &TokenV1) -> Option<TokenV1> {
         let _ = token;
         None
     }
 
-    /// The definition after a wrong answer, if it changes; `wrong_answers` is the highest count of any challenge.
+    /// Returns the updated definition if a wrong answer changes it. `wrong_answers` is the maximum over all challenges.
     fn refused(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
         let _ = (token, settings, wrong_answers);
         None
     }
 
-    /// Changes the length of the time step, in seconds, so that the replay limit keeps its place in time.
-    ///
-    /// # Errors
-    /// If the type has no time step, or does not allow this one.
+    /// Changes the time step, rescaling the counter so that replay protection covers the same period.
     fn change_time_step(
         &self,
         token: &mut TokenV1,
@@ -319,10 +275,8 @@ pub trait TokenRules: Sync {
         Ok(())
     }
 
-    /// The `otpauth` URI for the reply to an enrolment; `None` for types without one.
-    ///
-    /// # Errors
-    /// If authenticator apps cannot represent the token; the enrolment then fails.
+    /// Returns the `otpauth` URI for the enrollment reply, if the type has one. Fails the enrollment if authenticator
+    /// apps cannot represent the token.
     fn otpauth_uri(
         &self,
         token: &TokenV1,
@@ -335,14 +289,14 @@ pub trait TokenRules: Sync {
 }
 
 impl dyn TokenRules {
-    /// An OTP in the form the type compares: the only form allowed in an [`Attempt`] or an [`OtpPair`].
+    /// Normalizes user input. OTPs in an [`Attempt`] or [`OtpPair`] must have this form.
     #[must_use]
     pub fn read_otp(&self, typed: &str) -> SecretText {
         if self.profile().skips_blanks { without_blanks(typed) } else { SecretText::from(typed) }
     }
 }
 
-/// A damaged token is refused. A key missing on this node is a problem of the node, which must then not answer.
+/// A corrupt token causes a refusal. A missing cluster key is the node's problem, so the node must not answer at all.
 impl From<TokenFault> for Stop {
     fn from(fault: TokenFault) -> Self {
         match fault {
@@ -358,10 +312,10 @@ impl From<TokenFault> for Stop {
     }
 }
 
-/// The prompt of the types whose values people read off a device.
+/// The prompt for types whose OTP is read from a device.
 const OTP_PROMPT: &str = "Please enter your otp value: ";
 
-/// Applies a change of the automatic resynchronisation's memory.
+/// Updates the automatic resync state.
 pub fn remember(usage: &mut UsageV1, memory: Memory) {
     match memory {
         Memory::Keep => {}
@@ -370,10 +324,7 @@ pub fn remember(usage: &mut UsageV1, memory: Memory) {
     }
 }
 
-/// Opens a token's seed: the text as it was typed.
-///
-/// # Errors
-/// If there is none, or it does not open.
+/// Decrypts a token's seed, in the form in which it was entered.
 pub fn seed_text(
     keyring: &Keyring,
     serial: &Serial,
@@ -383,10 +334,7 @@ pub fn seed_text(
     Ok(keyring.open(Purpose::Seed, serial.as_str(), sealed)?)
 }
 
-/// Opens a token's device PIN; empty if it has none.
-///
-/// # Errors
-/// If it does not open.
+/// Decrypts a token's device PIN. Returns an empty PIN if there is none.
 pub fn device_pin(
     keyring: &Keyring,
     serial: &Serial,
@@ -405,7 +353,6 @@ macro_rules! token_types {
             /// All types, in the order in which they were added.
             pub const ALL: &'static [Self] = &[$(Self::$variant),*];
 
-            /// The type's own rules.
             #[must_use]
             pub fn rules(self) -> &'static dyn TokenRules {
                 match self {
@@ -440,19 +387,19 @@ token_types! {
 }
 
 impl TokenType {
-    /// The type with this name in any case, as parameter or as stored.
+    /// Looks up a type by name, ignoring case.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|known| known.rules().profile().name.eq_ignore_ascii_case(name))
     }
 
-    /// The value of the `type` parameter, lower case.
+    /// Returns the lowercase name used in the `type` parameter.
     #[must_use]
     pub fn name(self) -> &'static str {
         self.rules().profile().name
     }
 
-    /// The type as clients see it in listings.
+    /// Returns the name shown in token lists.
     #[must_use]
     pub fn stored_name(self) -> &'static str {
         self.rules().profile().stored_name

@@ -2,17 +2,15 @@
 
 use crate::record::{InfoValue, TokenInfo};
 
-/// A value that is meaningless in its place.
+/// A token info value has the wrong type or format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("token information '{key}' is not {expected}")]
 pub struct InfoFault {
-    /// The key.
     pub key: &'static str,
-    /// What was expected there.
     pub expected: &'static str,
 }
 
-/// The text under a key; `None` if absent, empty or not a text.
+/// Returns a string value, or `None` if it is missing, empty or not a string.
 #[must_use]
 pub fn text<'a>(info: &'a TokenInfo, key: &str) -> Option<&'a str> {
     match info.get(key)? {
@@ -21,10 +19,7 @@ pub fn text<'a>(info: &'a TokenInfo, key: &str) -> Option<&'a str> {
     }
 }
 
-/// The integer under a key: a JSON integer, a whole or fractional number, or either as text. `None` if absent or empty.
-///
-/// # Errors
-/// If there is anything else.
+/// Returns an integer value, or `None` if it is missing or empty. Also accepts fractional numbers and numeric strings.
 pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, InfoFault> {
     let number = match info.get(key) {
         None => return Ok(None),
@@ -36,7 +31,7 @@ pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, InfoF
     number.map(Some).ok_or(InfoFault { key, expected: "a number" })
 }
 
-/// `30`, `-30`, `30.0`: decimal places are dropped.
+/// Parses `30`, `-30` or `30.0`, discarding any fraction.
 fn parse_integer(text: &str) -> Option<i64> {
     let whole = match text.split_once('.') {
         Some((whole, fraction)) if fraction.bytes().all(|byte| byte.is_ascii_digit()) => whole,
@@ -46,10 +41,7 @@ fn parse_integer(text: &str) -> Option<i64> {
     whole.parse().ok()
 }
 
-/// An upper limit: absent, empty, zero and negative values mean that there is none.
-///
-/// # Errors
-/// If it is not a number.
+/// Returns an upper limit. Missing, empty, zero and negative values mean no limit.
 pub fn limit(info: &TokenInfo, key: &'static str) -> Result<Option<u64>, InfoFault> {
     Ok(integer(info, key)?.and_then(|number| u64::try_from(number).ok()).filter(|number| *number > 0))
 }

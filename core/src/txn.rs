@@ -1,8 +1,7 @@
-//! The transaction: what the Raft log carries.
+//! Transactions, the payload of the Raft log.
 //!
-//! A transaction is data, never logic: what was read, what is written, what is added to the history. Applying it
-//! compares and stores, and needs no key, no clock and no knowledge of tokens. So nodes of different versions apply it
-//! alike.
+//! A transaction is pure data: a read set, writes and history rows. Applying it only compares revisions and stores
+//! records, without keys, clocks or knowledge of tokens. Nodes of different versions therefore apply it identically.
 
 use crate::audit::HistoryRow;
 use serde::{Deserialize, Serialize};
@@ -10,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::record::{IndexKey, Key, Record};
 use crate::time::UnixMillis;
 
-/// Position of a committed change in the order of all changes. 0 stands for "absent".
+/// Position of a committed change in the order of all changes. 0 means "absent".
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Revision(pub u64);
 
@@ -23,19 +22,18 @@ pub enum Dependency {
     Index(IndexKey),
 }
 
-/// One thing a decision read, and the revision it had.
+/// A precondition: a dependency and the revision at which it was read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expectation {
-    /// What was read.
     pub dependency: Dependency,
-    /// Its revision then; 0 if it was absent or had always been empty.
+    /// 0 if the record was absent or the index had never been populated.
     pub revision: Revision,
 }
 
 /// A transaction, proposed by the node that decided it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Txn {
-    /// Cluster time at which it was decided.
+    /// Cluster time of the decision.
     pub now: UnixMillis,
     /// Everything the decision read. The transaction is applied only if all of it is unchanged.
     pub expects: Vec<Expectation>,
@@ -45,8 +43,8 @@ pub struct Txn {
     pub history: Vec<HistoryRow>,
 }
 
-/// Permanently identifies a transaction: a node's session and its sequence number in it. A transaction whose fate is
-/// unknown is proposed again under the same id and applied at most once.
+/// Uniquely identifies a transaction by a node's session and a sequence number. If the outcome is unknown, the
+/// transaction is retried under the same ID and applied at most once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TxnId {
     /// The session, assigned by the replicated state.
@@ -58,18 +56,18 @@ pub struct TxnId {
 /// The outcome of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// It was applied; its changes carry this revision.
+    /// Applied at this revision.
     Committed(Revision),
-    /// It was not applied: something it had read is now at another revision.
+    /// Not applied, because this dependency has moved to another revision.
     Conflict(Dependency, Revision),
-    /// It had been applied or refused before, with this outcome.
+    /// Already processed, with this outcome.
     Duplicate(Box<Outcome>),
-    /// The session is unknown (expired): it was not applied.
+    /// Not applied, because the session is unknown or has expired.
     UnknownSession,
 }
 
 impl Outcome {
-    /// The outcome itself, whether it was reached now or before.
+    /// Unwraps [`Self::Duplicate`] to the original outcome.
     #[must_use]
     pub fn settled(self) -> Self {
         match self {

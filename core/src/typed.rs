@@ -1,8 +1,7 @@
-//! What people type and copy, where several spellings mean the same.
+//! Normalization of user input.
 //!
-//! Apps show an OTP in groups (`123 456`), telephones add a blank after a word, and a letter such as `ü` can be sent as
-//! one character or as `u` with dots (Unicode forms NFC and NFD), which look alike. Passwords of user stores are left
-//! alone: only the store knows what they mean.
+//! Apps display OTPs in groups (`123 456`), phone keyboards append spaces, and a letter such as `ü` can arrive in
+//! Unicode form NFC or NFD. Resolver passwords are never normalized, because only the resolver can interpret them.
 
 use std::borrow::Cow;
 
@@ -11,48 +10,46 @@ use zeroize::Zeroizing;
 
 use crate::secret::SecretText;
 
-/// An OTP without its blanks.
+/// Removes all whitespace from an OTP.
 #[must_use]
 pub fn without_blanks(otp: &str) -> SecretText {
-    // As long as the text, so that it never grows and leaves copies behind.
+    // Preallocate, because reallocating would leave copies of the secret in memory.
     let mut kept = String::with_capacity(otp.len());
     kept.extend(otp.chars().filter(|c| !c.is_whitespace()));
     SecretText::new(kept)
 }
 
-/// Whether letters of a text were lost in transit: a program that cannot read its own text replaces them by U+FFFD,
-/// which nobody types.
+/// Returns true if `text` contains U+FFFD, which means that characters were lost in a failed encoding conversion.
 #[must_use]
 pub fn is_garbled(text: &str) -> bool {
     !text.is_ascii() && text.contains(char::REPLACEMENT_CHARACTER)
 }
 
-/// The text with each letter and its accents composed into one character, where there is one.
+/// Returns the NFC form.
 #[must_use]
 pub fn composed(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc(text) { text.into() } else { text.nfc().collect::<String>().into() }
 }
 
-/// The text with accents as separate characters.
+/// Returns the NFD form.
 #[must_use]
 pub fn decomposed(text: &str) -> Cow<'_, str> {
     if text.is_ascii() { text.into() } else { text.nfd().collect::<String>().into() }
 }
 
-/// Whether it is plain at first sight that a text has no other [`spellings`].
+/// Returns true if a cheap check shows that `text` has no other [`unicode_forms`].
 pub(crate) const fn has_one_spelling(text: &str) -> bool {
     text.is_ascii()
 }
 
-/// The forms of a text to try: composed, which is how nearly everybody stores it, decomposed, and as typed. Most texts
-/// have only one.
+/// Returns the distinct forms to try: NFC, which is the most common, then NFD, then the original.
 #[must_use]
 pub fn spellings(text: &str) -> Vec<Zeroizing<String>> {
     let typed = || Zeroizing::new(text.to_owned());
     if has_one_spelling(text) {
         return vec![typed()];
     }
-    // No letter becomes more than three times as long.
+    // Normalization expands a string at most threefold.
     let filled = |letters: &mut dyn Iterator<Item = char>| {
         let mut spelling = Zeroizing::new(String::with_capacity(text.len().saturating_mul(3)));
         spelling.extend(letters);
@@ -67,7 +64,7 @@ pub fn spellings(text: &str) -> Vec<Zeroizing<String>> {
     all
 }
 
-/// A secret in a text of its own, without the leading byte order mark of some editors and without the line end.
+/// Strips a leading byte order mark and trailing line breaks from a secret read from a file.
 #[must_use]
 pub fn only_line(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text).trim_end_matches(['\r', '\n'])

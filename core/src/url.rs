@@ -1,8 +1,8 @@
-//! Passwords in URLs, `https://user:password@host/`: they are sealed before they are stored, and never shown.
+//! Extraction and masking of passwords in URLs such as `https://user:password@host/`.
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-/// What is shown in place of a secret.
+/// The mask displayed instead of a secret.
 pub const STARS: &str = "********";
 
 /// A URL split around its password.
@@ -10,21 +10,21 @@ pub const STARS: &str = "********";
 pub struct Parts<'a> {
     /// Scheme and user.
     pub before: &'a str,
-    /// The password as written; `None` if there is only a user.
+    /// The password, still percent-encoded. `None` if there is only a user name.
     pub password: Option<&'a str>,
     /// The `@`, and everything after it.
     pub behind: &'a str,
 }
 
 impl<'a> Parts<'a> {
-    /// Splits a URL; `None` if it names no user.
+    /// Splits a URL. Returns `None` if it has no user name.
     #[must_use]
     pub fn of(url: &'a str) -> Option<Self> {
         let begin = url.find("://")? + 3;
         let rest = url.get(begin..)?;
         let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
         let authority = rest.get(..end)?;
-        // An unescaped slash in a password is a mistake that ends the host too early. It is a password all the same.
+        // An unescaped slash in a password ends the authority too early, but the password must still be found.
         let is_cut = || {
             let (_, port) = authority.rsplit_once(':')?;
             (!port.bytes().all(|byte| byte.is_ascii_digit()) && !port.ends_with(']')).then_some(rest)
@@ -35,33 +35,32 @@ impl<'a> Parts<'a> {
         Some(Self { before: url.get(..begin + user.len())?, password, behind })
     }
 
-    /// The password, decoded.
+    /// Returns the percent-decoded password.
     #[must_use]
     pub fn clear_password(&self) -> Option<String> {
         self.password.map(|text| percent_decode_str(text).decode_utf8_lossy().into_owned())
     }
 
-    /// The URL without a password.
     #[must_use]
     pub fn without_password(&self) -> String {
         format!("{}{}", self.before, self.behind)
     }
 
-    /// The URL with this password, given unencoded.
+    /// Returns the URL with the given password, which this method percent-encodes.
     #[must_use]
     pub fn with_password(&self, clear: &str) -> String {
         format!("{}:{}{}", self.before, utf8_percent_encode(clear, NON_ALPHANUMERIC), self.behind)
     }
 }
 
-/// A URL with stars instead of its password; `None` if it has none.
+/// Masks a URL's password. Returns `None` if it has none.
 #[must_use]
 pub fn masked(url: &str) -> Option<String> {
     let parts = Parts::of(url)?;
     parts.password.map(|_| format!("{}:{STARS}{}", parts.before, parts.behind))
 }
 
-/// A text of several URLs with stars instead of every password; `None` if there is none.
+/// Masks every password in a list of URLs. Returns `None` if there are none.
 #[must_use]
 pub fn all_masked(urls: &str) -> Option<String> {
     let mut found = false;

@@ -1,4 +1,4 @@
-//! Who a request is about: names of realms and resolvers, users as resolvers know them, owners of tokens.
+//! Name types, resolver user entries and token owners.
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -9,8 +9,8 @@ use smol_str::SmolStr;
 
 use crate::time::UnixMillis;
 
-/// A name that is cheap to clone and ordered as text. Up to 23 bytes need no allocation: a login reads some thirty names on three
-/// nodes. The newtypes below keep the kinds of names apart.
+/// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because a
+/// login reads about thirty names on three nodes.
 macro_rules! names {
     ($($(#[$doc:meta])* $name:ident;)*) => {$(
         $(#[$doc])*
@@ -18,7 +18,6 @@ macro_rules! names {
         pub struct $name(SmolStr);
 
         impl $name {
-            /// The name as text.
             #[must_use]
             pub fn as_str(&self) -> &str {
                 &self.0
@@ -48,13 +47,13 @@ macro_rules! names {
 names! {
     /// Serial number of a token; compared case-sensitively.
     Serial;
-    /// Realm, lower case. Use [`RealmName::parse`] for names from outside.
+    /// A lowercase realm name. Use [`RealmName::parse`] for untrusted input.
     RealmName;
     /// Name of a resolver, case-sensitive.
     ResolverName;
     /// A resolver's specification, `<class>.<name>`, as realms and owners store it.
     ResolverSpec;
-    /// A user's id inside its resolver, opaque text.
+    /// A user's opaque ID within a resolver.
     UserId;
     /// Id of a challenge as clients see it: digits, or `<root>.<nn>`.
     TransactionId;
@@ -77,10 +76,7 @@ impl Borrow<str> for SettingKey {
 }
 
 impl RealmName {
-    /// Normalises a realm name: trimmed, lower case, blanks become `-`.
-    ///
-    /// # Errors
-    /// If a character other than `a-z 0-9 _ - .` remains, or nothing does.
+    /// Trims and lowercases a realm name and replaces spaces with `-`. The result must match `[a-z0-9_.-]+`.
     pub fn parse(text: &str) -> Result<Self, InvalidName> {
         let name = text.trim().to_lowercase().replace(' ', "-");
         let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
@@ -90,7 +86,7 @@ impl RealmName {
         Ok(Self(name.into()))
     }
 
-    /// The comparison form of a realm name from a request; unlike [`Self::parse`] it refuses nothing.
+    /// Trims and lowercases a realm name for comparison. Unlike [`Self::parse`], this does not validate it.
     #[must_use]
     pub fn folded(text: &str) -> Self {
         let text = text.trim();
@@ -99,18 +95,16 @@ impl RealmName {
     }
 }
 
-/// A name from outside breaks the rule of its kind.
+/// A name contains characters that are not allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid {what}: only {rule} are allowed")]
 pub struct InvalidName {
-    /// The kind of name.
     pub what: &'static str,
-    /// What is allowed.
     pub rule: &'static str,
 }
 
 impl ResolverSpec {
-    /// The resolver's name: the part after the last dot.
+    /// Returns the resolver name, which follows the last dot.
     #[must_use]
     pub fn resolver(&self) -> ResolverName {
         ResolverName::from(self.0.rsplit_once('.').map_or(&*self.0, |(_, name)| name))
@@ -141,17 +135,17 @@ pub struct UserEntry {
     /// Attributes by LinOTP's field names (`username`, `userid`, `description`, `email`, `givenname`, `surname`,
     /// `phone`, `mobile`, …); absent ones are empty strings.
     pub attributes: BTreeMap<String, String>,
-    /// All values of attributes that have several, in a fixed order; `attributes` holds one of them. Attributes without
-    /// a field of their own are only here, and only if a policy asks for them.
+    /// All values of multi-valued attributes, in a stable order; `attributes` holds one of each. Also holds unmapped
+    /// attributes that a policy needs.
     pub several: BTreeMap<String, Vec<String>>,
-    /// Whether the store ignores the case of logins.
+    /// Whether the resolver ignores the case of logins.
     pub ignores_case: bool,
     /// Whether the directory allows the user to log in.
     pub account: AccountStatus,
 }
 
 impl UserEntry {
-    /// The values of an attribute; `None` if the user has no such attribute. An existing field may be empty.
+    /// Returns an attribute's values, which may be empty strings, or `None` if the user lacks the attribute.
     #[must_use]
     pub fn values(&self, attribute: &str) -> Option<&[String]> {
         let one = || self.attributes.get(attribute).map(std::slice::from_ref);
@@ -160,7 +154,7 @@ impl UserEntry {
 }
 
 impl UserEntry {
-    /// A user of a store with case-sensitive logins and one value per attribute.
+    /// Creates an entry with a case-sensitive login and single-valued attributes.
     #[must_use]
     pub const fn new(user_id: UserId, login: String, attributes: BTreeMap<String, String>) -> Self {
         Self {
@@ -174,11 +168,9 @@ impl UserEntry {
     }
 }
 
-/// The owner of a token. Two owners are the same when spec and user id are.
+/// A token's owner, identified by resolver and user ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Owner {
-    /// Specification of the resolver the user lives in.
     pub resolver: ResolverSpec,
-    /// The user's id inside that resolver.
     pub user_id: UserId,
 }

@@ -17,13 +17,13 @@ pub fn parse_validity(text: &str) -> Option<UnixMillis> {
     DateTime { year, month, day, hour: number(hour)?, minute: number(minute)?, second: 0 }.instant()
 }
 
-/// Writes an instant as [`parse_validity`] reads it.
+/// Formats a timestamp; the inverse of [`parse_validity`].
 #[must_use]
 pub fn format_validity(instant: UnixMillis) -> String {
     instant.format("%d/%m/%y %H:%M")
 }
 
-/// One or two digits.
+/// Parses a number of one or two digits.
 fn number(text: &str) -> Option<u64> {
     let plain = matches!(text.len(), 1 | 2) && text.bytes().all(|byte| byte.is_ascii_digit());
     plain.then(|| text.parse().ok()).flatten()

@@ -1,7 +1,7 @@
 //! Read access to the replicated state that records what was read.
 //!
-//! Whatever a decision looks at through a [`View`] becomes a precondition of its transaction, absence included. Nobody
-//! writes preconditions by hand, so none can be forgotten.
+//! Everything that a decision reads through a [`View`], including absent records, automatically becomes a precondition
+//! of its transaction.
 
 mod few;
 
@@ -17,21 +17,20 @@ use crate::user::Serial;
 /// A token's definition before and after a decision.
 #[derive(Clone, Debug)]
 pub struct TokenChange {
-    /// The token.
     pub serial: Serial,
-    /// As it was; `None` if it is new.
+    /// `None` if the token is new.
     pub before: Option<Arc<TokenV1>>,
-    /// As it will be; `None` if it is deleted.
+    /// `None` if the token is deleted.
     pub after: Option<Arc<TokenV1>>,
 }
 
-/// A recording view, with the writes made so far on top of the state.
+/// A view of the state that records reads and overlays pending writes.
 pub struct View<'a> {
     state: &'a dyn StateRead,
     configuration: Arc<Configuration>,
-    /// The revision of the configuration, once that was read. A login does so dozens of times, so it is kept apart.
+    /// The configuration revision, once read. Tracked separately because a login reads it dozens of times.
     configuration_read: Option<Revision>,
-    /// What else was read: its revision, and the record if it is one. Nothing is looked up twice.
+    /// All other reads with their revisions. Also serves as a record cache.
     reads: Few<Dependency, (Revision, Option<Slot>)>,
     writes: Few<Key, Option<Record>>,
 }
@@ -43,24 +42,24 @@ impl std::fmt::Debug for View<'_> {
 }
 
 impl<'a> View<'a> {
-    /// A view of a pinned state. `configuration` must have been loaded from the same state.
+    /// Creates a view of a pinned state. `configuration` must have been loaded from the same state.
     #[must_use]
     pub fn new(state: &'a dyn StateRead, configuration: Arc<Configuration>) -> Self {
         Self { state, configuration, configuration_read: None, reads: Few::new(), writes: Few::new() }
     }
 
-    /// The compiled configuration; the decision depends on it from now on.
+    /// Returns the compiled configuration and makes it a precondition.
     pub fn configuration(&mut self) -> Arc<Configuration> {
         self.configuration_read = Some(self.configuration.revision);
         self.configuration.clone()
     }
 
-    /// Goes on as if the configuration were another one, to find out what it would do.
+    /// Replaces the configuration, to preview the effect of a change.
     pub(crate) fn suppose(&mut self, configuration: Arc<Configuration>) {
         self.configuration = configuration;
     }
 
-    /// The record under a key as this decision sees it: its own write if there is one, else the state's.
+    /// Returns a record, taking pending writes into account.
     pub fn get(&mut self, key: &Key) -> Option<Record> {
         if let Some(written) = self.writes.get(key) {
             return written.clone();
@@ -68,7 +67,7 @@ impl<'a> View<'a> {
         self.read(key).map(|slot| slot.record)
     }
 
-    /// The record as the state holds it, with its revision and creation number; ignores own writes.
+    /// Returns the committed record with its metadata, ignoring pending writes.
     pub fn read(&mut self, key: &Key) -> Option<Slot> {
         let dependency = Dependency::Record(key.clone());
         if let Some((_, slot)) = self.reads.get(&dependency) {
@@ -80,7 +79,7 @@ impl<'a> View<'a> {
         slot
     }
 
-    /// The members of an index as the state holds it; ignores own writes.
+    /// Returns an index's committed members, ignoring pending writes.
     pub fn index(&mut self, index: &IndexKey) -> Vec<Key> {
         let (revision, members) = self.state.index(index);
         self.reads.insert(Dependency::Index(index.clone()), (revision, None));
@@ -93,7 +92,6 @@ impl<'a> View<'a> {
         self.reads.insert(Dependency::Index(index), (revision, None));
     }
 
-    /// A token's definition.
     pub fn token(&mut self, serial: &Serial) -> Option<Arc<TokenV1>> {
         match self.get(&Key::Token(serial.clone())) {
             Some(Record::Token(token)) => Some(token),
@@ -101,7 +99,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// A token's usage; a token without one has never been used.
+    /// Returns a token's usage, or the default if it has never been used.
     pub fn usage(&mut self, serial: &Serial) -> Arc<UsageV1> {
         match self.get(&Key::Usage(serial.clone())) {
             Some(Record::Usage(usage)) => usage,
@@ -129,20 +127,20 @@ impl<'a> View<'a> {
         self.writes.insert(key, None);
     }
 
-    /// The pinned state itself, for listings and estimates. **Not recorded**: a decision that must not be overtaken
-    /// must not depend on it.
+    /// Returns the underlying state, for lists and estimates. Reads are **not recorded**, so they never cause a
+    /// conflict and must not affect correctness.
     #[must_use]
     pub fn unrecorded(&self) -> &'a dyn StateRead {
         self.state
     }
 
-    /// The tokens whose definitions are to be written.
+    /// Returns the pending changes to token definitions.
     pub(crate) fn token_changes(&self) -> Vec<TokenChange> {
         let token = |record: Option<Record>| match record {
             Some(Record::Token(token)) => Some(token),
             _ => None,
         };
-        // Tokens come first among the keys.
+        // Token keys sort first.
         let written = self.writes.iter().map_while(|(key, record)| {
             let Key::Token(serial) = key else { return None };
             Some((key, serial, record))
@@ -156,27 +154,27 @@ impl<'a> View<'a> {
             .collect()
     }
 
-    /// The keys that are to be stored or removed.
+    /// Returns the keys of all pending writes and deletions.
     pub(crate) fn written_keys(&self) -> impl Iterator<Item = &Key> {
         self.writes.iter().map(|(key, _)| key)
     }
 
-    /// The records that are to be stored.
+    /// Returns the pending writes, excluding deletions.
     pub(crate) fn written(&self) -> impl Iterator<Item = (&Key, &Record)> {
         self.writes.iter().filter_map(|(key, record)| Some((key, record.as_ref()?)))
     }
 
-    /// Whether the pending writes include a sealed secret.
+    /// Returns true if the pending writes include an encrypted secret.
     pub(crate) fn writes_sealed(&self) -> bool {
         self.writes.iter().any(|(key, record)| record.as_ref().is_some_and(|record| record.has_sealed(key)))
     }
 
-    /// Forgets the writes made so far; what was read stays a precondition.
+    /// Discards the pending writes but keeps the preconditions.
     pub(crate) fn discard_writes(&mut self) {
         self.writes = Few::new();
     }
 
-    /// Everything read, as preconditions, and everything to be written.
+    /// Returns the preconditions and the writes.
     #[must_use]
     pub fn finish(mut self) -> (Vec<Expectation>, Vec<(Key, Option<Record>)>) {
         if let Some(revision) = self.configuration_read {

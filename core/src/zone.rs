@@ -1,14 +1,14 @@
-//! The time zone policies are evaluated in, in the notation of POSIX.
+//! The time zone for policy evaluation, in POSIX `TZ` notation.
 //!
-//! IEEE Std 1003.1, section 8.3, variable `TZ`: such as `CET-1CEST,M3.5.0,M10.5.0/3`. It contains its own rules, so that
-//! all nodes agree without a database of zones.
+//! A value such as `CET-1CEST,M3.5.0,M10.5.0/3` (IEEE Std 1003.1, section 8.3) includes its own daylight saving rules,
+//! so all nodes agree without a time zone database.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use crate::time::{DateTime, UnixMillis};
 
-/// A zone; UTC by default.
+/// A time zone, UTC by default.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Zone(TimeZone);
 
@@ -19,7 +19,6 @@ impl Default for Zone {
 }
 
 impl Zone {
-    /// Reads a zone.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
@@ -29,7 +28,7 @@ impl Zone {
         TimeZone::posix(&usual_digits(text)).ok().map(Self)
     }
 
-    /// What the clock on the wall shows at an instant.
+    /// Converts a timestamp to local wall-clock time.
     #[must_use]
     pub fn moment(&self, instant: UnixMillis) -> Moment {
         let seconds = i64::try_from(instant.seconds()).unwrap_or(i64::MAX);
@@ -46,7 +45,7 @@ impl Zone {
     }
 }
 
-/// Numbers with as many digits as the library takes: `CET-01:0` becomes `CET-1:00`. Earlier versions have stored others.
+/// Reformats numbers for `jiff`: `CET-01:0` becomes `CET-1:00`. Earlier versions accepted and stored both forms.
 fn usual_digits(text: &str) -> String {
     let mut written = String::with_capacity(text.len());
     let mut rest = text;
@@ -69,10 +68,10 @@ fn usual_digits(text: &str) -> String {
     written + rest
 }
 
-/// The zone as it is stored.
+/// Converts user input to the stored form.
 ///
-/// `UTC+1` and `GMT+05:30` are what people call a zone east of Greenwich, and to POSIX one west of
-/// it: they are stored as `<+01>-1` and `<+0530>-5:30`, which means the same to everybody. All else stays as it is.
+/// Users write `UTC+1` or `GMT+05:30` for zones east of Greenwich, but POSIX reads them as west. They are stored
+/// unambiguously as `<+01>-1` and `<+0530>-5:30`. Other values are unchanged.
 #[must_use]
 pub fn written(text: &str) -> String {
     people_mean(text.trim()).unwrap_or_else(|| text.to_owned())
@@ -99,7 +98,7 @@ fn people_mean(text: &str) -> Option<String> {
     })
 }
 
-/// A minute on the wall clock.
+/// A wall-clock time with minute precision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moment {
     /// 0 to 59.
@@ -112,12 +111,11 @@ pub struct Moment {
     pub month: u64,
     /// Day of the week, 0 is Sunday.
     pub weekday: u64,
-    /// The year.
     pub year: u64,
 }
 
 impl Moment {
-    /// The minute an instant lies in, in UTC.
+    /// Converts a timestamp to wall-clock time in UTC.
     #[must_use]
     pub fn of(instant: UnixMillis) -> Self {
         let DateTime { year, month, day, hour, minute, .. } = DateTime::of(instant);

@@ -1,4 +1,4 @@
-//! A token file from anywhere (dpw): no panic, and no message with what may be a seed.
+//! Fuzzes the DPW token file parser. It must not panic or leak a seed in an error message.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! A token file from anywhere (eToken DAT): no panic. The first line is the start date.
+//! Fuzzes the eToken DAT parser. The first line of the input is the start date.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! A token file from anywhere (PSKC and Feitian, plain and encrypted): no panic.
+//! Fuzzes the PSKC and Feitian parsers, with and without encryption.
 
 #![no_main]
 

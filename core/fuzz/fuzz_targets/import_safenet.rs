@@ -1,4 +1,4 @@
-//! A token file from anywhere (SafeNet XML): no panic.
+//! Fuzzes the SafeNet XML parser.
 
 #![no_main]
 

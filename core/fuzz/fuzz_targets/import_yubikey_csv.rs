@@ -1,4 +1,4 @@
-//! A token file from anywhere (Yubikey CSV): no panic.
+//! Fuzzes the Yubikey CSV parser.
 
 #![no_main]
 

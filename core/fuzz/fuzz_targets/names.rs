@@ -1,5 +1,5 @@
-//! Text from outside that names users, realms, resolvers, tokens and durations must never panic, and what is split must
-//! be made of the text.
+//! Fuzzes the parsers for user, realm, resolver and token names and for durations. Parsed parts must be substrings of
+//! the input.
 
 #![no_main]
 

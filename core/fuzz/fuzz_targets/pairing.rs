@@ -1,4 +1,4 @@
-//! The answer of a phone that is paired, once it is open: no panic, and texts within their limits.
+//! Fuzzes the parser for decrypted pairing responses. Parsed strings must stay within their length limits.
 
 #![no_main]
 
@@ -19,7 +19,7 @@ fn read(inner: &[u8]) {
 
 fuzz_target!(|data: &[u8]| {
     read(data);
-    // Nothing behind a signature would ever be read without a right one.
+    // Add a valid signature so that the fuzzer reaches the code after the signature check.
     let mut signed = [&[4, 1, 0, 0, 0], PHONE.public_key().as_ref(), data].concat();
     signed.extend(PHONE.sign(&signed).as_ref());
     read(&signed);

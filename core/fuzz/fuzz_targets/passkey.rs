@@ -1,4 +1,4 @@
-//! What a browser and an authenticator send for a passkey: no panic, and nothing is believed without a right signature.
+//! Fuzzes passkey registration and login. No login may succeed without a valid signature.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! The action grammar must never panic, and what it reads from a rewritten field must be what stood there before.
+//! Fuzzes the policy action parser. Rewriting an action field must preserve its items.
 
 #![no_main]
 
@@ -14,12 +14,12 @@ fuzz_target!(|text: &str| {
         let _ = check_actions(scope.name(), &items, true);
     }
     let _ = with_present_names(text);
-    // A value without both kinds of quotation marks can be written and read again.
+    // A value round-trips unless it contains both kinds of quotes.
     for (_, written) in items.iter() {
         if let Written::Text(value) = written
             && !(value.contains('"') && value.contains('\''))
         {
-            let again = Items::parse(&format!("k={}", quoted(value))).expect("a quoted value is read");
+            let again = Items::parse(&format!("k={}", quoted(value))).expect("a quoted value should parse");
             assert_eq!(again.get("k"), Some(written));
         }
     }
@@ -28,7 +28,7 @@ fuzz_target!(|text: &str| {
     let _ = servers(text);
     let same = replace_sealed(text, |_| Ok::<_, ()>(None)).expect("it was parsed before");
     assert_eq!(same, text);
-    let after = Items::parse(&sealed).expect("a rewritten field is still one");
+    let after = Items::parse(&sealed).expect("a rewritten field should parse");
     for (key, written) in items.iter().filter(|(key, _)| *key != "forward_server") {
         assert_eq!(after.get(key), Some(written));
     }

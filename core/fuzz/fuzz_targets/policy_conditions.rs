@@ -1,4 +1,4 @@
-//! The grammars of user, realm, client and time must never panic, and a list of exclusions alone matches nothing.
+//! Fuzzes the user, realm, client and time conditions. A list that contains only exclusions must match nothing.
 
 #![no_main]
 
@@ -16,7 +16,6 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::UserEntry;
 use tessera_core::zone::Zone;
 
-/// User stores without users.
 struct Nobody;
 
 impl Directory for Nobody {
@@ -34,7 +33,7 @@ fuzz_target!(|input: (&str, &str, &str, &str, u64, u32)| {
     let who =
         Identity { login: "hans", folded: None, realm: Some("r1"), resolver: Some("res1"), entry: None };
     if let Ok(condition) = UserCondition::parse(user) {
-        let class = condition.class(&who, &mut Nobody).expect("nobody is asked");
+        let class = condition.class(&who, &mut Nobody).expect("lookups cannot fail");
         assert!(class.is_none() || !excludes_only(user, ','));
     }
     let class = RealmCondition::parse(realm).class("r1");

@@ -1,4 +1,4 @@
-//! An import file must never make the reader panic, and what is read is exported and read again as the same.
+//! Fuzzes the policy file parser. Imported policies must survive an export and re-import.
 
 #![no_main]
 
@@ -12,7 +12,7 @@ use tessera_core::user::PolicyName;
 fuzz_target!(|file: &str| {
     let Ok(policies) = import(file) else { return };
     for (name, record) in policies {
-        // Only such names are written; a text with all kinds of quotation marks has no form in a file.
+        // Skip names and values that the file format cannot represent.
         let plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
         let texts =
             [&record.action, &record.realm, &record.user, &record.client, &record.time, &record.scope];
@@ -20,7 +20,7 @@ fuzz_target!(|file: &str| {
             continue;
         }
         let before = Policy::compile(PolicyName::from(name), Arc::new(record));
-        let again = import(&export([&before])).expect("an exported file is read");
+        let again = import(&export([&before])).expect("an exported file should parse");
         let (name, record) = again.into_iter().next().expect("it has one policy");
         let after = Policy::compile(PolicyName::from(name), Arc::new(record));
         assert_eq!((after.name, after.fields), (before.name, before.fields));

@@ -1,4 +1,4 @@
-//! What arrives at the RADIUS port: no panic, nothing counts as signed, and whatever is sent back can be read.
+//! Fuzzes the RADIUS packet parser. No input may pass as signed, and every reply must be well-formed.
 
 #![no_main]
 

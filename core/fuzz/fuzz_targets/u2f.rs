@@ -1,4 +1,4 @@
-//! What a security key of the generation before passkeys sends: no panic, and nothing is believed without a right signature.
+//! Fuzzes U2F registration and login. No login may succeed without a valid signature.
 
 #![no_main]
 

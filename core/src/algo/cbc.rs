@@ -1,4 +1,4 @@
-//! AES in CBC mode, as seed files use it (NIST SP 800-38A section 6.2).
+//! AES-CBC decryption for seed files (NIST SP 800-38A section 6.2).
 
 use aes::cipher::block_padding::NoPadding;
 use aes::cipher::{BlockCipherDecrypt, BlockModeDecrypt, KeyInit, KeyIvInit, consts::U16};
@@ -6,21 +6,16 @@ use aes::{Aes128, Aes192, Aes256};
 use cbc::Decryptor;
 use zeroize::Zeroizing;
 
-/// Why a ciphertext cannot be decrypted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadCipher {
-    /// AES has keys of 16, 24 and 32 bytes.
-    #[error("the key does not have 16, 24 or 32 bytes")]
+    #[error("the key must be 16, 24 or 32 bytes long")]
     Key,
     /// The data must be an initialisation vector followed by at least one whole block.
-    #[error("the encrypted value is not made of whole blocks")]
+    #[error("the ciphertext length is not a multiple of the block size")]
     Length,
 }
 
-/// Decrypts `IV || ciphertext`. Padding stays.
-///
-/// # Errors
-/// When a length is impossible.
+/// Decrypts `IV || ciphertext` without removing the padding.
 pub fn decrypt(key: &[u8], data: &[u8]) -> Result<Zeroizing<Vec<u8>>, BadCipher> {
     match key.len() {
         16 => with::<Aes128>(key, data),
@@ -42,7 +37,7 @@ where
     Ok(plain)
 }
 
-/// The text without its PKCS#7 padding. Text with inconsistent padding stays as it is.
+/// Strips PKCS#7 padding. Returns the input unchanged if the padding is invalid.
 #[must_use]
 pub fn unpadded(plain: &[u8]) -> &[u8] {
     let Some(&last) = plain.last() else { return plain };

@@ -1,8 +1,8 @@
-//! HMAC (RFC 2104) of many counters under one key, which is all that a window of HOTP or TOTP values needs.
+//! Batched HMAC (RFC 2104) of consecutive counters under one key, for searching HOTP and TOTP windows.
 //!
-//! A counter and a digest each fit into one block with their padding. So with the key absorbed, a value is two calls of the
-//! hash's compression function on blocks that are prepared once. Several counters go through each step together: the processor
-//! overlaps compressions that do not depend on each other, which it cannot do with the two of one value.
+//! A padded counter and a padded digest each fit into one block. Once the key is absorbed, each MAC therefore takes two
+//! calls of the compression function on pre-padded blocks. Those two calls depend on each other, so several counters
+//! are processed together to let the CPU overlap independent compressions.
 
 use std::ops::Range;
 
@@ -10,14 +10,12 @@ use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 use zeroize::{Zeroize, Zeroizing, optimization_barrier};
 
-/// Counters that go through each step together; the usual window is one round.
+/// Number of counters per batch. The default window fits into one batch.
 const LANES: usize = 10;
 
-/// A hash with blocks of so many bytes (FIPS 180-4).
+/// A hash function with a block size of `BLOCK` bytes (FIPS 180-4).
 pub(super) trait Blocks<const BLOCK: usize>: Digest {
-    /// What is carried from block to block.
     type State: Copy + Zeroize;
-    /// The state before the first block.
     const START: Self::State;
 
     /// Absorbs a block.
@@ -59,7 +57,7 @@ blocks! {
     ];
 }
 
-/// The two states with the key absorbed. They are as good as the key, and are wiped like it.
+/// The inner and outer hash states after absorbing the key. They are as sensitive as the key, so they are zeroized.
 #[derive(Clone)]
 pub(super) struct CounterMac<H: Blocks<BLOCK>, const BLOCK: usize> {
     inner: Zeroizing<H::State>,
@@ -83,7 +81,7 @@ impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
         mac
     }
 
-    /// Shows each of so many counters from `first` on with its MAC, in order.
+    /// Calls `visit` with each of the `count` counters starting at `first` and its MAC, in order.
     pub(super) fn each(&self, first: u64, count: u64, mut show: impl FnMut(u64, &[u8])) {
         let length = <H as Digest>::output_size();
         let mut counters = [last_block::<BLOCK>(size_of::<u64>()); LANES];
@@ -116,7 +114,8 @@ impl<H: Blocks<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
     }
 }
 
-/// The block that ends a message of one block of key and so many bytes, which are left zero (FIPS 180-4 section 5.1).
+/// Returns the padded final block of a message that consists of one key block and `length` bytes, which are left zero
+/// (FIPS 180-4 section 5.1).
 fn last_block<const BLOCK: usize>(length: usize) -> [u8; BLOCK] {
     let mut block = [0; BLOCK];
     if let Some(behind) = block.get_mut(length) {
@@ -146,7 +145,7 @@ mod tests {
     }
 
     proptest! {
-        /// Keys around the lengths of both blocks, and windows that end in every lane.
+        /// Covers key lengths around both block sizes, and windows that end in every lane.
         #[test]
         fn macs_are_those_of_the_general_implementation(
             length in prop_oneof![0..140_usize, 63..66_usize, 127..130_usize],

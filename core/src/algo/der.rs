@@ -1,10 +1,9 @@
-//! As much of DER (X.690) as it takes to find the public key in a certificate, or in the form in which keys travel.
+//! A minimal DER (X.690) parser that extracts the public key from a certificate or a `SubjectPublicKeyInfo`.
 
-/// The tags that are looked for.
 const SEQUENCE: u8 = 0x30;
 const BITS: u8 = 0x03;
 const OBJECT: u8 = 0x06;
-/// The version in front of a certificate, which old ones lack.
+/// Tag of a certificate's optional version field.
 const VERSION: u8 = 0xa0;
 
 /// A public key with its algorithm (RFC 5280 section 4.1.2.7).
@@ -14,11 +13,10 @@ pub(super) struct PublicKey<'a> {
     pub(super) algorithm: &'a [u8],
     /// The object identifier of the curve, for keys that have one.
     pub(super) curve: Option<&'a [u8]>,
-    /// The key.
     pub(super) bits: &'a [u8],
 }
 
-/// Takes one value off: its tag and content.
+/// Consumes one value and returns its tag and content.
 fn value<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
     let (tag, behind) = rest.split_first()?;
     let (first, mut behind) = behind.split_first()?;
@@ -36,7 +34,7 @@ fn value<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
     Some((*tag, content))
 }
 
-/// Takes a value with this tag off.
+/// Consumes one value and returns its content if it has the expected tag.
 fn expect<'a>(rest: &mut &'a [u8], wanted: u8) -> Option<&'a [u8]> {
     value(rest).filter(|(tag, _)| *tag == wanted).map(|(_, content)| content)
 }
@@ -48,12 +46,11 @@ impl<'a> PublicKey<'a> {
         let mut algorithm = expect(&mut info, SEQUENCE)?;
         let name = expect(&mut algorithm, OBJECT)?;
         let curve = expect(&mut algorithm, OBJECT);
-        // The first byte counts bits that are not used; keys have none.
+        // The first byte is the number of unused bits, which is always zero for keys.
         let bits = expect(&mut info, BITS)?.strip_prefix(&[0])?;
         (der.is_empty() && info.is_empty()).then_some(Self { algorithm: name, curve, bits })
     }
 
-    /// Finds the key of a certificate.
     pub(super) fn of_certificate(mut der: &'a [u8]) -> Option<Self> {
         let mut certificate = expect(&mut der, SEQUENCE)?;
         let mut body = expect(&mut certificate, SEQUENCE)?;
@@ -70,7 +67,7 @@ impl<'a> PublicKey<'a> {
     }
 }
 
-/// The length of the value that begins here, its head included.
+/// Returns the length of the first value, including its header.
 pub(super) fn length_of(der: &[u8]) -> Option<usize> {
     let mut rest = der;
     value(&mut rest)?;

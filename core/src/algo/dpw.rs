@@ -5,14 +5,14 @@ use md5::{Digest, Md5};
 
 use crate::time::DateTime;
 
-/// How many digits a password can have: at most as many as an MD5 has hex digits.
+/// Supported password lengths. The maximum is the length of an MD5 digest in hex.
 pub const DIGITS: std::ops::RangeInclusive<u32> = 1..=32;
 
-/// The password of a day, or `None` if it cannot have that many digits.
+/// Returns the password for `date`, or `None` if `digits` is out of range.
 ///
-/// The last `digits` hex digits of the MD5 over key and date are read as a number, whose last `digits` decimals are the
-/// password. If the number is shorter, only its last (`digits` minus its length) decimals are kept, padded with zeros:
-/// odd, but devices and published values do it.
+/// The last `digits` hex digits of `MD5(key || date)` are parsed as a number, and its last `digits` decimal digits form
+/// the password. If the number is shorter, only its last `digits - length` digits are kept and zero-padded. This is
+/// odd, but it matches the devices and the published values.
 #[must_use]
 pub fn code(key: &[u8], date: DateTime, digits: u32) -> Option<String> {
     let digits = usize::try_from(digits).ok().filter(|_| DIGITS.contains(&digits))?;
@@ -33,7 +33,7 @@ mod tests {
         DateTime { year, month, day, hour: 12, minute: 0, second: 0 }
     }
 
-    /// 84466, the fifth value, is the short one.
+    /// The fifth value, 84466, covers the case of a short number.
     #[test]
     fn each_day_has_the_password_linotp_gives_it() {
         let key = b"12341234123412341234123412341234";
@@ -46,8 +46,8 @@ mod tests {
         }
     }
 
-    /// `printf 'k210500' | md5sum` ends in 0bc5, which is 3013, and so on for every day of a month: the definition by
-    /// arithmetic instead of text.
+    /// Checks each day of a month against an arithmetic implementation. For example, `printf 'k210500' | md5sum` ends
+    /// in 0bc5, which is 3013.
     #[test]
     fn short_numbers_keep_their_last_digits() {
         for date in 1..=31 {

@@ -1,15 +1,12 @@
-//! The hash functions of OTPs.
+//! Hash functions for OTP algorithms.
 
 use serde::{Deserialize, Serialize};
 
-/// The hash below HMAC in OATH algorithms.
+/// The hash function that OATH algorithms use for HMAC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HashAlgorithm {
-    /// SHA-1, the default.
     #[default]
     Sha1,
-    /// SHA-256.
     Sha256,
-    /// SHA-512.
     Sha512,
 }

@@ -1,4 +1,4 @@
-//! HOTP, the HMAC-based one-time password of RFC 4226, and the search for a value in a window of counters.
+//! HOTP (RFC 4226) generation and constant-time search of a counter window.
 
 use std::ops::Range;
 
@@ -10,14 +10,13 @@ use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
 use super::counter_mac::CounterMac;
 use crate::algo::HashAlgorithm;
 
-/// How many digits a value can have: RFC 4226 section 5.3 asks for at least 6; the truncated value has at most 10.
+/// Supported OTP lengths. RFC 4226 section 5.3 asks for at least 6 digits; the truncated value has at most 10.
 pub const DIGITS: std::ops::RangeInclusive<u32> = 4..=10;
 
-/// The widest window searched, whatever a token or the configuration says: no request may occupy a node for more than
-/// about 0.1 s.
+/// Hard limit on the search window, so that no request occupies a node for more than about 0.1 s.
 pub const WINDOW_MAX: u64 = 100_000;
 
-/// A value as decimal digits, left-padded with zeros to its length.
+/// An OTP as zero-padded decimal digits.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Code {
     digits: [u8; 10],
@@ -25,13 +24,13 @@ pub struct Code {
 }
 
 impl Code {
-    /// The last `digits` digits of a truncated value, at most ten.
+    /// Keeps the last `digits` digits of a truncated value, at most ten.
     pub(super) fn cut(value: u32, digits: u32) -> Self {
         let modulus = 10_u64.saturating_pow(digits.min(10));
         Self::new(u64::from(value) % modulus, usize::try_from(digits.min(10)).unwrap_or(10))
     }
 
-    /// All digits of a truncated value, without leading zeros.
+    /// Keeps all digits of a truncated value, without leading zeros.
     pub(super) fn whole(value: u32) -> Self {
         Self::cut(value, value.checked_ilog10().unwrap_or(0) + 1)
     }
@@ -46,7 +45,6 @@ impl Code {
         code
     }
 
-    /// The digits as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(self.bytes()).unwrap_or_default()
@@ -76,12 +74,12 @@ enum KeyedMac {
     Sha512(CounterMac<Sha512, 128>),
 }
 
-/// A seed ready to produce values.
+/// An HOTP generator for one seed.
 #[derive(Clone)]
 pub struct Hotp {
     mac: KeyedMac,
     len: usize,
-    /// For ten digits the greatest number, which like 10^10 is more than any truncated value.
+    /// Saturates at `u32::MAX` for ten digits, which still exceeds every truncated value.
     modulus: u32,
 }
 
@@ -92,10 +90,6 @@ impl std::fmt::Debug for Hotp {
 }
 
 impl Hotp {
-    /// Prepares a seed.
-    ///
-    /// # Errors
-    /// When the number of digits is outside of [`DIGITS`].
     pub fn new(seed: &[u8], hash: HashAlgorithm, digits: u32) -> Result<Self, UnsupportedDigits> {
         let len = usize::try_from(digits).ok().filter(|_| DIGITS.contains(&digits));
         let len = len.ok_or(UnsupportedDigits(digits))?;
@@ -107,7 +101,7 @@ impl Hotp {
         Ok(Self { mac, len, modulus: 10_u32.saturating_pow(digits) })
     }
 
-    /// The value at a counter (RFC 4226 section 5.3).
+    /// Returns the OTP for `counter` (RFC 4226 section 5.3).
     #[must_use]
     pub fn code(&self, counter: u64) -> Code {
         let mut found = 0;
@@ -115,7 +109,7 @@ impl Hotp {
         Code::new(found, self.len)
     }
 
-    /// Shows each of so many counters from `first` on with its value.
+    /// Calls `visit` with each of the `count` counters starting at `first` and its OTP.
     fn each(&self, first: u64, count: u64, mut show: impl FnMut(u64, u64)) {
         let show = |counter, mac: &[u8]| show(counter, u64::from(truncate(mac) % self.modulus));
         match &self.mac {
@@ -125,14 +119,14 @@ impl Hotp {
         }
     }
 
-    /// Whether this is the value at a counter, in constant time.
+    /// Checks `otp` against the OTP for `counter` in constant time.
     #[must_use]
     pub fn is_code(&self, otp: &str, counter: u64) -> bool {
         self.code(counter).bytes().ct_eq(otp.as_bytes()).into()
     }
 
-    /// The first counter of the range with this value. Always searches the whole range, even after a match; of a range
-    /// longer than [`WINDOW_MAX`] only the beginning is searched.
+    /// Returns the first counter in `range` that produces `otp`. Searches at most [`WINDOW_MAX`] counters and does not
+    /// stop early on a match.
     #[must_use]
     pub fn find(&self, otp: &str, range: Range<u64>) -> Option<u64> {
         if otp.len() != self.len || !otp.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -145,12 +139,11 @@ impl Hotp {
     }
 }
 
-/// How many places of a range are searched.
 fn searched(range: &Range<u64>) -> u64 {
     range.end.saturating_sub(range.start).min(WINDOW_MAX)
 }
 
-/// The first of some places that is the right one. The time does not tell which.
+/// Tracks the first matching position in constant time.
 struct First {
     is_found: Choice,
     place: u64,
@@ -171,8 +164,8 @@ impl First {
     }
 }
 
-/// The first place in a range where `is_it` holds. The time depends only on the range; of one longer than
-/// [`WINDOW_MAX`] only the beginning is searched.
+/// Returns the first matching position among the first [`WINDOW_MAX`] of `range`. The running time depends only on the
+/// range.
 pub(super) fn first_of(range: Range<u64>, is_it: impl Fn(u64) -> Choice) -> Option<u64> {
     let mut first = First::new();
     (range.start..range.start + searched(&range)).for_each(|place| first.offer(place, is_it(place)));
@@ -194,8 +187,8 @@ fn unreachable_key_length<M>() -> M {
     panic!("HMAC refused a key")
 }
 
-/// Dynamic truncation: 31 bits from the offset that the last nibble names (RFC 4226 section 5.3). The shortest digest
-/// has 20 bytes, so the four bytes always exist.
+/// Performs dynamic truncation (RFC 4226 section 5.3): takes 31 bits at the offset given by the last nibble. Digests
+/// have at least 20 bytes, so the offset is always in range.
 pub(super) fn truncate(digest: &[u8]) -> u32 {
     let offset = usize::from(digest.last().copied().unwrap_or_default() & 0x0f);
     let word = digest.get(offset..).and_then(<[u8]>::first_chunk::<4>).copied().unwrap_or_default();

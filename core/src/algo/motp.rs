@@ -1,4 +1,4 @@
-//! mOTP, "Mobile-OTP": the first hex digits of an MD5 over time slot, seed text and device PIN.
+//! Mobile-OTP (mOTP): the leading hex digits of the MD5 digest of time slot, seed and device PIN.
 
 use std::ops::Range;
 
@@ -11,7 +11,7 @@ use super::hotp::first_of;
 /// Length of a time slot in seconds.
 pub const SLOT_SECONDS: u64 = 10;
 
-/// The longest value: all hex digits of an MD5.
+/// Maximum OTP length: a full MD5 digest in hex.
 pub const LENGTH_MAX: u32 = 32;
 
 /// A length outside of 1 to [`LENGTH_MAX`].
@@ -19,7 +19,7 @@ pub const LENGTH_MAX: u32 = 32;
 #[error("otp length {0} is not between 1 and {LENGTH_MAX}")]
 pub struct UnsupportedLength(pub u32);
 
-/// Seed and PIN of a device, ready to produce values.
+/// An mOTP generator for one device.
 #[derive(Clone, Copy)]
 pub struct Motp<'a> {
     seed: &'a [u8],
@@ -34,10 +34,7 @@ impl std::fmt::Debug for Motp<'_> {
 }
 
 impl<'a> Motp<'a> {
-    /// Prepares a device. The seed is the text as it was typed, not the bytes behind it.
-    ///
-    /// # Errors
-    /// When the length is impossible.
+    /// Creates a generator. `seed` is the string as entered, not hex-decoded.
     pub fn new(seed: &'a [u8], pin: &'a [u8], length: u32) -> Result<Self, UnsupportedLength> {
         match usize::try_from(length) {
             Ok(len) if (1..=LENGTH_MAX).contains(&length) => Ok(Self { seed, pin, len }),
@@ -45,7 +42,7 @@ impl<'a> Motp<'a> {
         }
     }
 
-    /// The value in a time slot, lower case.
+    /// Returns the lowercase OTP for `slot`.
     #[must_use]
     pub fn code(&self, slot: u64) -> String {
         let digest = Md5::new()
@@ -58,8 +55,8 @@ impl<'a> Motp<'a> {
         code
     }
 
-    /// The first slot of a range with this value. The time depends only on the range; of one wider than
-    /// [`WINDOW_MAX`](super::hotp::WINDOW_MAX) only the beginning is searched.
+    /// Returns the first slot in `range` that produces `otp`. Searches at most [`WINDOW_MAX`](super::hotp::WINDOW_MAX)
+    /// slots. The running time depends only on the range.
     #[must_use]
     pub fn find(&self, otp: &str, range: Range<u64>) -> Option<u64> {
         if otp.len() != self.len {

@@ -13,24 +13,20 @@ use super::hotp::{Code, keyed, truncate};
 use crate::algo::HashAlgorithm;
 use crate::secret::equal;
 
-/// Bytes of the challenge in the data (RFC 6287 section 5.1).
+/// Size of the challenge field in the data input (RFC 6287 section 5.1).
 const QUESTION_BYTES: usize = 128;
 
-/// Why there is no value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadInput {
-    /// A character is not allowed in the challenge's format.
     #[error("the challenge contains characters that its format does not allow")]
     QuestionFormat,
-    /// The challenge is empty or does not fit into the data.
     #[error("the challenge is empty or too long")]
     QuestionLength,
-    /// The session is longer than the suite says.
     #[error("the session information is too long")]
     SessionLength,
 }
 
-/// The input of a value. Whatever the suite does not ask for is ignored.
+/// Input to the OCRA computation. Fields that the suite does not use are ignored.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Input<'a> {
     /// `C`: the counter.
@@ -45,10 +41,7 @@ pub struct Input<'a> {
     pub step: u64,
 }
 
-/// The value for an input (RFC 6287 section 5.2).
-///
-/// # Errors
-/// When challenge or session do not fit the suite.
+/// Computes the OCRA response (RFC 6287 section 5.2).
 pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Result<Code, BadInput> {
     let data = data(suite, input)?;
     let number = match suite.hash {
@@ -62,13 +55,13 @@ pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Result<Code, BadInp
     })
 }
 
-/// Whether this is the value for an input, in constant time; `false` if the input does not fit the suite.
+/// Checks `otp` in constant time. Returns false if the input is invalid for the suite.
 #[must_use]
 pub fn is_code(suite: &Suite, key: &[u8], input: &Input<'_>, otp: &str) -> bool {
     code(suite, key, input).is_ok_and(|code| equal(code.as_str().as_bytes(), otp.as_bytes()))
 }
 
-/// The HMAC of a text under the suite's hash, with which the apps sign URLs.
+/// Computes the HMAC of `text` with the suite's hash. The apps sign URLs this way.
 #[must_use]
 pub fn sign(suite: &Suite, key: &[u8], text: &str) -> Vec<u8> {
     match suite.hash {
@@ -78,7 +71,7 @@ pub fn sign(suite: &Suite, key: &[u8], text: &str) -> Vec<u8> {
     }
 }
 
-/// The digest of a text under the suite's hash, in lower-case hex.
+/// Hashes `text` with the suite's hash and returns lowercase hex.
 #[must_use]
 pub fn digest_hex(suite: &Suite, text: &str) -> String {
     data_encoding::HEXLOWER.encode(&digest(suite.hash, text.as_bytes()))
@@ -120,7 +113,7 @@ fn data(suite: &Suite, input: &Input<'_>) -> Result<Zeroizing<Vec<u8>>, BadInput
     Ok(data)
 }
 
-/// Appends bytes, zero-padded to a length. `None` if there are more.
+/// Appends `bytes`, zero-padded to `length`. Returns `None` if they do not fit.
 fn pad(data: &mut Vec<u8>, bytes: &[u8], length: usize) -> Option<()> {
     let missing = length.checked_sub(bytes.len())?;
     data.extend_from_slice(bytes);
@@ -128,7 +121,7 @@ fn pad(data: &mut Vec<u8>, bytes: &[u8], length: usize) -> Option<()> {
     Some(())
 }
 
-/// The challenge as bytes. Numbers become hex digits, and an odd number of hex digits gets a trailing 0.
+/// Encodes the challenge. Numbers are converted to hex, and an odd number of hex digits gets a trailing 0.
 fn question_bytes(format: Format, question: &str) -> Result<Vec<u8>, BadInput> {
     if question.is_empty() {
         return Err(BadInput::QuestionLength);
@@ -152,8 +145,8 @@ fn question_bytes(format: Format, question: &str) -> Result<Vec<u8>, BadInput> {
     Ok(nibbles.chunks(2).map(byte).collect())
 }
 
-/// The digits of a number in another base, most significant first, without leading zeros but with at least one digit.
-/// Other characters count as 0.
+/// Converts a number to another base. Returns at least one digit, most significant first, without leading zeros.
+/// Invalid characters count as 0.
 fn convert(digits: &str, from: u32, to: u32) -> Vec<u32> {
     let mut result: Vec<u32> = vec![0];
     for digit in digits.chars().map(|c| c.to_digit(from).unwrap_or(0)) {
@@ -172,7 +165,6 @@ fn convert(digits: &str, from: u32, to: u32) -> Vec<u32> {
     result
 }
 
-/// The decimal digits of a hexadecimal number.
 #[must_use]
 pub fn hex_to_decimal(hex: &str) -> String {
     convert(hex, 16, 10).into_iter().filter_map(|digit| char::from_digit(digit, 10)).collect()

@@ -8,10 +8,10 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode, utf8_percent_
 use crate::algo::HashAlgorithm;
 use crate::secret::SecretText;
 
-/// The longest URI; the label is cut to keep it.
+/// Maximum URI length. The label is truncated to fit.
 pub const LENGTH_MAX: usize = 400;
 
-/// What the placeholders in issuer and label stand for.
+/// Values for the placeholders in the issuer and label templates.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Placeholders<'a> {
     /// `<u>`: the owner's login.
@@ -52,7 +52,7 @@ impl Placeholders<'_> {
     }
 }
 
-/// A value as forms encode it: blanks become `+`.
+/// Form-encodes `text`; spaces become `+`.
 #[must_use]
 pub fn form_encoded(text: &str) -> String {
     text.split(' ').map(|word| utf8_percent_encode(word, VALUE).to_string()).collect::<Vec<_>>().join("+")
@@ -63,7 +63,6 @@ const VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_'
 /// In the label `/` stays literal as well.
 const LABEL: &AsciiSet = &VALUE.remove(b'/');
 
-/// What moves the value on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moving {
     /// `hotp`: an event counter that starts at 0.
@@ -74,27 +73,22 @@ pub enum Moving {
     Slot,
 }
 
-/// What a URI says.
+/// The contents of an `otpauth://` URI.
 #[derive(Clone, Copy, Debug)]
 pub struct Otpauth<'a> {
-    /// The key.
     pub key: &'a [u8],
-    /// Number of digits.
     pub digits: u32,
-    /// The hash.
     pub hash: HashAlgorithm,
-    /// Counter or time.
     pub moving: Moving,
-    /// Who issued the token.
     pub issuer: &'a str,
-    /// What the app shows beside the issuer: login or serial.
+    /// The login or serial that the app shows next to the issuer.
     pub account: &'a str,
 }
 
-/// Writes the URI. It contains the seed.
+/// Builds the URI, which contains the seed.
 ///
-/// A colon separates issuer and account and may occur in neither (Google's "Key Uri Format"): apps refuse such codes or
-/// misread them.
+/// Google's "Key Uri Format" reserves the colon as the separator between issuer and account. Apps reject or misread
+/// URIs with a colon in either part.
 #[must_use]
 pub fn uri(content: &Otpauth<'_>) -> SecretText {
     let (issuer, account) = (without_colons(content.issuer), without_colons(content.account));
@@ -117,7 +111,7 @@ pub fn uri(content: &Otpauth<'_>) -> SecretText {
     SecretText::new(uri)
 }
 
-/// A name without colons that still reads well: `ACME: VPN` becomes `ACME VPN`, and `vpn:8443` `vpn-8443`.
+/// Removes colons but keeps the name readable: `ACME: VPN` becomes `ACME VPN`, and `vpn:8443` becomes `vpn-8443`.
 fn without_colons(name: &str) -> String {
     let mut cleaned = String::with_capacity(name.len());
     let mut characters = name.chars().peekable();
@@ -131,9 +125,9 @@ fn without_colons(name: &str) -> String {
     cleaned
 }
 
-/// The parameters in their fixed order. The apps' defaults are left out, except the counter.
+/// Builds the query string. Parameters with default values are omitted, except for the counter.
 fn query(content: &Otpauth<'_>) -> SecretText {
-    // Large enough never to grow, which would leave copies of the seed behind.
+    // Preallocate, because reallocating would leave copies of the seed in memory.
     let mut query = String::with_capacity(content.key.len() * 2 + content.issuer.len() * 3 + 100);
     query.push_str("secret=");
     BASE32_NOPAD.encode_append(content.key, &mut query);
@@ -158,7 +152,7 @@ fn query(content: &Otpauth<'_>) -> SecretText {
     SecretText::new(query)
 }
 
-/// `<issuer>:<account>`, encoded, at most `room` characters, cut between characters.
+/// Percent-encodes `<issuer>:<account>`, truncated to `max_len` at a character boundary.
 fn label(issuer: &str, account: &str, room: usize) -> String {
     let mut label = String::new();
     let mut buffer = [0; 4];

@@ -1,17 +1,17 @@
-//! PBKDF2 with one HMAC (RFC 8018 section 5.2).
+//! PBKDF2 (RFC 8018 section 5.2).
 
 use hmac::EagerHash;
 use sha1::Sha1;
 use sha2::{Sha256, Sha512};
 use zeroize::Zeroizing;
 
-/// The most iterations done for anybody: a file from outside may not occupy a node for longer than a few seconds.
+/// Iteration limit, so that an untrusted file cannot occupy a node for more than a few seconds.
 pub const ITERATIONS_MAX: u32 = 1_000_000;
 
-/// The longest key, in bytes.
+/// Maximum key length in bytes.
 pub const LENGTH_MAX: usize = 1024;
 
-/// Derives a key with HMAC-SHA-256. Longer keys than [`LENGTH_MAX`] and more rounds than [`ITERATIONS_MAX`] are cut.
+/// Derives a key with HMAC-SHA-256. Caps `length` at [`LENGTH_MAX`] and `iterations` at [`ITERATIONS_MAX`].
 #[must_use]
 pub fn with_sha256(password: &[u8], salt: &[u8], iterations: u32, length: usize) -> Zeroizing<Vec<u8>> {
     derive::<Sha256>(password, salt, iterations, length)
@@ -41,7 +41,6 @@ mod tests {
 
     use super::*;
 
-    /// RFC 6070.
     #[test]
     fn values_of_rfc_6070() {
         for (iterations, key) in [
@@ -57,14 +56,14 @@ mod tests {
         assert_eq!(HEXLOWER.encode(&short), "56fa6aa75548099dcc37d7f03425e0c3");
     }
 
-    /// From `hashlib.pbkdf2_hmac` of Python.
+    /// The expected value comes from Python's `hashlib.pbkdf2_hmac`.
     #[test]
     fn value_with_sha512() {
         let expected = "e1d9c16aa681708a45f5c7c4e215ceb66e011a2e9f0040713f18aefdb866d53c";
         assert_eq!(HEXLOWER.encode(&with_sha512(b"password", b"salt", 2, 32)), expected);
     }
 
-    /// From `hashlib.pbkdf2_hmac` of Python.
+    /// The expected value comes from Python's `hashlib.pbkdf2_hmac`.
     #[test]
     fn value_with_sha256() {
         let key = with_sha256(b"weakpw", &[1, 2, 3, 4], 10_000, 32);

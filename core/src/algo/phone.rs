@@ -1,6 +1,6 @@
-//! The wire formats between the server and the phones of `qr` and `push` tokens, byte for byte those of LinOTP's app.
+//! Wire formats for `qr` and `push` tokens, byte-compatible with LinOTP's app.
 //!
-//! Integers are little-endian, texts end with a zero byte. Random bytes and the time come in as values.
+//! Integers are little-endian and strings are NUL-terminated. Callers supply random bytes and the current time.
 
 mod keys;
 mod pairing;
@@ -15,12 +15,9 @@ pub use self::pairing::{Paired, Pairing, partition_of};
 pub use self::push::{Ask, Decision, Request, has_decided};
 pub use self::question::{Content, Phone, Question, Questioned, tan};
 
-/// The kind of token in a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// `qr`.
     Qr,
-    /// `push`.
     Push,
 }
 
@@ -39,30 +36,26 @@ pub const URL_MAX: usize = 511;
 pub const MESSAGE_MAX: usize = 511;
 /// The longest serial number, in bytes.
 const SERIAL_MAX: usize = 63;
-/// The longest phone number for answers by SMS, in bytes.
+/// Maximum length of the SMS callback number in bytes.
 pub const SMS_MAX: usize = 31;
 
-/// What phones do not accept, or what they did not send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
-    /// The bytes do not have the layout.
-    #[error("the message of the phone cannot be read")]
+    #[error("malformed message from the phone")]
     Layout,
-    /// It was made for another server, or changed on the way.
-    #[error("the message of the phone is not for this server")]
+    /// The message was encrypted for another server or modified in transit.
+    #[error("the phone's message was not encrypted for this server")]
     Sealed,
-    /// The key is none, or a weak one.
-    #[error("the key of the phone cannot be used")]
+    /// The key is invalid or weak.
+    #[error("the phone's public key is invalid")]
     Key,
-    /// The phone has not signed it.
-    #[error("the signature of the phone is wrong")]
+    #[error("the phone's signature is invalid")]
     Signature,
-    /// A text is too long for phones.
-    #[error("{0} is too long for phones")]
+    #[error("{0} is too long for the phone app")]
     Long(&'static str),
 }
 
-/// A transaction id as phones know it: without the dot, or with two zeros in its place. `None` for other ids.
+/// Converts a transaction ID to the app's numeric form by removing the dot, or appending `00` if there is none.
 #[must_use]
 pub fn transaction_number(id: &str) -> Option<u64> {
     match id.split_once('.') {
@@ -72,13 +65,12 @@ pub fn transaction_number(id: &str) -> Option<u64> {
     }
 }
 
-/// Appends a text with its end.
 fn put_text(to: &mut Vec<u8>, text: &str) {
     to.extend_from_slice(text.as_bytes());
     to.push(0);
 }
 
-/// Refuses a text that phones cannot take.
+/// Rejects a string that is too long or contains NUL.
 fn check(text: &str, most: usize, name: &'static str) -> Result<(), Unfit> {
     if text.len() > most || text.contains('\0') { Err(Unfit::Long(name)) } else { Ok(()) }
 }

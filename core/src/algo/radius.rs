@@ -11,34 +11,27 @@ use zeroize::Zeroizing;
 use self::dictionary::{MESSAGE_AUTHENTICATOR, USER_PASSWORD};
 use crate::secret::equal;
 
-/// The longest packet.
 pub const PACKET_MAX: usize = 4096;
-/// Code, identifier, length and authenticator.
+/// Header length: code, identifier, length and authenticator.
 pub const HEADER: usize = 20;
-/// The longest value of an attribute.
 pub const VALUE_MAX: usize = 253;
 const PASSWORD_MAX: usize = 128;
 
-/// Code of a login.
 pub const ACCESS_REQUEST: u8 = 1;
-/// Code of a yes.
 pub const ACCESS_ACCEPT: u8 = 2;
-/// Code of a no.
 pub const ACCESS_REJECT: u8 = 3;
-/// Code of a question back.
 pub const ACCESS_CHALLENGE: u8 = 11;
-/// Code of a health check (RFC 5997).
+/// Packet code for health checks (RFC 5997).
 pub const STATUS_SERVER: u8 = 12;
 
 /// The random bytes of a request, to which its password and its reply are bound.
 pub type Authenticator = [u8; 16];
 
-/// A well-formed packet. Who has sent it is still to be checked.
+/// A well-formed packet whose sender has not been authenticated yet.
 #[derive(Clone, Copy)]
 pub struct Packet<'a> {
-    /// What it is.
     pub code: u8,
-    /// Tells the open requests of a client apart.
+    /// Distinguishes a client's outstanding requests.
     pub identifier: u8,
     /// Random in a request, a hash in a reply.
     pub authenticator: Authenticator,
@@ -46,19 +39,16 @@ pub struct Packet<'a> {
     attributes: &'a [u8],
 }
 
-/// What the Message-Authenticator of a packet shows.
+/// The result of checking a packet's Message-Authenticator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signature {
-    /// The sender knows the secret.
     Right,
-    /// Another secret, or a changed packet.
     Wrong,
-    /// There is none.
     Absent,
 }
 
 impl<'a> Packet<'a> {
-    /// `None` unless the attributes fill exactly the length in the header. Bytes behind that are padding.
+    /// Parses a packet. The attributes must exactly fill the length in the header; any further bytes are padding.
     #[must_use]
     pub fn read(bytes: &'a [u8]) -> Option<Self> {
         let [code, identifier, high, low, authenticator @ ..] = *bytes.first_chunk::<HEADER>()?;
@@ -69,7 +59,7 @@ impl<'a> Packet<'a> {
         (filled == attributes.len()).then_some(packet)
     }
 
-    /// Type and value of each attribute.
+    /// Returns the type and value of each attribute.
     pub fn attributes(&self) -> impl Iterator<Item = (u8, &'a [u8])> + use<'a> {
         let mut rest = self.attributes;
         std::iter::from_fn(move || {
@@ -80,18 +70,18 @@ impl<'a> Packet<'a> {
         })
     }
 
-    /// The values of a type, in their order.
+    /// Returns all values of an attribute, in order.
     pub fn all(&self, wanted: u8) -> impl Iterator<Item = &'a [u8]> + use<'a> {
         self.attributes().filter(move |(kind, _)| *kind == wanted).map(|(_, value)| value)
     }
 
-    /// The first value of a type.
+    /// Returns the first value of an attribute.
     #[must_use]
     pub fn get(&self, wanted: u8) -> Option<&'a [u8]> {
         self.all(wanted).next()
     }
 
-    /// Checks the Message-Authenticator. `request` is the packet's own authenticator, or that of the request it answers.
+    /// Verifies the Message-Authenticator. For a reply, `request` is the authenticator of the original request.
     #[must_use]
     pub fn signature(&self, request: &Authenticator, secret: &[u8]) -> Signature {
         let Some(sent) = self.get(MESSAGE_AUTHENTICATOR) else { return Signature::Absent };
@@ -103,13 +93,13 @@ impl<'a> Packet<'a> {
         if right.is_some_and(|right| equal(&right, sent)) { Signature::Right } else { Signature::Wrong }
     }
 
-    /// Whether the Response Authenticator fits a request. That alone can be forged (CVE-2024-3596).
+    /// Verifies the Response Authenticator. This check alone does not prevent forgery (CVE-2024-3596).
     #[must_use]
     pub fn answers(&self, request: &Authenticator, secret: &[u8]) -> bool {
         equal(&md5(&[&self.head(), request, self.attributes, secret]), &self.authenticator)
     }
 
-    /// The User-Password of a request; `None` if there is none, or it has an impossible length.
+    /// Decrypts the User-Password. Returns `None` if it is missing or has an invalid length.
     #[must_use]
     pub fn password(&self, secret: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let hidden = self
@@ -133,8 +123,8 @@ impl<'a> Packet<'a> {
 #[error("longer than RADIUS allows")]
 pub struct TooLong;
 
-/// A packet that is being written. Its first attribute is a Message-Authenticator, which keeps replies from being forged even
-/// for clients that do not check it.
+/// Builds a packet. The first attribute is always a Message-Authenticator, which prevents forged replies even for
+/// clients that do not check it.
 pub struct Draft<'a> {
     code: u8,
     identifier: u8,
@@ -148,16 +138,12 @@ const SIGNED: [u8; 2] = [MESSAGE_AUTHENTICATOR, 18];
 const DRAFT_MIN: usize = HEADER + 18;
 
 impl<'a> Draft<'a> {
-    /// A request with this identifier and authenticator, or a reply to it.
+    /// Starts a request with this identifier and authenticator, or the reply to such a request.
     #[must_use]
     pub const fn new(code: u8, identifier: u8, request: Authenticator, secret: &'a [u8]) -> Self {
         Self { code, identifier, request, secret, attributes: Vec::new() }
     }
 
-    /// Adds an attribute.
-    ///
-    /// # Errors
-    /// [`TooLong`].
     pub fn add(&mut self, kind: u8, value: &[u8]) -> Result<(), TooLong> {
         let length = u8::try_from(value.len() + 2).map_err(|_| TooLong)?;
         if DRAFT_MIN + self.attributes.len() + usize::from(length) > PACKET_MAX {
@@ -169,9 +155,6 @@ impl<'a> Draft<'a> {
     }
 
     /// Adds a User-Password (RFC 2865 section 5.2).
-    ///
-    /// # Errors
-    /// [`TooLong`].
     pub fn add_password(&mut self, password: &[u8]) -> Result<(), TooLong> {
         let mut room = [0; PASSWORD_MAX];
         let hidden = room.get_mut(..password.len().div_ceil(16).max(1) * 16).ok_or(TooLong)?;
@@ -184,7 +167,6 @@ impl<'a> Draft<'a> {
         self.add(USER_PASSWORD, hidden)
     }
 
-    /// The signed packet.
     #[must_use]
     pub fn finish(self) -> Vec<u8> {
         let Self { code, identifier, request, secret, attributes } = self;
@@ -207,7 +189,7 @@ impl fmt::Debug for Packet<'_> {
 
 impl fmt::Debug for Draft<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Draft(code {})", self.code)
+        write!(f, "PacketBuilder(code {})", self.code)
     }
 }
 
@@ -219,7 +201,7 @@ fn md5(parts: &[&[u8]]) -> [u8; 16] {
     parts.iter().fold(Md5::new(), Md5::chain_update).finalize().into()
 }
 
-/// Always `Some`: HMAC takes keys of every length.
+/// Never returns `None`, because HMAC accepts keys of any length.
 fn hmac(secret: &[u8], parts: &[&[u8]]) -> Option<[u8; 16]> {
     let mac = Hmac::<Md5>::new_from_slice(secret).ok()?;
     Some(parts.iter().fold(mac, Hmac::chain_update).finalize().into_bytes().into())

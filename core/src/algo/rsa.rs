@@ -1,4 +1,4 @@
-//! Signatures of the privacyIDEA Authenticator and for it: RSASSA-PKCS1-v1_5 with SHA-256, written in base32.
+//! Signatures exchanged with the privacyIDEA Authenticator: RSASSA-PKCS1-v1_5 with SHA-256, encoded in base32.
 
 use data_encoding::{BASE32, BASE64};
 use ring::rand::SystemRandom;
@@ -10,7 +10,7 @@ use crate::base64url;
 
 /// The object identifier of RSA keys.
 const RSA: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01];
-/// The longest key that is read, in bytes: 8192 bits with their frame.
+/// Maximum encoded key size in bytes; enough for 8192 bits.
 const KEY_MAX: usize = 1200;
 
 /// The cluster's own key pair.
@@ -23,41 +23,39 @@ impl std::fmt::Debug for SigningKey {
 }
 
 impl SigningKey {
-    /// Reads a key in PKCS#8; `None` if it is none.
+    /// Parses a PKCS#8 key.
     #[must_use]
     pub fn read(der: &[u8]) -> Option<Self> {
         KeyPair::from_pkcs8(der).ok().map(Self)
     }
 
-    /// The public key in PKCS#1 and base64.
+    /// Returns the public key as base64-encoded PKCS#1.
     #[must_use]
     pub fn public(&self) -> String {
         BASE64.encode(self.0.public_key().as_ref())
     }
 
-    /// Signs a text; the same text always has the same signature. `None` if the key is unusable.
+    /// Signs `text` deterministically. Returns `None` if the key is unusable.
     #[must_use]
     pub fn sign(&self, text: &str) -> Option<String> {
         let mut signature = vec![0; self.0.public().modulus_len()];
-        // The interface asks for a source of randomness, which this padding does not use.
+        // The API requires an RNG, but this padding scheme does not use it.
         let unused = SystemRandom::new();
         self.0.sign(&RSA_PKCS1_SHA256, &unused, text.as_bytes(), &mut signature).ok()?;
         Some(BASE32.encode(&signature))
     }
 }
 
-/// The key of a phone, as it came.
+/// A phone's public key, exactly as received.
 #[derive(Clone, Copy, Debug)]
 pub struct PhoneKey<'a>(&'a str);
 
 impl<'a> PhoneKey<'a> {
-    /// A stored key.
     #[must_use]
     pub const fn stored(text: &'a str) -> Self {
         Self(text)
     }
 
-    /// Whether it is a key that can be used.
     #[must_use]
     pub fn is_usable(&self) -> bool {
         self.pkcs1().is_some_and(|key| (256..=KEY_MAX).contains(&key.len()))
@@ -69,7 +67,6 @@ impl<'a> PhoneKey<'a> {
         Some(key.bits.to_vec())
     }
 
-    /// Whether it has signed a text.
     #[must_use]
     pub fn has_signed(&self, text: &str, signature: &str) -> bool {
         let signature = BASE32.decode(signature.trim().as_bytes());

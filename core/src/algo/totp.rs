@@ -1,21 +1,21 @@
-//! The time steps of RFC 6238: TOTP is [`super::hotp::Hotp`] at the number of the time step.
+//! TOTP time steps (RFC 6238). TOTP is [`super::hotp::Hotp`] with the time step as the counter.
 
 use std::ops::Range;
 
-/// The time step of an instant, where the device's clock is `shift` seconds ahead of ours. Before 1970 it is step 0.
-/// `None` if a step is shorter than a second.
+/// Returns the time step of a device whose clock is `shift` seconds ahead, or `None` if `step_seconds` is 0. Times
+/// before 1970 map to step 0.
 #[must_use]
 pub fn step_at(seconds: u64, shift: i64, step_seconds: u64) -> Option<u64> {
     seconds.saturating_add_signed(shift).checked_div(step_seconds)
 }
 
-/// The steps from `behind` before a centre up to `ahead` after it, exclusive.
+/// Returns the range from `behind` steps before `centre` to `ahead` steps after it, exclusive.
 #[must_use]
 pub fn around(centre: u64, behind: u64, ahead: u64) -> Range<u64> {
     centre.saturating_sub(behind)..centre.saturating_add(ahead)
 }
 
-/// How far the device's clock is ahead of ours if it shows `step` now: in seconds, as a multiple of the step.
+/// Returns the clock drift in seconds of a device that currently shows `step`, as a multiple of the step length.
 #[must_use]
 pub fn shift_of(step: u64, seconds: u64, step_seconds: u64) -> Option<i64> {
     let ours = seconds.checked_div(step_seconds)?;
@@ -29,7 +29,6 @@ mod tests {
     use crate::algo::HashAlgorithm::{Sha1, Sha256, Sha512};
     use crate::algo::hotp::Hotp;
 
-    /// RFC 6238 appendix B.
     #[test]
     fn values_of_rfc_6238_appendix_b() {
         let seed = |len: usize| b"1234567890".iter().copied().cycle().take(len).collect::<Vec<u8>>();

@@ -1,5 +1,5 @@
-//! The forerunner of passkeys: raw messages of U2F keys. Browsers only make them by way of Web Authentication now, with the
-//! extension `appid`; the signatures are the same.
+//! Raw U2F messages. Current browsers support U2F keys only through the Web Authentication `appid` extension, which
+//! produces the same signatures.
 
 use ring::signature::{
     ECDSA_P256_SHA256_ASN1, ECDSA_P384_SHA256_ASN1, UnparsedPublicKey, VerificationAlgorithm,
@@ -10,61 +10,45 @@ use sha2::{Digest as _, Sha256};
 use super::der::{PublicKey, length_of};
 use crate::base64url;
 
-/// The length of a point on P-256.
+/// Length of an uncompressed P-256 point.
 const POINT: usize = 65;
 /// Object identifiers of curves.
 const P256: &[u8] = &[0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07];
 const P384: &[u8] = &[0x2b, 0x81, 0x04, 0x00, 0x22];
-/// Somebody has touched the key.
 const PRESENT: u8 = 0x01;
-/// The longest message that is read, in bytes.
+/// Maximum message size.
 const BYTES_MAX: usize = 64 * 1024;
 
-/// Why a message is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// The client data is no JSON with the members that it needs.
-    #[error("the client data cannot be read")]
+    #[error("malformed client data")]
     ClientData,
-    /// It is for something else.
-    #[error("the answer is for something else")]
+    #[error("the response is for a different operation")]
     Purpose,
-    /// It answers another challenge.
-    #[error("the answer belongs to another challenge")]
+    #[error("the response is for a different challenge")]
     Challenge,
-    /// It comes from another site.
-    #[error("the answer comes from another site")]
+    #[error("the response comes from an origin that is not allowed")]
     Origin,
-    /// The bytes do not have the layout.
-    #[error("the message of the key cannot be read")]
+    #[error("malformed message from the security key")]
     Layout,
-    /// Its certificate has a curve that is not supported.
-    #[error("the certificate of the key is for a curve that is not supported; P-256 and P-384 are")]
+    #[error("the key's certificate uses an unsupported curve; expected P-256 or P-384")]
     Curve,
-    /// Nobody was there.
-    #[error("nobody has touched the key")]
+    #[error("the user did not touch the security key")]
     Absent,
-    /// Somebody else has signed.
-    #[error("the signature is wrong")]
+    #[error("invalid signature")]
     Signature,
 }
 
-/// What a browser signs along, and what it has to be.
+/// The values that the browser's client data must contain.
 #[derive(Clone, Copy, Debug)]
 pub struct Client<'a> {
-    /// The challenge, as text.
     pub challenge: &'a str,
-    /// Where keys may be used; the application itself if there are none.
+    /// Allowed origins. If empty, only the origin of `app_id` is allowed.
     pub facets: &'a [String],
-    /// The application.
     pub app_id: &'a str,
 }
 
 impl Client<'_> {
-    /// Checks the client data.
-    ///
-    /// # Errors
-    /// If it is not the answer to what was asked.
     pub fn check(&self, data: &[u8], purposes: &[&str]) -> Result<(), Fault> {
         #[derive(Deserialize)]
         struct Sent {
@@ -91,19 +75,16 @@ impl Client<'_> {
     }
 }
 
-/// A key that was registered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Registered<'a> {
     /// A point on P-256.
     pub public_key: &'a [u8],
-    /// What the device finds its private key by.
+    /// Identifies the private key on the device.
     pub handle: &'a [u8],
 }
 
-/// Reads the registration of a key. Nobody vouches for its certificate; the signature shows that the message is whole.
-///
-/// # Errors
-/// If it is none, or not for this application.
+/// Parses and verifies a registration message. The certificate is not validated, so the signature only proves the
+/// integrity of the message.
 pub fn register<'a>(message: &'a [u8], app_id: &str, client_data: &[u8]) -> Result<Registered<'a>, Fault> {
     let layout = |part: Option<(&'a [u8], &'a [u8])>| part.ok_or(Fault::Layout);
     let message = message.strip_prefix(&[5]).filter(|rest| rest.len() < BYTES_MAX).ok_or(Fault::Layout)?;
@@ -125,10 +106,7 @@ pub fn register<'a>(message: &'a [u8], app_id: &str, client_data: &[u8]) -> Resu
     }
 }
 
-/// Verifies the answer of a key and returns its counter.
-///
-/// # Errors
-/// If it is not that of this key.
+/// Verifies an authentication response and returns its counter.
 pub fn log_in(public_key: &[u8], app_id: &str, client_data: &[u8], message: &[u8]) -> Result<u32, Fault> {
     let (head, signature) = message.split_first_chunk::<5>().ok_or(Fault::Layout)?;
     let [flags, counter @ ..] = head;
@@ -142,14 +120,15 @@ pub fn log_in(public_key: &[u8], app_id: &str, client_data: &[u8], message: &[u8
     }
 }
 
-/// A browser's answer as the key has made it: flags, counter and signature. `None` if it is for another application.
+/// Converts a browser assertion to a raw U2F message: flags, counter and signature. Returns `None` if the assertion is
+/// for another application.
 #[must_use]
 pub fn of_browser(app_id: &str, authenticator_data: &[u8], signature: &[u8]) -> Option<Vec<u8>> {
     let head = authenticator_data.strip_prefix(&Sha256::digest(app_id)[..]).filter(|head| head.len() == 5)?;
     Some([head, signature].concat())
 }
 
-/// The text of a challenge as LinOTP writes it: padded.
+/// Encodes a challenge with padding, as LinOTP does.
 #[must_use]
 pub fn challenge_text(random: &[u8; 32]) -> String {
     format!("{}=", base64url::encode(random))

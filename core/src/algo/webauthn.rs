@@ -1,9 +1,8 @@
-//! What a server has to verify of passkeys and security keys (Web Authentication, level 3): a text in JSON, a fixed layout of
-//! bytes with a key in CBOR, and one signature.
+//! Server-side verification of passkeys and security keys (Web Authentication, level 3).
 //!
-//! Attestation statements are taken as they are: nobody vouches for the model that they name.
+//! Attestation statements are not verified, so the authenticator model is self-reported.
 //!
-//! Libraries for this draw the challenge and read the clock themselves, which `core` must not.
+//! Existing libraries generate the challenge and read the clock themselves, which `core` must not do.
 
 mod cbor;
 mod key;
@@ -18,56 +17,42 @@ use self::cbor::{Item, Reader};
 pub use self::key::Algorithm;
 use self::key::Key;
 
-/// The longest client data and attestation object that are read; those of browsers have a few kilobytes.
+/// Maximum size of the client data and the attestation object. Browsers send a few kilobytes.
 const BYTES_MAX: usize = 64 * 1024;
-/// The longest id of a credential.
+/// Maximum length of a credential ID.
 const ID_MAX: usize = 1023;
 
-/// Somebody has touched the authenticator.
 const PRESENT: u8 = 0x01;
-/// The authenticator knows who: by a PIN, a finger, a face.
 const VERIFIED: u8 = 0x04;
-/// The credential may be on several devices.
+/// The credential can be synced to other devices.
 const MAY_BE_BACKED_UP: u8 = 0x08;
-/// It is.
 const BACKED_UP: u8 = 0x10;
-/// A credential follows.
 const CREDENTIAL: u8 = 0x40;
-/// Extensions follow.
 const EXTENSIONS: u8 = 0x80;
 
-/// Why something is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// The client data is no JSON with the members that it needs.
-    #[error("the client data cannot be read")]
+    #[error("malformed client data")]
     ClientData,
-    /// It is for a registration instead of a login, or the other way round.
-    #[error("the answer is for something else")]
+    /// A registration response was sent for a login, or vice versa.
+    #[error("the response is for a different operation")]
     Purpose,
-    /// It answers another challenge.
-    #[error("the answer belongs to another challenge")]
+    #[error("the response is for a different challenge")]
     Challenge,
-    /// It comes from another site, or from a frame of one.
-    #[error("the answer comes from another site")]
+    /// The origin is not allowed, or the request was made in a cross-origin frame.
+    #[error("the response comes from an origin that is not allowed")]
     Origin,
-    /// The authenticator was asked by another site.
-    #[error("the authenticator answered another site")]
+    #[error("the response is for a different relying party")]
     RelyingParty,
-    /// Nobody was there.
-    #[error("nobody has touched the authenticator")]
+    #[error("the user did not touch the authenticator")]
     Absent,
-    /// The authenticator does not know who was there.
-    #[error("the authenticator has not verified its user")]
+    #[error("the authenticator did not verify the user")]
     Unverified,
-    /// The bytes do not have the layout.
-    #[error("the data of the authenticator cannot be read")]
+    #[error("malformed authenticator data")]
     Layout,
-    /// The key is for an algorithm that is not offered.
-    #[error("the key is of another kind than asked for")]
+    #[error("the key uses an unsupported algorithm")]
     Algorithm,
-    /// Somebody else has signed.
-    #[error("the signature is wrong")]
+    #[error("invalid signature")]
     Signature,
 }
 
@@ -77,58 +62,51 @@ impl From<Malformed> for Fault {
     }
 }
 
-/// What was asked for.
+/// The requirements that a response must meet.
 #[derive(Clone, Copy, Debug)]
 pub struct Expected<'a> {
     /// The domain that the credential is for.
     pub rp_id: &'a str,
-    /// The origins that may use it besides `https://` and the domain, such as `https://portal.example.net`.
+    /// Origins allowed in addition to `https://<rp_id>`, such as `https://portal.example.net`.
     pub origins: &'a [&'a str],
-    /// Whether every site below the domain may use it too.
+    /// Whether subdomains of `rp_id` are allowed too.
     pub allows_subdomains: bool,
-    /// The challenge.
     pub challenge: &'a [u8],
-    /// Whether the authenticator has to verify its user.
     pub is_verification_needed: bool,
 }
 
-/// What an authenticator says beside its signature.
+/// The counter and flags from the authenticator data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// How often it has signed; 0 if it does not count.
+    /// The signature counter, or 0 if the authenticator has none.
     pub counter: u32,
-    /// Whether it has verified its user.
     pub is_verified: bool,
-    /// Whether the credential may be on several devices.
+    /// Whether the credential can be synced to other devices.
     pub may_be_backed_up: bool,
-    /// Whether it is.
     pub is_backed_up: bool,
 }
 
-/// A credential that was made.
+/// A newly registered credential.
 #[derive(Clone, Debug)]
 pub struct Credential<'a> {
-    /// The origin that has asked for it.
+    /// The origin that requested the credential.
     pub origin: String,
-    /// Its id.
     pub id: &'a [u8],
-    /// Its public key, in CBOR as it came.
+    /// The CBOR-encoded public key, as received.
     pub public_key: &'a [u8],
-    /// What it signs with.
     pub algorithm: Algorithm,
-    /// The model of the authenticator, as it says itself.
+    /// The authenticator's self-reported AAGUID.
     pub model: [u8; 16],
-    /// The kind of its attestation.
+    /// The attestation statement format.
     pub format: &'a str,
-    /// The first certificate of its attestation.
+    /// The first attestation certificate.
     pub certificate: Option<&'a [u8]>,
-    /// What the authenticator's data says, bit by bit.
+    /// The raw flags from the authenticator data.
     pub flags: u8,
-    /// What it says of itself.
     pub report: Report,
 }
 
-/// The members of the client data that are looked at. Browsers add others, even random ones.
+/// The client data fields that are checked. Browsers add others, sometimes at random.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct ClientData<'a> {
@@ -142,10 +120,7 @@ struct ClientData<'a> {
 }
 
 impl Expected<'_> {
-    /// Reads what a browser got from `navigator.credentials.create`.
-    ///
-    /// # Errors
-    /// If it is not the answer to what was asked.
+    /// Verifies the result of `navigator.credentials.create`.
     pub fn registration<'a>(&self, client_data: &[u8], object: &'a [u8]) -> Result<Credential<'a>, Fault> {
         let origin = self.check_client("webauthn.create", client_data)?;
         let Attestation { format, certificate, authenticator_data } = Attestation::read(object)?;
@@ -178,10 +153,7 @@ impl Expected<'_> {
         })
     }
 
-    /// Verifies what a browser got from `navigator.credentials.get`, for the credential with this public key.
-    ///
-    /// # Errors
-    /// If it is not the answer of this credential to what was asked.
+    /// Verifies the result of `navigator.credentials.get` against the credential's public key.
     pub fn login(
         &self,
         public_key: &[u8],
@@ -255,13 +227,13 @@ impl Expected<'_> {
     }
 }
 
-/// What stands behind the fixed part of the authenticator's data.
+/// The variable-length part of the authenticator data.
 struct Rest<'a> {
     flags: u8,
     bytes: &'a [u8],
 }
 
-/// Nothing but extensions may follow, and only if the flags say so.
+/// Checks that only extensions remain, and only if the flags announce them.
 fn end(mut reader: Reader<'_>, flags: u8) -> Result<(), Fault> {
     if flags & EXTENSIONS != 0 {
         let mut extensions = reader;
@@ -271,7 +243,6 @@ fn end(mut reader: Reader<'_>, flags: u8) -> Result<(), Fault> {
     if reader.rest().is_empty() { Ok(()) } else { Err(Fault::Layout) }
 }
 
-/// The envelope of a new credential.
 struct Attestation<'a> {
     format: &'a str,
     certificate: Option<&'a [u8]>,
@@ -313,7 +284,7 @@ impl<'a> Attestation<'a> {
     }
 }
 
-/// The first member of `x5c` in an attestation statement.
+/// Returns the first element of `x5c` in an attestation statement.
 fn first_certificate(mut statement: Reader<'_>) -> Result<Option<&[u8]>, Malformed> {
     for _ in 0..statement.map()? {
         if statement.item()? != Item::Text("x5c") {

@@ -1,33 +1,30 @@
-//! The OTP of a Yubikey in AES mode: modhex text around one AES block.
+//! Yubikey OTPs in AES mode: one modhex-encoded AES block.
 
 use aes::Aes128;
 use aes::cipher::{BlockCipherDecrypt, KeyInit};
 use data_encoding::{Encoding, Specification};
 use zeroize::Zeroizing;
 
-/// Values of the session counter: how far the counter jumps when the key is plugged in.
+/// Range of the session counter. The combined counter jumps to the next multiple when the key is plugged in.
 pub const SESSION_COUNTS: u64 = 256;
-/// Characters of the encrypted part, which follows the public identity.
+/// Length of the encrypted part, which follows the public ID.
 pub const OTP_CHARS: usize = 32;
 
 /// The CRC residue of an intact block.
 const CRC_RESIDUE: u16 = 0xf0b8;
 
-/// Why a text is not an OTP of this key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotAnOtp {
-    /// It is not 32 characters of modhex.
     #[error("not 32 modhex characters")]
     Text,
-    /// The checksum is wrong: another key, or a typo.
+    /// Caused by a wrong key or a typo.
     #[error("wrong checksum")]
     Checksum,
 }
 
-/// What a Yubikey encrypted.
+/// The decrypted contents of an OTP.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Token {
-    /// The private identity.
     pub private_id: [u8; 6],
     /// Power-ups (`usage`) times 256 plus OTPs since power-up (`session`).
     pub counter: u64,
@@ -35,33 +32,29 @@ pub struct Token {
 
 impl std::fmt::Debug for Token {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Token(counter {})", self.counter)
+        write!(f, "OtpPayload(counter {})", self.counter)
     }
 }
 
-/// The keyboard-independent alphabet. Building it cannot fail: sixteen different ASCII characters.
+/// Returns the modhex encoding. Never fails, because the alphabet has sixteen distinct ASCII characters.
 fn modhex() -> Option<Encoding> {
     let mut alphabet = Specification::new();
     alphabet.symbols.push_str("cbdefghijklnrtuv");
     alphabet.encoding().ok()
 }
 
-/// Whether every character is one of the modhex alphabet.
 #[must_use]
 pub fn is_modhex(text: &str) -> bool {
     text.bytes().all(|byte| b"cbdefghijklnrtuv".contains(&byte))
 }
 
-/// The bytes behind modhex text, lower case.
+/// Decodes lowercase modhex.
 #[must_use]
 pub fn decode_modhex(text: &str) -> Option<Vec<u8>> {
     modhex()?.decode(text.as_bytes()).ok()
 }
 
-/// Decrypts the last 32 characters of an OTP, lower case.
-///
-/// # Errors
-/// If the text is not an OTP, or not one of this key.
+/// Decrypts the last 32 characters of an OTP, which must be lowercase.
 pub fn decrypt(key: &[u8; 16], otp: &str) -> Result<Token, NotAnOtp> {
     let cipher: [u8; 16] =
         decode_modhex(otp).and_then(|bytes| bytes.try_into().ok()).ok_or(NotAnOtp::Text)?;

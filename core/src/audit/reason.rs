@@ -1,8 +1,8 @@
 //! The reasons for a failed login.
 //!
-//! Each reason has a stable code and a sentence; many of the sentences are LinOTP's. Audit rows and stored replies hold only
-//! the sentence, and [`FailureReason::from_detail`] decodes it. As a result, rows of every version have a code, the stored
-//! format is the same on all nodes, and a code never reveals more than the sentence beside it.
+//! Each reason has a stable code and a sentence; many of the sentences are LinOTP's. Audit rows and stored replies hold
+//! only the sentence, which [`FailureReason::from_detail`] decodes. As a result, rows of every version have a code, the
+//! stored format is the same on all nodes, and a code never reveals more than its sentence.
 
 /// The variable part of a sentence.
 const PLACEHOLDER: &str = "{}";
@@ -16,7 +16,6 @@ macro_rules! reasons {
         }
 
         impl FailureReason {
-            /// Every reason.
             pub const ALL: &[Self] = &[$(Self::$variant),*];
 
             /// The code for replies and audit search results.
@@ -128,7 +127,7 @@ reasons! {
 }
 
 impl FailureReason {
-    /// The reason with this code; `None` for a code that this version does not know.
+    /// Looks up a reason by code. Returns `None` for a code that this version does not know.
     #[must_use]
     pub fn from_code(code: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|reason| reason.code() == code)
@@ -153,13 +152,13 @@ impl FailureReason {
         Self::ALL.iter().copied().find(matches)
     }
 
-    /// A pattern that finds this reason in `action_detail`, with `*` for any text.
+    /// Returns a glob pattern that matches this reason in `action_detail`.
     #[must_use]
     pub fn search_pattern(self) -> String {
         format!("*{}", self.sentence_with("*"))
     }
 
-    /// The sentence with its variable part filled in.
+    /// Returns the sentence with its variable part filled in.
     pub(crate) fn sentence_with(self, value: &str) -> String {
         self.sentence().replacen(PLACEHOLDER, value, 1)
     }

@@ -1,26 +1,25 @@
-//! Signatures over the history: rows of their own, in the chain they sign.
+//! Signatures over the history, stored as rows in the hash chain that they sign.
 
 use serde::{Deserialize, Serialize};
 
 use super::search::timestamp;
 use crate::time::UnixMillis;
 
-/// The head of the hash chain, signed. Since every row's hash covers all rows before it, one signature vouches for all of
-/// them.
+/// A signature on the head of the hash chain. Each row's hash depends on all earlier rows, so the signature covers them
+/// too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SealV1 {
-    /// When it was signed.
     pub at: UnixMillis,
     /// The last row signed.
     pub number: u64,
-    /// Its hash in the chain.
+    /// The chain hash of that row.
     pub hash: [u8; 32],
     /// Ed25519 signature of [`SealV1::message`].
     pub signature: Box<[u8]>,
 }
 
 impl SealV1 {
-    /// The text that is signed. Other tools can rebuild and check it.
+    /// Returns the message to sign. External tools can rebuild it to verify the signature.
     #[must_use]
     pub fn message(at: UnixMillis, number: u64, hash: &[u8; 32]) -> String {
         let hash: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();

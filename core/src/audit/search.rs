@@ -1,4 +1,4 @@
-//! Searches in the history: conditions on columns, order and page.
+//! History queries: column filters, sorting and pagination.
 //!
 //! All kinds of rows have the same columns, so one index serves all: a reporting row keeps its event under
 //! [`Column::Action`], its state under [`Column::TokenType`] and its count under [`Column::Info`].
@@ -17,7 +17,6 @@ pub use self::pattern::{Condition, Pattern};
 pub enum Column {
     /// The row's number in the chain.
     Number,
-    /// When it was written.
     Date,
     /// Request path without the leading slash.
     Action,
@@ -25,19 +24,12 @@ pub enum Column {
     ActionDetail,
     /// `1` or `0`.
     Success,
-    /// Affected tokens.
     Serial,
-    /// Their types.
     TokenType,
-    /// Login of the user concerned.
     User,
-    /// The user's realm.
     Realm,
-    /// Who did it.
     Administrator,
-    /// Free text.
     Info,
-    /// The node.
     Server,
     /// The client's address.
     Client,
@@ -52,20 +44,15 @@ pub const LOG_LEVEL: &str = "INFO";
 /// The clearance level of every row.
 pub const CLEARANCE_LEVEL: u32 = 0;
 
-/// The kinds of rows in the history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RowKind {
-    /// The audit trail.
     #[default]
     Audit,
-    /// Numbers of tokens.
     Report,
-    /// Signatures.
     Seal,
 }
 
 impl RowKind {
-    /// The kind of a row.
     #[must_use]
     pub const fn of<Text>(row: &HistoryRowOf<Text>) -> Self {
         match row {
@@ -76,7 +63,7 @@ impl RowKind {
     }
 }
 
-/// The columns whose text differs from row to row, in the order of [`texts`].
+/// The text columns that vary between rows, in the order returned by [`text_columns`].
 pub const TEXTS: [Column; 11] = [
     Column::Action,
     Column::ActionDetail,
@@ -91,7 +78,7 @@ pub const TEXTS: [Column; 11] = [
     Column::Client,
 ];
 
-/// When a row was written, and its texts in the order of [`TEXTS`]: as `str`, or as bytes that nobody has checked yet.
+/// Returns a row's timestamp and its values for [`TEXT_COLUMNS`], as `str` or as unvalidated bytes.
 #[must_use]
 pub fn texts<'a, T: ?Sized>(
     row: &'a HistoryRowOf<impl Deref<Target = T>>,
@@ -127,65 +114,56 @@ where
     }
 }
 
-/// What a row must be like, put together from conditions.
+/// A boolean combination of conditions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Filter {
-    /// A column matches.
     Is(Condition),
-    /// This does not hold.
     Not(Box<Self>),
-    /// All of these hold.
     All(Vec<Self>),
-    /// One of these holds.
     Any(Vec<Self>),
 }
 
 impl Default for Filter {
-    /// Any row.
+    /// Matches every row.
     fn default() -> Self {
         Self::All(Vec::new())
     }
 }
 
 impl Filter {
-    /// A column matches one of these patterns.
+    /// Matches rows whose `column` matches any of the patterns.
     #[must_use]
     pub fn is(column: Column, any_of: Vec<Pattern>) -> Self {
         Self::Is(Condition { column, any_of })
     }
 
-    /// Any row but these.
     #[must_use]
     pub fn except(filter: Self) -> Self {
         Self::Not(Box::new(filter))
     }
 }
 
-/// A search in the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Query {
-    /// Which rows.
     pub kind: RowKind,
-    /// The conditions they must meet.
     pub conditions: Vec<Condition>,
     /// Whether one matching condition is enough.
     pub any: bool,
-    /// What must hold besides.
+    /// An additional filter that rows must match.
     pub filter: Filter,
-    /// When they must have been written, whatever the conditions say.
+    /// The time range to search, regardless of the conditions.
     pub written: Range<UnixMillis>,
-    /// The column to sort by. [`Column::Date`] sorts by row number: time does not go back.
+    /// The column to sort by. [`Column::Date`] sorts by row number, because timestamps never decrease.
     pub sort: Column,
-    /// Whether the last come first.
     pub descending: bool,
     /// Matching rows to skip.
     pub skip: u64,
-    /// Matching rows wanted after those.
+    /// Maximum number of rows to return.
     pub take: u64,
 }
 
 impl Default for Query {
-    /// The whole audit trail, the oldest row first.
+    /// Selects the whole audit log, oldest row first.
     fn default() -> Self {
         Self {
             kind: RowKind::Audit,
@@ -202,25 +180,25 @@ impl Default for Query {
 }
 
 impl Query {
-    /// Whether the rows come in ascending or descending order of their numbers.
+    /// Returns true if the sort order is equivalent to sorting by row number.
     #[must_use]
     pub const fn is_by_number(&self) -> bool {
         matches!(self.sort, Column::Number | Column::Date | Column::LogLevel | Column::ClearanceLevel)
     }
 }
 
-/// Compares dates with a condition. Neighbouring rows mostly have the same answer: a pattern that ends after the day,
-/// say, is evaluated once a day.
+/// Matches dates against a condition and caches the last result. For example, a pattern that only constrains the day is
+/// evaluated once for each day's rows.
 #[derive(Clone, Debug)]
 pub struct DateTest<'a> {
     condition: &'a Condition,
-    /// Dates within the same multiple of this many milliseconds have the same answer.
+    /// Cache granularity in milliseconds.
     unit: u64,
     last: Option<(u64, bool)>,
 }
 
 impl<'a> DateTest<'a> {
-    /// The test for a condition on [`Column::Date`].
+    /// Creates a matcher for a condition on [`Column::Date`].
     #[must_use]
     pub fn new(condition: &'a Condition) -> Self {
         let unit = |pattern: &Pattern| match pattern.prefix() {
@@ -234,7 +212,6 @@ impl<'a> DateTest<'a> {
         Self { condition, unit, last: None }
     }
 
-    /// Whether a date matches.
     pub fn matches(&mut self, at: UnixMillis) -> bool {
         let part = at.0 / self.unit;
         match self.last {
@@ -248,7 +225,7 @@ impl<'a> DateTest<'a> {
     }
 }
 
-/// A date as the audit trail shows it: `2026-11-21T20:33:12.620+00:00`.
+/// Formats a timestamp for the audit log: `2026-11-21T20:33:12.620+00:00`.
 #[must_use]
 pub fn timestamp(at: UnixMillis) -> String {
     at.format("%FT%T%.3f+00:00")

@@ -1,4 +1,4 @@
-//! The settings of each class of provider, in the order in which forms show them.
+//! The settings of each provider class, in display order.
 //!
 //! As in LinOTP, incomplete settings can be stored. A missing required field fails the test or the delivery.
 
@@ -6,7 +6,6 @@ use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch,
 use super::{Field, Role};
 use crate::message::class::ProviderClass;
 
-/// The settings of a class of provider.
 #[must_use]
 pub const fn fields(class: ProviderClass) -> &'static [Field] {
     match class {
@@ -66,7 +65,7 @@ const REST_SMS: &[Field] = &[
     USERNAME,
     PASSWORD,
     Field::new("PAYLOAD", Json, "Request body")
-        .help("<phone> and <message> stand for the number and the text."),
+        .help("<phone> and <message> are replaced with the number and the text."),
     Field::new("SMS_PHONENUMBER_KEY", Text, "Path of the phone number")
         .help("For example to or messages[0].to"),
     Field::new("SMS_TEXT_KEY", Text, "Path of the text").help("For example text or messages[0].text"),
@@ -94,9 +93,9 @@ const SMTP_SMS: &[Field] = &[
     Field::new("mailsender", Text, "Sender address").required().role(Role::Sender),
     Field::new("mailto", Text, "Gateway address")
         .required()
-        .help("<phone> stands for the number: <phone>@sms.example.com"),
+        .help("<phone> is replaced with the number: <phone>@sms.example.com"),
     Field::new("subject", Text, "Subject").or("[LinOTP]").advanced(),
-    Field::new("body", Multiline, "Body").or("<otp>").advanced().help("<otp> stands for the whole message."),
+    Field::new("body", Multiline, "Body").or("<otp>").advanced().help("<otp> is replaced with the whole message."),
     Field::new("mailserver_port", Number, "Port").advanced(),
     MSISDN,
     PREFIX,

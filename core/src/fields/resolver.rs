@@ -1,12 +1,11 @@
 //! The parameters of each kind of resolver, in the order in which they are validated.
 //!
-//! `content` and `CACERTIFICATE` are not LinOTP's. They hold the contents of files, so that all nodes have the same.
+//! `content` and `CACERTIFICATE` are Tessera extensions. They hold file contents, so that all nodes see the same data.
 
 use super::FieldType::{Choice, Mapping, Multiline, Number, Secret, Switch, Text};
 use super::{Field, Role};
 use crate::record::ResolverKind;
 
-/// The parameters of a kind of resolver.
 #[must_use]
 pub const fn fields(kind: ResolverKind) -> &'static [Field] {
     match kind {
@@ -43,7 +42,7 @@ const LDAP: &[Field] = &[
     Field::new("LDAPFILTER", Text, "User filter")
         .required()
         .advanced()
-        .help("Finds one user; %s stands for the login."),
+        .help("Finds one user; %s is replaced with the login."),
     Field::new("LDAPSEARCHFILTER", Text, "Search filter").required().advanced().help("Matches all users."),
     Field::new("USERINFO", Mapping, "Attribute mapping")
         .required()
@@ -64,7 +63,7 @@ const LDAP: &[Field] = &[
     Field::new("SIZELIMIT", Number, "Size limit")
         .or("500")
         .advanced()
-        .help("The most entries that a test requests; 0 for no limit."),
+        .help("Maximum number of entries that a test requests; 0 for no limit."),
 ];
 
 // The connector checks `Driver` (unless `Connect` is set), `Table` and `Map` when it loads the resolver.
@@ -88,7 +87,7 @@ const SQL: &[Field] = &[
     Field::new("Limit", Number, "Row limit")
         .or("1000")
         .advanced()
-        .help("The most users in a list; 0 for no limit."),
+        .help("Maximum number of users in a list; 0 for no limit."),
     Field::new("Encoding", Text, "Encoding").or("utf-8").advanced(),
     Field::new("CACERTIFICATE", Multiline, "CA certificate")
         .advanced()

@@ -1,4 +1,4 @@
-//! Lists of who gets which token: `serial, login, PIN`, or other columns under their names.
+//! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
 use super::spelling::{self, OWNER, PIN, SERIAL};
 use super::table::{self, column_name, without_apostrophe};
@@ -8,18 +8,15 @@ use crate::secret::SecretText;
 /// A token and its new owner.
 #[derive(Clone, Debug)]
 pub struct Assignment {
-    /// The serial.
     pub serial: String,
     /// The login, with its realm if it has one.
     pub login: String,
-    /// The new PIN; without one the old one stays.
+    /// The new PIN, or `None` to keep the current one.
     pub pin: Option<SecretText>,
 }
 
-/// Reads a list. It is read completely or not at all: after half a list nobody would know who got a token.
-///
-/// # Errors
-/// At the first line that does not name a token and a user, and for an empty list.
+/// Parses an assignment list. Fails if the list is empty or any line is invalid, because a partial import would leave
+/// it unclear which users got a token.
 pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
     let mut all: Vec<Assignment> = Vec::new();
     let (mut serial_at, mut login_at, mut pin_at) = (0, 1, Some(2));
@@ -37,7 +34,7 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
             continue;
         }
         if all.is_empty() && width.is_none() && named(&SERIAL).is_some() {
-            return Err(ImportError::at(place, "no column is called user, login, owner or upn"));
+            return Err(ImportError::at(place, "missing a column named user, login, owner or upn"));
         }
         if cells.iter().all(|cell| cell.is_empty()) {
             continue;
@@ -45,7 +42,7 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         if cells.iter().skip(width.unwrap_or(3)).any(|cell| !cell.is_empty()) {
             return Err(ImportError::at(
                 place,
-                "there are too many columns; a PIN with such a character needs quotation marks around it",
+                "too many columns; put a PIN in quotes if it contains the delimiter",
             ));
         }
         let cell = |at: usize| cells.get(at).map_or("", |cell| cell.as_ref());
@@ -53,11 +50,11 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         if serial.is_empty() || login.is_empty() {
             return Err(ImportError::at(
                 place,
-                "a serial number and a login are needed, and may be followed by a PIN",
+                "expected a serial number, a login and an optional PIN",
             ));
         }
         if all.len() >= TOKENS_MAX {
-            return Err(ImportError::at(place, format!("a list may have {TOKENS_MAX} tokens")));
+            return Err(ImportError::at(place, format!("a list may contain at most {TOKENS_MAX} tokens")));
         }
         let pin =
             spelling::pin(pin_at.map_or("", cell)).map_err(|problem| ImportError::at(place, problem))?;
@@ -67,7 +64,7 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
             pin: Some(SecretText::from(pin)).filter(|_| !pin.is_empty()),
         });
     }
-    if all.is_empty() { Err(ImportError::at(1, "there is no line with a token")) } else { Ok(all) }
+    if all.is_empty() { Err(ImportError::at(1, "the list contains no tokens")) } else { Ok(all) }
 }
 
 #[cfg(test)]
@@ -97,20 +94,20 @@ mod tests {
 
     #[test]
     fn half_a_list_is_none() {
-        let incomplete = "a serial number and a login are needed, and may be followed by a PIN";
+        let incomplete = "expected a serial number, a login and an optional PIN";
         for (text, problem) in [
             ("A1,alice\nA2 bob\n", format!("line 2: {incomplete}")),
             ("A1,alice\n,bob\n", format!("line 2: {incomplete}")),
-            ("Serial number;Employee;Department\nA1;alice;7\n", "line 1: no column is called user, login, owner or upn".to_owned()),
-            ("serial,login\n", "line 1: there is no line with a token".to_owned()),
-            ("A1,\"alice\nA2,bob", "line 1: a quotation mark is not closed".to_owned()),
+            ("Serial number;Employee;Department\nA1;alice;7\n", "line 1: missing a column named user, login, owner or upn".to_owned()),
+            ("serial,login\n", "line 1: the list contains no tokens".to_owned()),
+            ("A1,\"alice\nA2,bob", "line 1: unclosed quote".to_owned()),
             (
                 "A1,alice,1234.0\n",
                 "line 1: a spreadsheet has changed the PIN: format the column as text".to_owned(),
             ),
             (
                 "A1,alice,1,2\n",
-                "line 1: there are too many columns; a PIN with such a character needs quotation marks around it"
+                "line 1: too many columns; put a PIN in quotes if it contains the delimiter"
                     .to_owned(),
             ),
         ] {

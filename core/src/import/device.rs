@@ -1,51 +1,44 @@
-//! What a file says about one token.
+//! A compact representation of an imported token.
 
 use std::borrow::Cow;
 
 use crate::secret::SecretText;
 use crate::token::init::{Init, OcraParams, SeedSource};
 
-/// Words that occur in every row: kept once, not with each of a million tokens.
+/// Common strings that are shared instead of allocated for each row.
 const WORDS: [&str; 9] =
     ["hmac", "totp", "ocra2", "dpw", "yubikey", "sha1", "sha256", "sha512", super::DESCRIPTION];
 
-/// A token as described in a file. An [`Init`] has room for everything any enrolment can say, a kilobyte and a half: a
-/// million of them would take more memory than a node has.
+/// A token as described in a file. An [`Init`] takes about 1.5 KB, which is too much for files with a million tokens.
 #[derive(Clone, Debug, Default)]
 pub struct Device {
-    /// The type by its name in the interface.
+    /// The type name used in the API.
     pub token_type: Cow<'static, str>,
-    /// The serial.
     pub serial: Box<str>,
-    /// The seed as text.
     pub seed: SecretText,
-    /// The description.
     pub description: Option<Cow<'static, str>>,
     /// This and the following fields are as in [`Init`].
     pub otplen: Option<u32>,
-    /// The hash function.
     pub hashlib: Option<Cow<'static, str>>,
     /// Seconds for which an OTP is valid.
     pub time_step: Option<u64>,
-    /// How far its clock is off, in seconds.
+    /// Clock drift in seconds.
     pub time_shift: Option<i64>,
     /// The suite of an ocra2 token.
     pub ocra_suite: Option<Box<str>>,
-    /// The person who gets it, if the file names them.
+    /// The token's owner and PIN, if the file includes them.
     pub holder: Option<Box<Holder>>,
 }
 
-/// What a file says about the person who gets a token.
+/// The owner and PIN to assign to an imported token.
 #[derive(Clone, Debug, Default)]
 pub struct Holder {
-    /// The login or address.
+    /// The login or e-mail address.
     pub user: Option<Box<str>>,
-    /// The PIN of the token.
     pub pin: Option<SecretText>,
 }
 
 impl Device {
-    /// A token with what all formats have.
     pub(super) fn new(token_type: &str, serial: &str, seed: &str) -> Self {
         Self {
             token_type: word(token_type),
@@ -56,7 +49,7 @@ impl Device {
         }
     }
 
-    /// Notes who gets it; empty texts are ignored.
+    /// Sets the owner and PIN. Empty strings are ignored.
     pub(super) fn give_to(&mut self, user: &str, pin: &str) {
         let holder = Holder {
             user: Some(user.into()).filter(|_| !user.is_empty()),
@@ -65,7 +58,7 @@ impl Device {
         self.holder = (holder.user.is_some() || holder.pin.is_some()).then(|| Box::new(holder));
     }
 
-    /// Its enrolment, without the owner.
+    /// Returns the enrollment parameters, without the owner.
     #[must_use]
     pub fn enrolment(&self) -> Init {
         let text = |text: &Option<Cow<'static, str>>| text.as_deref().map(str::to_owned);
@@ -88,7 +81,7 @@ impl Device {
     }
 }
 
-/// A text, kept only once if it occurs in every row.
+/// Returns `text` without allocating if it is one of the common strings.
 pub(super) fn word(text: &str) -> Cow<'static, str> {
     match WORDS.iter().find(|word| **word == text) {
         Some(word) => Cow::Borrowed(word),
@@ -100,7 +93,7 @@ pub(super) fn word(text: &str) -> Cow<'static, str> {
 mod tests {
     use super::super::Row;
 
-    /// A million tokens of a file have to fit beside those of the cluster.
+    /// A million rows must fit in memory alongside the cluster's tokens.
     #[test]
     fn a_row_is_small() {
         assert!(size_of::<Row>() <= 256, "{}", size_of::<Row>());

@@ -1,13 +1,9 @@
-//! Lists of day password tokens: serial, blank, secret.
+//! Day password token lists: a serial and a secret per line, separated by whitespace.
 
 use super::spelling::is_rounded;
 use super::table::column_name;
 use super::{Device, ImportError, Parsed, Row, lines};
 
-/// Reads a list.
-///
-/// # Errors
-/// When a line is too long.
 pub fn parse(text: &str) -> Result<Parsed, ImportError> {
     let mut parsed = Parsed::for_lines_of(text);
     for line in lines(text) {
@@ -15,7 +11,7 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
         if line.starts_with('#') || line.trim().is_empty() {
             continue;
         }
-        // Spreadsheets put commas or semicolons between them and quotation marks around them.
+        // Spreadsheets separate the fields with commas or semicolons and may quote them.
         let is_between = |c: char| c.is_whitespace() || matches!(c, ',' | ';');
         let cells = line.split_once(is_between).map(|(serial, secret)| {
             (unquoted(serial), unquoted(secret.trim_start_matches(is_between).trim_end()))
@@ -24,14 +20,14 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
             Some((serial, _))
                 if matches!(column_name(serial).as_str(), "serial" | "serialnumber" | "seriennummer") => {}
             Some((_, secret)) if is_rounded(secret) => {
-                let problem = "a spreadsheet has taken the secret for a number and rounded it: format the column as text";
+                let problem = "a spreadsheet has rounded the secret as a number: format the column as text";
                 parsed.fail(ImportError::at(place, problem));
             }
             Some((serial, secret)) if !serial.is_empty() && !secret.is_empty() => {
                 let token = Device::new("dpw", serial, secret);
                 parsed.add(Row { place, token, counter: None, identity: None })?;
             }
-            _ => parsed.skip(place, "not a serial, a blank and a secret"),
+            _ => parsed.skip(place, "expected a serial and a secret, separated by a space"),
         }
     }
     Ok(parsed)

@@ -3,10 +3,7 @@
 use super::{Device, ImportError, LINE_MAX, Parsed, Row, lines, spelling};
 use crate::time::DateTime;
 
-/// Reads a file. Devices with their own calendar count from the day `start_date`.
-///
-/// # Errors
-/// When a line is too long, or there are too many.
+/// Parses a DAT file. `start_date` is the epoch for devices that do not use Unix time.
 pub fn parse(text: &str, start_date: &str) -> Result<Parsed, ImportError> {
     let start = start_of(start_date).unwrap_or(YEAR_2000);
     let mut parsed = Parsed::default();
@@ -30,7 +27,7 @@ pub fn parse(text: &str, start_date: &str) -> Result<Parsed, ImportError> {
     Ok(parsed)
 }
 
-/// The rest of an entry that was folded for its length (RFC 2849, note 2), as opposed to one that is merely indented.
+/// Returns the content of a continuation line (RFC 2849, note 2), or `None` for an entry that is merely indented.
 fn folded(line: &str) -> Option<&str> {
     let more = line.strip_prefix(' ')?;
     let name = more.trim_start().split(':').next().filter(|name| name.len() < more.trim_start().len());
@@ -44,13 +41,13 @@ fn folded(line: &str) -> Option<&str> {
 /// A token being read.
 #[derive(Default)]
 struct Block {
-    /// The line of its first entry; 0 before that.
+    /// The line of the first entry, or 0 if there is none yet.
     place: usize,
     serial: Option<String>,
     key: Option<String>,
     kind: Option<&'static str>,
     rest: Device,
-    /// The first thing in it that cannot be read.
+    /// The first error in this block.
     problem: Option<ImportError>,
 }
 
@@ -104,7 +101,7 @@ impl Block {
             "sccTick" => self.rest.time_step = Some(number()?.into()),
             "crypto" if !value.is_empty() => {
                 let hash = spelling::hash(value)
-                    .ok_or_else(|| ImportError::at(place, "the hash in crypto is not known"))?;
+                    .ok_or_else(|| ImportError::at(place, "unknown hash algorithm in 'crypto'"))?;
                 self.rest.hashlib = Some(hash.into());
             }
             "sccPrTime" => {
@@ -123,7 +120,7 @@ impl Block {
         });
     }
 
-    /// Adds the token of the block; a block of comments has none.
+    /// Adds the block's token, unless the block contains only comments.
     fn finish(self, parsed: &mut Parsed) -> Result<(), ImportError> {
         if self.place == 0 { Ok(()) } else { parsed.take(self.row()) }
     }
@@ -145,10 +142,10 @@ impl Block {
     }
 }
 
-/// The day devices count from unless told otherwise.
+/// The default device epoch.
 const YEAR_2000: i64 = 946_684_800;
 
-/// A start date in seconds since 1970; `None` if it is invalid or ambiguous: 12/3/2013 is in March or in December.
+/// Parses a start date into Unix seconds. Returns `None` if it is invalid or ambiguous, such as 12/3/2013.
 #[must_use]
 pub fn start_of(text: &str) -> Option<i64> {
     let text = text.trim();
@@ -206,7 +203,7 @@ mod tests {
         );
     }
 
-    /// Folded as in LDIF, and with nothing between two tokens.
+    /// Also covers LDIF-style line folding.
     #[test]
     fn tokens_need_no_blank_line_between_them() {
         let text = "dn: x\nsccAuthenticatorId: F1\nsccTokenData: sccKey=1122\n 3344;sccMode=T;sccPwLen=6;crypto=HMAC\n SHA256;\n\
@@ -217,7 +214,7 @@ mod tests {
             shown(&parsed),
             ["1 totp F1 11223344 len=6 hash=sha256 step=30", "8 hmac F3 55667788 step=30"]
         );
-        assert_eq!(parsed.failed.first().unwrap().to_string(), "line 7: the hash in crypto is not known");
+        assert_eq!(parsed.failed.first().unwrap().to_string(), "line 7: unknown hash algorithm in 'crypto'");
     }
 
     #[test]
@@ -238,7 +235,7 @@ mod tests {
         }
     }
 
-    /// Expected values by `date -u -d`.
+    /// Expected values from `date -u -d`.
     #[test]
     fn start_dates_are_read() {
         for (text, seconds) in [

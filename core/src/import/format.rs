@@ -1,4 +1,4 @@
-//! The formats of token files by name, and reading a file in any of them.
+//! Token file formats and the entry point for parsing them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,11 +11,9 @@ use crate::facts::Random;
 pub enum Format {
     /// `SafeNet` and Aladdin XML.
     SafeNet,
-    /// OATH CSV.
     OathCsv,
     /// Both CSV dialects of Yubico's tools.
     YubikeyCsv,
-    /// The XML of Feitian.
     Feitian,
     /// PSKC, RFC 6030.
     Pskc,
@@ -26,11 +24,10 @@ pub enum Format {
 }
 
 impl Format {
-    /// All formats.
     pub const ALL: [Self; 7] =
         [Self::SafeNet, Self::OathCsv, Self::YubikeyCsv, Self::Feitian, Self::Pskc, Self::Dpw, Self::EToken];
 
-    /// Its name in requests.
+    /// Returns the name used in API requests.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -44,31 +41,31 @@ impl Format {
         }
     }
 
-    /// The format with this name.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|format| format.name() == name)
     }
 }
 
-/// What individual formats need to know besides the file.
+/// Format-specific import options.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// `aladdin_hashlib`: the hash of all tokens of a `SafeNet` file; with `auto` or nothing the seed decides.
+    /// `aladdin_hashlib`: the hash for all tokens in a `SafeNet` file. If `auto` or empty, it is inferred from the
+    /// seed.
     pub hashlib: String,
-    /// What opens the secrets of a PSKC file.
+    /// The key or password of a PSKC file.
     pub protection: Protection,
-    /// `pskc_checkserial`: skips serials whose form differs from that of checked ones.
+    /// `pskc_checkserial`: skips serials that are not in the OATH token ID format.
     pub checks_serials: bool,
-    /// `startdate`: the day from which devices of a DAT file count.
+    /// `startdate`: the epoch of the devices in a DAT file.
     pub start_date: String,
 }
 
-/// Reads a file.
+/// Parses a token file.
 ///
-/// If two tokens have the same serial, the second is a failed row: nobody can know which is meant. Only the lines of
-/// Yubico's tools are in the order in which slots were written, so the last one is what the key holds now. `random`
-/// must be the same for the same file, or a repeated import creates new tokens where the file has no serial.
+/// A duplicate serial is ambiguous, so the later row fails. Yubico's logs are the exception: they are chronological, so
+/// the last row for a slot wins. `random` must be the same for the same file. Otherwise a repeated import would create
+/// new tokens for rows without a serial.
 ///
 /// # Errors
 /// If the file as a whole is not in this format, or is too large.
@@ -90,8 +87,7 @@ pub fn read(
     Ok(if format == Format::YubikeyCsv { without_overwritten(parsed) } else { without_repeated(parsed) })
 }
 
-/// Keeps the last row of each slot. Keys with the same serial but other identities are different keys, and are marked
-/// as such.
+/// Keeps the last row for each slot. Marks keys that share a serial but have different public IDs.
 fn without_overwritten(mut parsed: Parsed) -> Parsed {
     let slot = |row: &Row| {
         let public_id = row.identity.as_ref().map(|identity| identity.public_id.clone());
@@ -116,7 +112,7 @@ fn without_overwritten(mut parsed: Parsed) -> Parsed {
     }
     parsed.rows = rows;
     for row in overwritten {
-        // An identity of zeros, `c` in modhex, belongs to every key that was given none.
+        // An all-zero ID (`c` in modhex) means that no ID was programmed.
         let is_nameless = row
             .identity
             .as_ref()
@@ -124,9 +120,9 @@ fn without_overwritten(mut parsed: Parsed) -> Parsed {
         parsed.skip(
             row.place,
             if is_nameless {
-                "a later line has the same serial, and no identity that tells another key"
+                "a later line has the same serial, and there is no public ID to tell the keys apart"
             } else {
-                "a later line writes the same slot"
+                "a later line overwrites the same slot"
             },
         );
     }
@@ -134,7 +130,7 @@ fn without_overwritten(mut parsed: Parsed) -> Parsed {
     parsed
 }
 
-/// Keeps the first token with each serial. There may be a million rows, so they are not moved.
+/// Keeps the first token for each serial. Works in place, because there may be a million rows.
 fn without_repeated(mut parsed: Parsed) -> Parsed {
     let mut by_serial: Vec<(usize, &Row)> = parsed.rows.iter().enumerate().collect();
     by_serial.sort_by_key(|(_, row)| row.serial());
@@ -142,7 +138,7 @@ fn without_repeated(mut parsed: Parsed) -> Parsed {
     for same in by_serial.chunk_by(|(_, one), (_, other)| one.serial() == other.serial()) {
         let [(_, first), others @ ..] = same else { continue };
         for (index, row) in others {
-            let problem = format!("the serial {} is that of line {} already", row.serial(), first.place);
+            let problem = format!("the serial {} already appears on line {}", row.serial(), first.place);
             repeated.insert(*index, ImportError::at(row.place, problem));
         }
     }
@@ -208,7 +204,7 @@ mod tests {
         assert_eq!(parsed.failed, []);
     }
 
-    /// As LinOTP: the same slot written again, or another key; the file does not say which.
+    /// Matches LinOTP. The file does not say whether a slot was rewritten or a different key was programmed.
     #[test]
     fn of_keys_without_an_identity_the_last_one_is_kept() {
         let line = |public_id: &str, key: &str| format!("OATH-HOTP,d,1,{public_id},,{key},,,0,0,0,6\n");
@@ -228,6 +224,6 @@ mod tests {
         let places: Vec<usize> = parsed.rows.iter().map(|row| row.place).collect();
         assert_eq!(places, [1, 2]);
         let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
-        assert_eq!(failed, ["line 3: the serial A is that of line 1 already"]);
+        assert_eq!(failed, ["line 3: the serial A already appears on line 1"]);
     }
 }

@@ -1,4 +1,4 @@
-//! Which format a token file has, by its content.
+//! Detects the format of a token file from its content.
 
 use super::format::Format;
 use super::xml::Document;
@@ -6,13 +6,12 @@ use super::{Parsed, Row, dpw, oath_csv, yubikey_csv};
 use crate::facts::Random;
 use crate::seed::key_bytes;
 
-/// How much of a list is looked at, in bytes.
 const LOOKED_AT: usize = 64 * 1024;
 
-/// The format of a file; `None` if it is like none that is known.
+/// Detects a file's format.
 ///
-/// XML and the files of eToken name themselves. Lists are told apart by trying: the format counts in which most lines are
-/// tokens with a usable secret. Any two words are a day password, so that is what is left if no other fits.
+/// XML and eToken files contain recognizable markers. For CSV, the parser that finds the most usable tokens wins. The
+/// day password format accepts any two words, so it is the last resort.
 #[must_use]
 pub fn guess(text: &str) -> Option<Format> {
     let text = text.trim_start_matches('\u{feff}').trim_start();
@@ -39,7 +38,7 @@ pub fn guess(text: &str) -> Option<Format> {
     best.0.or_else(|| has_words().then_some(Format::Dpw))
 }
 
-/// Whole lines from the beginning of a list.
+/// Returns the complete lines within the first `SAMPLE_BYTES`.
 fn beginning(text: &str) -> &str {
     let Some(bytes) = text.as_bytes().get(..LOOKED_AT) else { return text };
     let end = bytes.iter().rposition(|byte| *byte == b'\n');
@@ -54,7 +53,7 @@ fn xml(text: &str) -> Option<Format> {
     if !document.root.eq_ignore_ascii_case("KeyContainer") {
         return None;
     }
-    // In front of the tokens there may be the keys of the file.
+    // Encryption keys may precede the tokens.
     while let Ok(Some(element)) = document.child() {
         match element.name.as_str() {
             "Device" => return Some(Format::Feitian),
@@ -65,7 +64,7 @@ fn xml(text: &str) -> Option<Format> {
     Some(Format::Pskc)
 }
 
-/// Tokens whose secret is of the kind that their type needs.
+/// Counts the tokens with a valid seed.
 fn usable(parsed: &Parsed) -> usize {
     let is_usable = |row: &&Row| key_bytes(row.token.seed.expose().as_bytes()).is_ok();
     parsed.rows.iter().filter(is_usable).count()
@@ -75,7 +74,7 @@ fn usable(parsed: &Parsed) -> usize {
 mod tests {
     use super::*;
 
-    /// The beginnings of files as vendors deliver them; the lists are those of the LinOTP manual and of Yubico's tools.
+    /// Excerpts from vendor files. The CSV samples come from the LinOTP manual and Yubico's tools.
     #[test]
     fn files_are_told_by_their_content() {
         let (key, base32) = ("3132333435363738393031323334353637383930", "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ");

@@ -1,7 +1,8 @@
 //! OATH CSV: `serial, key, type, otplen or suite, time step, hash`.
 //!
-//! Named columns may be in any order, as vendors write them for Microsoft Entra: `upn, serial number, secret key, time
-//! interval, manufacturer, model`. Only such files can have users and PINs.
+//! With a header row, columns may appear in any order, as in files for Microsoft Entra:
+//! `upn, serial number, secret key, time interval, manufacturer, model`. Only files with a header can contain users and
+//! PINs.
 
 use std::borrow::Cow;
 
@@ -15,24 +16,23 @@ struct Columns {
     serial: usize,
     key: usize,
     kind: Option<usize>,
-    /// The digits of an OTP, or the suite.
+    /// The OTP length or OCRA suite.
     length: Option<usize>,
     step: Option<usize>,
     hash: Option<usize>,
     counter: Option<usize>,
     owner: Option<usize>,
     pin: Option<usize>,
-    /// Whether the file names its columns.
     are_named: bool,
     /// Whether all keys are in base32, even those that could be hexadecimal.
     is_base32: bool,
     /// Whether the file is for Microsoft Entra, where tokens without a hash use SHA-1 whatever the length of the key.
     is_microsofts: bool,
-    /// How many there are.
+    /// The number of columns.
     count: usize,
 }
 
-/// Files without a line of names.
+/// The layout of files without a header.
 const USUAL: Columns = Columns {
     serial: 0,
     key: 1,
@@ -49,11 +49,11 @@ const USUAL: Columns = Columns {
     count: usize::MAX,
 };
 
-/// Time steps that mean nothing for an event-based token; any other number there is its counter.
+/// Values of the time step column that are ignored for HOTP tokens. Any other value is taken as the counter.
 const TIME_STEPS: [u64; 3] = [0, 30, 60];
 
 impl Columns {
-    /// Reads a line of column names; `None` if it is not one.
+    /// Parses a header row. Returns `None` if the row is not a header.
     fn named(cells: &[Cow<'_, str>]) -> Option<Self> {
         let names: Vec<String> = cells.iter().map(|cell| column_name(cell)).collect();
         let find = |known: &[&str]| names.iter().position(|name| known.contains(&name.as_str()));
@@ -68,7 +68,7 @@ impl Columns {
             "schlüssel",
         ])?;
         let serial = find(&spelling::SERIAL)?;
-        // Microsoft's form, whose keys are always in base32.
+        // Microsoft's format always uses base32 keys.
         let upn = find(&["upn", "userprincipalname"]);
         let mut columns = Self {
             serial,
@@ -95,7 +95,7 @@ impl Columns {
             count: names.len(),
         };
         if (columns.serial, columns.key, columns.kind) == (USUAL.serial, USUAL.key, USUAL.kind) {
-            // In the usual order the other titles may be anything.
+            // If the first columns are in default order, unrecognized headers keep their default meaning.
             let taken =
                 [columns.length, columns.step, columns.hash, columns.counter, columns.owner, columns.pin];
             let free = |usual: Option<usize>| usual.filter(|_| !taken.contains(&usual));
@@ -107,10 +107,6 @@ impl Columns {
     }
 }
 
-/// Reads a file.
-///
-/// # Errors
-/// When a line is too long, or there are too many.
 pub fn parse(text: &str) -> Result<Parsed, ImportError> {
     let mut parsed = Parsed::for_lines_of(text);
     let mut columns = USUAL;
@@ -122,11 +118,11 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
             columns = named;
             continue;
         }
-        // The comma of `Adams, Bob` shifts the columns: a PIN could be read as a user.
+        // An unquoted comma, as in `Adams, Bob`, shifts the columns, so a PIN could be read as a user.
         if columns.owner.or(columns.pin).is_some()
             && cells.iter().skip(columns.count).any(|cell| !cell.is_empty())
         {
-            parsed.fail(ImportError::at(place, "there are more columns than names of columns"));
+            parsed.fail(ImportError::at(place, "the row has more columns than the header"));
             continue;
         }
         let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
@@ -134,7 +130,7 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
         if table::is_error(serial) {
             parsed.fail(ImportError::at(
                 place,
-                "an error of the spreadsheet stands where the serial number belongs",
+                "the serial number column contains a spreadsheet error",
             ));
             continue;
         }
@@ -142,7 +138,7 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
             parsed.skip(place, "no serial number");
             continue;
         }
-        // LinOTP only knows `#` alone in the first column; no serial number begins with it.
+        // LinOTP only treats a lone `#` as a comment, but no real serial starts with `#`.
         if serial.is_empty() || serial.starts_with('#') {
             continue;
         }
@@ -158,8 +154,8 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
             }
             Some(kind) => kind,
             None => {
-                // Not repeated: in a file with other columns it may be the seed.
-                parsed.fail(ImportError::at(place, "the token type is not known; hotp, totp and ocra2 are"));
+                // Do not echo the value: if the columns are mixed up, it may be the seed.
+                parsed.fail(ImportError::at(place, "unknown token type; expected hotp, totp or ocra2"));
                 continue;
             }
         };
@@ -168,7 +164,7 @@ pub fn parse(text: &str) -> Result<Parsed, ImportError> {
     Ok(parsed)
 }
 
-/// The token type by its name; a file with one time step for all holds time-based tokens.
+/// Resolves a token type name. Defaults to TOTP if the file has a time step column but no type or counter column.
 fn kind(name: &str, columns: &Columns) -> Option<&'static str> {
     match name.to_ascii_lowercase().as_str() {
         "" if columns.kind.is_none() && columns.step.is_some() && columns.counter.is_none() => Some("totp"),
@@ -200,7 +196,7 @@ fn token<'c>(
     if is_seed(serial) && (key.len() < serial.len() || key == serial) {
         return Err(ImportError::at(
             place,
-            "the seed stands where the serial number belongs; name the columns in a line above: serial, key",
+            "the serial number column contains a seed; add a header row that names the columns: serial, key",
         ));
     }
     let mut token = Device::new(kind, serial, key);
@@ -224,14 +220,14 @@ fn token<'c>(
     } else if named.is_empty() {
         hash_by_length(token.seed.expose().len())
     } else {
-        let unknown = || ImportError::at(place, "the hash is not known; sha1, sha256 and sha512 are");
-        // Other types have none.
+        let unknown = || ImportError::at(place, "unknown hash algorithm; expected sha1, sha256 or sha512");
+        // Non-OATH tokens do not use a hash.
         spelling::hash(named).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
     };
     token.hashlib = Some(Cow::Borrowed(hash));
     let owner = cell(columns.owner);
     if table::is_error(owner) {
-        return Err(ImportError::at(place, "an error of the spreadsheet stands where the user belongs"));
+        return Err(ImportError::at(place, "the user column contains a spreadsheet error"));
     }
     let pin = spelling::pin(cell(columns.pin)).map_err(|problem| ImportError::at(place, problem))?;
     token.give_to(owner, pin);
@@ -245,8 +241,7 @@ fn token<'c>(
     Ok(Row { place, token, counter, identity: None })
 }
 
-/// Whether a text can hardly be anything but a seed of a usual length: at least 16 bytes in hexadecimal digits, or 10
-/// in base32.
+/// Returns true if `text` has the alphabet and length of a typical seed: at least 16 bytes in hex, or 10 in base32.
 fn is_seed(text: &str) -> bool {
     let is_base32 = |byte: u8| matches!(byte, b'A'..=b'Z' | b'2'..=b'7');
     matches!(text.len(), 32 | 40 | 64 | 128) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -320,19 +315,18 @@ mod tests {
         assert_eq!(shown(&parse(text).unwrap()), rows);
     }
 
-    /// Otherwise the serials would be seeds that every list shows.
+    /// Otherwise seeds would be exposed as serials in every token list.
     #[test]
     fn seeds_in_the_column_of_serials_fail_their_row() {
         for seed in ["3132333435363738393031323334353637383930", "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"] {
             let parsed = parse(&format!("{seed},DE000001,totp\n")).unwrap();
             let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
-            let problem = "line 1: the seed stands where the serial number belongs; name the columns in a line above: serial, key";
+            let problem = "line 1: the serial number column contains a seed; add a header row that names the columns: serial, key";
             assert_eq!((parsed.rows.len(), failed), (0, vec![problem.to_owned()]));
             assert_eq!(parse(&format!("{seed},{seed},totp\n")).unwrap().rows.len(), 0);
         }
     }
 
-    /// In the usual order unknown titles do not matter.
     #[test]
     fn the_usual_columns_may_be_called_anything() {
         let text = "serial,key,type,digits or OCRA suite,time step (s),function\nA1,1212,totp,8,60,sha256\nA2,1212,hotp,8,120\n";
@@ -343,7 +337,7 @@ mod tests {
         assert_eq!(shown(&parse(text).unwrap()), rows);
     }
 
-    /// A file with other columns must not show its seeds.
+    /// A file with mixed-up columns must not leak seeds in error messages.
     #[test]
     fn what_is_not_known_fails_its_row_and_is_not_repeated() {
         let text = "A1,1212,GEZDGNBVGY3TQOJQ\nA2,1212,hotp,6,,md5\nA3,3.13E+39,hotp\nA4,\"12,hotp\nA5,1212,hotp,6,250\nA6,1212,hotp,6,30";
@@ -352,17 +346,16 @@ mod tests {
         assert_eq!(
             failed,
             [
-                "line 1: the token type is not known; hotp, totp and ocra2 are",
-                "line 2: the hash is not known; sha1, sha256 and sha512 are",
-                "line 3: a spreadsheet has taken the seed for a number and rounded it: format the column as text",
-                "line 4: a quotation mark is not closed",
+                "line 1: unknown token type; expected hotp, totp or ocra2",
+                "line 2: unknown hash algorithm; expected sha1, sha256 or sha512",
+                "line 3: a spreadsheet has rounded the seed as a number: format the column as text",
+                "line 4: unclosed quote",
             ]
         );
         let counters: Vec<Option<u64>> = parsed.rows.iter().map(|row| row.counter).collect();
         assert_eq!(counters, [Some(250), None]);
     }
 
-    /// What spreadsheets make of a number or a formula.
     #[test]
     fn a_serial_number_that_is_damaged_fails_its_row() {
         let text = "serial,key,type,digits\n#REF!,1212,hotp,6.0\n\"1,000,001\",1212,hotp,6\nA1,1212,hotp,6.0\n,1212,hotp,6\n";
@@ -372,7 +365,7 @@ mod tests {
         assert_eq!(
             failed,
             [
-                "line 2: an error of the spreadsheet stands where the serial number belongs",
+                "line 2: the serial number column contains a spreadsheet error",
                 "line 3: a spreadsheet has formatted the serial number: format the column as text",
             ]
         );

@@ -3,23 +3,22 @@
 use super::Row;
 use crate::decide::directory::user::split_login;
 
-/// What the users in a file are, or whether to ignore them.
+/// How to interpret a file's user column.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Owners {
-    /// They are logins.
+    /// Use the values as logins.
     #[default]
     AsWritten,
-    /// They are addresses, and users log in with the part before the `@`.
+    /// The values are e-mail addresses; use the part before the `@` as the login.
     WithoutDomain,
-    /// The tokens come without owners and PINs.
+    /// Import the tokens without owners and PINs.
     Ignored,
 }
 
 impl Owners {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::AsWritten, Self::WithoutDomain, Self::Ignored];
 
-    /// Its name in requests.
+    /// Returns the name used in API requests.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -29,13 +28,12 @@ impl Owners {
         }
     }
 
-    /// The one with this name.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|owners| owners.name() == name)
     }
 
-    /// Leaves the logins in the rows of a file.
+    /// Rewrites or removes the owner of each row.
     pub fn apply(self, rows: &mut [Row]) {
         for token in rows.iter_mut().map(|row| &mut row.token) {
             match (self, &mut token.holder) {

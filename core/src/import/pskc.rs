@@ -1,4 +1,4 @@
-//! PSKC, RFC 6030, and the dialect of Feitian.
+//! PSKC (RFC 6030) and Feitian's variant of it.
 
 use std::borrow::Cow;
 
@@ -14,10 +14,9 @@ use crate::algo::hotp::keyed;
 use crate::algo::pbkdf2::{self, ITERATIONS_MAX, LENGTH_MAX};
 use crate::secret::{SecretText, equal};
 
-/// What opens the secrets of a file.
+/// How the secrets in a file are encrypted.
 #[derive(Clone, Debug, Default)]
 pub enum Protection {
-    /// They are not encrypted.
     #[default]
     Plain,
     /// A pre-shared key, hexadecimal (RFC 6030 section 6.1).
@@ -28,17 +27,11 @@ pub enum Protection {
 
 /// Reads a PSKC file. With `checks_serials`, serials other than four letters or digits followed by eight hex digits are
 /// skipped.
-///
-/// # Errors
-/// If the file is not PSKC, or its keys cannot be opened.
 pub fn parse(text: &str, protection: &Protection, checks_serials: bool) -> Result<Parsed, ImportError> {
     Reading { package: "KeyPackage", id: "Id", protection, checks_serials, keys: None }.read(text)
 }
 
-/// Reads a Feitian file: PSKC with other names, unencrypted.
-///
-/// # Errors
-/// As [`parse`].
+/// Parses a Feitian file, which is unencrypted PSKC with different element names.
 pub fn parse_feitian(text: &str) -> Result<Parsed, ImportError> {
     let protection = &Protection::Plain;
     Reading { package: "Device", id: "KeyId", protection, checks_serials: false, keys: None }.read(text)
@@ -51,9 +44,9 @@ struct Keys {
 }
 
 struct Reading<'a> {
-    /// The element of a token.
+    /// Name of the element that holds a token.
     package: &'static str,
-    /// The attribute with its identity.
+    /// Name of the key ID attribute.
     id: &'static str,
     protection: &'a Protection,
     checks_serials: bool,
@@ -93,7 +86,7 @@ impl Reading<'_> {
     fn encryption_key(&self, element: &Element) -> Result<Zeroizing<Vec<u8>>, ImportError> {
         let refuse = |problem: &str| ImportError::at(element.line, problem);
         match (self.protection, element.find("DerivedKey/KeyDerivationMethod")) {
-            (Protection::Plain, _) => Err(refuse("the file is encrypted, its key or password is needed")),
+            (Protection::Plain, _) => Err(refuse("the file is encrypted; provide its key or password")),
             (Protection::Key(key), None) => {
                 let key = HEXLOWER.decode(key.expose().trim().to_ascii_lowercase().as_bytes());
                 key.map(Zeroizing::new).map_err(|_| refuse("the pre-shared key is not hexadecimal"))
@@ -125,7 +118,7 @@ impl Reading<'_> {
         Ok(())
     }
 
-    /// The token of a package; nothing if it was skipped.
+    /// Parses a key package. Returns `None` if it was skipped.
     fn package(&self, parsed: &mut Parsed, element: &Element) -> Result<Option<Row>, ImportError> {
         let place = element.line;
         let refuse = |problem: &str| ImportError::at(place, problem);
@@ -136,14 +129,14 @@ impl Reading<'_> {
             None => key.attribute(self.id).unwrap_or_default().trim(),
         };
         if serial.is_empty() || (self.checks_serials && !is_checked_serial(serial)) {
-            parsed.skip(place, "no serial, or not one of four letters and eight hexadecimal digits");
+            parsed.skip(place, "the serial is missing or is not four letters followed by eight hex digits");
             return Ok(None);
         }
         let Some(secret) = self.secret(place, serial, key)? else {
-            parsed.skip(place, "neither a plain nor an encrypted secret, or both");
+            parsed.skip(place, "expected exactly one plain or encrypted secret");
             return Ok(None);
         };
-        let kind = kind(key).map_err(|unknown| refuse(&format!("the algorithm '{unknown}' is not known")))?;
+        let kind = kind(key).map_err(|unknown| refuse(&format!("the algorithm '{unknown}' is not supported")))?;
         // The algorithms' defaults: 6 digits and SHA-1.
         let parameters = key.child("AlgorithmParameters");
         let mut row = Device::new(kind, serial, &HEXLOWER.encode(&secret));
@@ -151,7 +144,7 @@ impl Reading<'_> {
         let asks = |name: &str| {
             format.and_then(|format| format.attribute(name)).unwrap_or_default().trim().to_ascii_lowercase()
         };
-        // A Yubikey types letters, which its type handles.
+        // Yubikey OTPs consist of letters, which that token type supports.
         if kind != "yubikey"
             && (!matches!(asks("Encoding").as_str(), "" | "decimal")
                 || matches!(asks("CheckDigits").as_str(), "true" | "1"))
@@ -170,7 +163,7 @@ impl Reading<'_> {
             row.otplen =
                 Some(length.map_err(|_| refuse("the Length of the ResponseFormat is not a number"))?);
             let unknown =
-                || refuse("the hash in Suite is not known; HMAC-SHA1, HMAC-SHA256 and HMAC-SHA512 are");
+                || refuse("unknown hash in Suite; expected HMAC-SHA1, HMAC-SHA256 or HMAC-SHA512");
             let hash = suite.map(|suite| spelling::hash(suite).ok_or_else(unknown)).transpose()?;
             row.hashlib = hash.map(Cow::Borrowed);
         }
@@ -179,7 +172,7 @@ impl Reading<'_> {
         Ok(Some(Row { place, token: row, counter, identity: None }))
     }
 
-    /// The secret of a key; `None` if there is none, or one too many.
+    /// Returns the decrypted secret, or `None` unless the key has exactly one.
     fn secret(
         &self,
         place: usize,
@@ -191,7 +184,7 @@ impl Reading<'_> {
         let cipher = base64_at(key, "Data/Secret/EncryptedValue/CipherData/CipherValue")?;
         let cipher = match (plain, cipher) {
             (Some(_), None) if key.text_at("Data/Secret/PlainValue").is_some_and(is_hexadecimal) => {
-                return Err(refuse("the PlainValue has hexadecimal digits only, where base64 belongs"));
+                return Err(refuse("the PlainValue appears to be hex, but must be base64"));
             }
             (Some(plain), None) => return Ok(Some(plain)),
             (None, Some(cipher)) => cipher,
@@ -213,7 +206,7 @@ impl Reading<'_> {
     }
 }
 
-/// The key behind a password.
+/// Derives the encryption key from a password.
 fn derive(place: usize, method: &Element, password: &SecretText) -> Result<Zeroizing<Vec<u8>>, ImportError> {
     let refuse = |problem: &str| ImportError::at(place, problem);
     if !is_algorithm(method, "#pbkdf2") {
@@ -221,7 +214,7 @@ fn derive(place: usize, method: &Element, password: &SecretText) -> Result<Zeroi
     }
     let password = password.expose();
     if !(6..=64).contains(&password.len()) || !password.is_ascii() {
-        return Err(refuse("the password has 6 to 64 ASCII characters"));
+        return Err(refuse("the password must have 6 to 64 ASCII characters"));
     }
     let parameters = method.child("PBKDF2-params").ok_or_else(|| refuse("there are no PBKDF2-params"))?;
     let salt =
@@ -243,7 +236,7 @@ fn derive(place: usize, method: &Element, password: &SecretText) -> Result<Zeroi
 
 type Derive = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
 
-/// The PBKDF2 function: HMAC-SHA-1 unless another hash is named. Returns the name if it is unknown.
+/// Selects the PBKDF2 variant, HMAC-SHA-1 by default. The error is the unsupported name.
 fn pseudorandom(parameters: &Element) -> Result<Derive, String> {
     let named = parameters.child("PRF").and_then(|prf| prf.attribute("Algorithm")).unwrap_or_default().trim();
     let name = named.rsplit(['#', ':']).next().unwrap_or_default();
@@ -255,17 +248,17 @@ fn pseudorandom(parameters: &Element) -> Result<Derive, String> {
     }
 }
 
-/// Whether something is encrypted with AES in CBC mode; the key length says which variant.
+/// Returns true for AES-CBC. The variant is later chosen by key length.
 fn is_aes(method: &Element) -> bool {
     ["#aes128-cbc", "#aes192-cbc", "#aes256-cbc"].iter().any(|known| is_algorithm(method, known))
 }
 
-/// Whether the name of an element's algorithm ends like this.
+/// Returns true if the element's algorithm URI ends with `suffix`.
 fn is_algorithm(element: &Element, end: &str) -> bool {
     element.attribute("Algorithm").is_some_and(|algorithm| algorithm.to_ascii_lowercase().ends_with(end))
 }
 
-/// The token type of a key, or the name of the algorithm if it is unknown. Its prefix is written in many ways.
+/// Maps a key's algorithm to a token type, ignoring the URI prefix, which varies. The error is the unsupported name.
 fn kind(key: &Element) -> Result<&'static str, String> {
     let algorithm = key.attribute("Algorithm").or_else(|| key.attribute("KeyAlgorithm")).unwrap_or_default();
     let name = algorithm.rsplit([':', '#', '/']).next().unwrap_or_default().trim();
@@ -278,7 +271,7 @@ fn kind(key: &Element) -> Result<&'static str, String> {
     }
 }
 
-/// Whether a text is a usual key in hexadecimal digits. Hardly any base64 key looks like that by accident.
+/// Returns true if `text` looks like a hex key of typical length, which is very unlikely for base64.
 fn is_hexadecimal(text: &str) -> bool {
     matches!(text.len(), 32 | 40 | 64 | 128) && text.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
@@ -291,7 +284,7 @@ fn is_checked_serial(serial: &str) -> bool {
         })
 }
 
-/// The bytes at the end of a path; blanks inside base64 are ignored.
+/// Decodes the base64 text at `path`, ignoring whitespace.
 fn base64_at(element: &Element, path: &str) -> Result<Option<Zeroizing<Vec<u8>>>, ImportError> {
     let Some(text) = element.text_at(path) else { return Ok(None) };
     let compact: Zeroizing<String> = Zeroizing::new(text.split_whitespace().collect());

@@ -5,9 +5,6 @@ use super::xml::Document;
 use super::{Device, ImportError, Parsed, Row, spelling};
 
 /// Reads a file. `hashlib` overrides the hash of all tokens, unless it is `auto`.
-///
-/// # Errors
-/// If the file is not XML of this kind.
 pub fn parse(text: &str, hashlib: &str) -> Result<Parsed, ImportError> {
     let mut document = Document::open(text)?;
     if document.root != "Tokens" {

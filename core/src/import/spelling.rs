@@ -1,4 +1,4 @@
-//! Values that vendors and people spell in many ways.
+//! Normalization of column names and values, whose notation varies between vendors.
 
 use std::sync::LazyLock;
 
@@ -8,11 +8,11 @@ use zeroize::Zeroizing;
 use super::table::{column_name, is_error, without_apostrophe};
 use crate::secret::SecretText;
 
-/// What people and vendors call the column with the serial numbers.
+/// Accepted headers for the serial column.
 pub(super) const SERIAL: [&str; 7] =
     ["serial", "serialnumber", "serialno", "serialnr", "tokenserial", "tokenserialnumber", "seriennummer"];
 
-/// The same for the users.
+/// Accepted headers for the user column.
 pub(super) const OWNER: [&str; 12] = [
     "upn",
     "userprincipalname",
@@ -28,17 +28,17 @@ pub(super) const OWNER: [&str; 12] = [
     "besitzer",
 ];
 
-/// The same for the PINs.
+/// Accepted headers for the PIN column.
 pub(super) const PIN: [&str; 3] = ["pin", "otppin", "tokenpin"];
 
-/// Base32 without padding. Bits that do not fill the last byte may have any value: some vendors draw letters at random.
+/// Unpadded base32 that ignores trailing bits, because some vendors generate seeds as random characters.
 static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
     let mut form = BASE32_NOPAD.specification();
     form.check_trailing_bits = false;
     form.encoding().unwrap_or(BASE32_NOPAD)
 });
 
-/// The hash function by any of its usual names, such as `SHA-256`, `HmacSHA256` and `sha2-256`.
+/// Normalizes a hash name such as `SHA-256`, `HmacSHA256` or `sha2-256`.
 pub(super) fn hash(name: &str) -> Option<&'static str> {
     let name = column_name(name);
     match name.strip_prefix("hmac").unwrap_or(&name) {
@@ -49,15 +49,12 @@ pub(super) fn hash(name: &str) -> Option<&'static str> {
     }
 }
 
-/// A seed in hexadecimal digits, whether written in groups, with a leading `0x`, or in base32. Anything else stays as
-/// it is: the enrolment refuses it.
-///
-/// # Errors
-/// If a spreadsheet has rounded it.
+/// Converts a grouped, `0x`-prefixed or base32 seed to plain hex. Other input is returned unchanged, and enrollment
+/// rejects it later. Fails if a spreadsheet has rounded the seed.
 pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
     if is_rounded(text) {
         return Err(
-            "a spreadsheet has taken the seed for a number and rounded it: format the column as text",
+            "a spreadsheet has rounded the seed as a number: format the column as text",
         );
     }
     let is_between = |c: char| c.is_whitespace() || matches!(c, '-' | ':' | '\u{200b}');
@@ -70,22 +67,22 @@ pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static s
     let letters = Zeroizing::new(compact.trim_end_matches('=').to_ascii_uppercase());
     match BASE32.decode(letters.as_bytes()) {
         Ok(key) if !key.is_empty() => Ok(SecretText::new(HEXLOWER.encode(&Zeroizing::new(key)))),
-        _ if is_base32 => Err("the key is not in base32"),
+        _ if is_base32 => Err("the key is not valid base32"),
         _ => Ok(SecretText::from(text)),
     }
 }
 
-/// Whether a text is a number as spreadsheets shorten it: `3.13233E+39`.
+/// Returns true for a number in a spreadsheet's scientific notation, such as `3.13233E+39`.
 pub(crate) fn is_rounded(text: &str) -> bool {
     let Some((number, exponent)) = text.trim().split_once(['E', 'e']) else { return false };
     number.split_once(['.', ',']).is_some_and(|(whole, part)| is_number(whole) && is_number(part))
         && exponent.strip_prefix('+').is_some_and(is_number)
 }
 
-/// Thousands separators of spreadsheets, except points: `12.345.678` is an id in some countries.
+/// Thousands separators. The period is excluded because `12.345.678` is a valid ID in some countries.
 const THOUSANDS: [char; 5] = [',', '\'', '\u{2019}', '\u{a0}', '\u{202f}'];
 
-/// Whether a whole number is written as spreadsheets show one: `1,001` or `1001.0`.
+/// Returns true for an integer with spreadsheet formatting, such as `1,001` or `1001.0`.
 pub(crate) fn is_formatted(text: &str) -> bool {
     let is_grouped = |separator: char| {
         let mut groups = text.split(separator);
@@ -95,7 +92,7 @@ pub(crate) fn is_formatted(text: &str) -> bool {
     whole_number(text) != text || THOUSANDS.into_iter().any(is_grouped)
 }
 
-/// A whole number without the decimal places that spreadsheets and scripts add: `6.0`.
+/// Strips the zero decimals that spreadsheets and scripts add, as in `6.0`.
 pub(super) fn whole_number(text: &str) -> &str {
     let ends = [".0", ",0", ".00", ",00"];
     ends.iter().find_map(|end| text.strip_suffix(end).filter(|whole| is_number(whole))).unwrap_or(text)
@@ -105,10 +102,7 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// A PIN as it was typed.
-///
-/// # Errors
-/// If a spreadsheet has changed it.
+/// Returns the PIN in a cell, or an error if a spreadsheet has mangled it.
 pub(super) fn pin(cell: &str) -> Result<&str, &'static str> {
     if is_error(cell) || is_rounded(cell) || is_formatted(cell) {
         return Err("a spreadsheet has changed the PIN: format the column as text");
@@ -135,7 +129,7 @@ mod tests {
         assert_eq!(hash("SHA 256"), Some("sha256"));
     }
 
-    /// The key of RFC 4226 appendix D; its base32 form by `base32` of the GNU core utilities.
+    /// Uses the key from RFC 4226 appendix D, encoded with GNU `base32`.
     #[test]
     fn seeds_are_the_same_however_they_are_written() {
         let hex = "3132333435363738393031323334353637383930";
@@ -150,11 +144,11 @@ mod tests {
         assert_eq!(written("not a seed!"), "not a seed!");
         assert_eq!(written("313"), "313");
         assert_eq!(seed("ABCDEF23", true).unwrap().expose(), "004432175b");
-        // The example of Microsoft Entra: 26 letters are 16 bytes and two bits.
+        // Microsoft Entra's example: 26 characters encode 16 bytes plus two bits.
         assert_eq!(seed("2234567abcdef2234567abcdef", true).unwrap().expose().len(), 32);
         assert!(
             seed("3132333435363738393031323334353637383930", true).is_err(),
-            "0, 1, 8 and 9 are no letters"
+            "0, 1, 8 and 9 are not in the base32 alphabet"
         );
         assert!(seed("3.13233E+39", false).is_err() && seed("3,13233E+39", false).is_err());
         assert!(seed("31E39", false).is_ok());

@@ -1,14 +1,13 @@
-//! Tables as people and spreadsheets save them: with commas, semicolons or tabs, with or without quotation marks,
-//! titles and headers.
+//! A lenient CSV reader that accepts commas, semicolons or tabs, with optional quotes, titles and headers.
 
 use std::borrow::Cow;
 
 use super::{ImportError, lines};
 use crate::csv;
 
-/// What can separate the cells of a row, the usual one first.
+/// Candidate delimiters, in order of preference.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
-/// How many rows are looked at to find the separator.
+/// Number of rows used to detect the delimiter.
 const LOOKED_AT: usize = 20;
 /// A first line that tells spreadsheets the separator: `sep=;`.
 const SEPARATOR: &str = "sep=";
@@ -16,7 +15,7 @@ const SEPARATOR: &str = "sep=";
 /// A row with its line number.
 pub(super) type Row<'a> = (usize, Result<Vec<Cow<'a, str>>, ImportError>);
 
-/// The rows of a table, without empty rows and comments. An unreadable row does not affect the others.
+/// Returns the rows, skipping blank lines and comments. A malformed row does not affect the others.
 pub(super) fn rows(text: &str) -> impl Iterator<Item = Result<Row<'_>, ImportError>> {
     let delimiter = delimiter(text);
     lines(text).filter_map(move |line| match line {
@@ -28,10 +27,9 @@ pub(super) fn rows(text: &str) -> impl Iterator<Item = Result<Row<'_>, ImportErr
     })
 }
 
-/// What spreadsheets write where a formula failed. Not a comment: the row holds a token.
+/// Spreadsheet formula errors. They start with `#` but must not be treated as comments.
 const ERRORS: [&str; 7] = ["#REF!", "#N/A", "#NAME?", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!"];
 
-/// Whether a cell holds an error of a spreadsheet.
 pub(super) fn is_error(cell: &str) -> bool {
     ERRORS.iter().any(|error| cell.starts_with(error))
 }
@@ -42,7 +40,7 @@ fn is_no_row(line: &str) -> bool {
         || separator(line.trim_matches(' ')).is_some()
 }
 
-/// The separator named by a first line such as `sep=;`.
+/// Parses a line such as `sep=;`.
 pub(crate) fn separator(line: &str) -> Option<char> {
     let (name, value) = line.trim_matches('"').split_at_checked(SEPARATOR.len())?;
     let mut characters = value.chars();
@@ -50,11 +48,11 @@ pub(crate) fn separator(line: &str) -> Option<char> {
     characters.next().is_none().then_some(separator)
 }
 
-/// The separator of the cells: the candidate that occurs most often in the first rows.
+/// Detects the delimiter: the declared one, or else the most frequent candidate in the first rows.
 pub(crate) fn delimiter(text: &str) -> char {
     let all =
         || lines(text).filter_map(Result::ok).map(|(_, line)| line).filter(|line| !line.trim().is_empty());
-    // A tab at the end of the line is trimmed away with the blanks.
+    // Trim only spaces, because the declared delimiter may be a tab.
     if let Some(given) = all().next().and_then(|line| separator(line.trim_end_matches(' '))) {
         return given;
     }
@@ -80,14 +78,14 @@ fn outside_of_quotes(line: &str) -> impl Iterator<Item = char> {
     })
 }
 
-/// The cells of a row (RFC 4180), without surrounding blanks.
+/// Splits a row into trimmed cells (RFC 4180).
 fn cells(line: &str, delimiter: char) -> Result<Vec<Cow<'_, str>>, &'static str> {
     let mut cells = Vec::new();
     let mut rest = Some(line);
     while let Some(text) = rest {
-        let field = csv::field(text, delimiter, '"').ok_or("a quotation mark is not closed")?;
+        let field = csv::field(text, delimiter, '"').ok_or("unclosed quote")?;
         if field.has_trailing_text {
-            return Err("there is text behind a closing quotation mark");
+            return Err("unexpected text after a closing quote");
         }
         cells.push(cleaned(field.value));
         rest = field.rest.strip_prefix(delimiter);
@@ -95,12 +93,11 @@ fn cells(line: &str, delimiter: char) -> Result<Vec<Cow<'_, str>>, &'static str>
     Ok(cells)
 }
 
-/// Without the apostrophe that makes spreadsheets treat a number as text.
+/// Strips the apostrophe that makes spreadsheets treat a number as text.
 pub(super) fn without_apostrophe(cell: &str) -> &str {
     cell.strip_prefix('\'').filter(|rest| !rest.is_empty()).unwrap_or(cell)
 }
 
-/// Without blanks.
 fn cleaned(cell: Cow<'_, str>) -> Cow<'_, str> {
     fn clean(text: &str) -> &str {
         text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{200b}'))
@@ -111,7 +108,7 @@ fn cleaned(cell: Cow<'_, str>) -> Cow<'_, str> {
     }
 }
 
-/// A column name in the form in which names are compared: letters and digits, in lower case.
+/// Normalizes a column name to lowercase letters and digits.
 pub(crate) fn column_name(cell: &str) -> String {
     cell.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
@@ -158,8 +155,8 @@ mod tests {
     fn quoted_cells_hold_everything() {
         assert_eq!(read("\"a,b\";\"c\"\"d\";e\n\"x\";y;z")[0].1, ["a,b", "c\"d", "e"]);
         let problem = |text: &str| rows(text).next().unwrap().unwrap().1.unwrap_err().to_string();
-        assert_eq!(problem("a,\"b,c\nd,e,f"), "line 1: a quotation mark is not closed");
-        assert_eq!(problem("a,\"b\"c,d"), "line 1: there is text behind a closing quotation mark");
+        assert_eq!(problem("a,\"b,c\nd,e,f"), "line 1: unclosed quote");
+        assert_eq!(problem("a,\"b\"c,d"), "line 1: unexpected text after a closing quote");
     }
 
     proptest! {

@@ -1,7 +1,7 @@
-//! XML of token files, read one child of the root at a time.
+//! A streaming XML reader for token files that yields one child of the root at a time.
 //!
-//! Supports only what such files need: no document type and hence no custom entities, which could make a small file
-//! huge. Namespaces are ignored, as in LinOTP.
+//! DTDs and custom entities are rejected, which prevents entity expansion attacks. Namespaces are ignored, as in
+//! LinOTP.
 
 use quick_xml::Reader;
 use quick_xml::escape::resolve_predefined_entity;
@@ -9,20 +9,20 @@ use quick_xml::events::{BytesStart, Event};
 
 use super::ImportError;
 
-/// The deepest nesting below the root.
+/// Maximum nesting depth below the root.
 const DEPTH_MAX: usize = 32;
-/// The most elements of one child of the root.
+/// Maximum number of elements within one child of the root.
 const ELEMENTS_MAX: usize = 10_000;
-/// The longest text of one child of the root, in bytes.
+/// Maximum bytes of text within one child of the root.
 const TEXT_MAX: usize = 1024 * 1024;
-/// The most attributes of an element.
+/// Maximum number of attributes per element.
 const ATTRIBUTES_MAX: usize = 64;
 
 /// An element with its contents. Names have no prefix.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Element {
     pub(super) name: String,
-    /// The line it begins on.
+    /// The line where the element starts.
     pub(super) line: usize,
     pub(super) text: String,
     attributes: Vec<(String, String)>,
@@ -30,44 +30,39 @@ pub(super) struct Element {
 }
 
 impl Element {
-    /// The first child of this name.
     pub(super) fn child(&self, name: &str) -> Option<&Self> {
         self.children.iter().find(|child| child.name == name)
     }
 
-    /// The element at the end of a path of names.
+    /// Returns the descendant at a slash-separated path.
     pub(super) fn find(&self, path: &str) -> Option<&Self> {
         path.split('/').try_fold(self, |element, name| element.child(name))
     }
 
-    /// The text at the end of a path, without blanks around it.
+    /// Returns the trimmed text of the element at `path`.
     pub(super) fn text_at(&self, path: &str) -> Option<&str> {
         self.find(path).map(|element| element.text.trim())
     }
 
-    /// An attribute.
     pub(super) fn attribute(&self, name: &str) -> Option<&str> {
         self.attributes.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 }
 
-/// A file whose root has been opened.
+/// A document whose root start tag has been read.
 pub(super) struct Document<'a> {
     text: &'a str,
     reader: Reader<&'a [u8]>,
     /// Name of the root, without prefix.
     pub(super) root: String,
-    /// Up to where lines were counted, and how many.
+    /// The byte offset up to which lines have been counted, and the line number there.
     counted: (usize, usize),
     /// The root was empty or is closed.
     over: bool,
 }
 
 impl<'a> Document<'a> {
-    /// Opens the root.
-    ///
-    /// # Errors
-    /// If the text is not XML, or has a document type.
+    /// Reads up to and including the root's start tag.
     pub(super) fn open(text: &'a str) -> Result<Self, ImportError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let reader = Reader::from_str(text);
@@ -81,10 +76,10 @@ impl<'a> Document<'a> {
                 }
                 Event::Eof => return Err(document.error("there is no XML element in the file")),
                 Event::Text(text) if !text.trim().is_empty() => {
-                    return Err(document.error("there is text in front of the XML"));
+                    return Err(document.error("unexpected text before the root element"));
                 }
                 Event::CData(_) | Event::GeneralRef(_) | Event::End(_) => {
-                    return Err(document.error("there is text in front of the XML"));
+                    return Err(document.error("unexpected text before the root element"));
                 }
                 Event::Text(_) | Event::Comment(_) | Event::Decl(_) | Event::PI(_) | Event::DocType(_) => {
                     continue;
@@ -94,17 +89,14 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// The next child of the root.
-    ///
-    /// # Errors
-    /// If the text is not XML, or a limit is exceeded.
+    /// Reads the next child of the root.
     pub(super) fn child(&mut self) -> Result<Option<Element>, ImportError> {
         while !self.over {
             match self.next()? {
                 Event::Start(start) => return self.complete(&start).map(Some),
                 Event::Empty(start) => return self.element(&start).map(Some),
                 Event::End(_) => self.over = true,
-                Event::Eof => return Err(self.error("the file ends in the middle")),
+                Event::Eof => return Err(self.error("unexpected end of file")),
                 Event::Text(_)
                 | Event::CData(_)
                 | Event::GeneralRef(_)
@@ -117,7 +109,7 @@ impl<'a> Document<'a> {
         Ok(None)
     }
 
-    /// A complete element, including its children.
+    /// Reads an element and all its descendants.
     fn complete(&mut self, start: &BytesStart<'_>) -> Result<Element, ImportError> {
         let mut open = vec![self.element(start)?];
         let (mut elements, mut length) = (1, 0);
@@ -142,10 +134,10 @@ impl<'a> Document<'a> {
                     let c = name.resolve_char_ref().ok().flatten();
                     let text =
                         c.map(String::from).or_else(|| resolve_predefined_entity(name).map(str::to_owned));
-                    let text = text.ok_or_else(|| self.error("an entity that XML itself does not define"))?;
+                    let text = text.ok_or_else(|| self.error("undefined XML entity"))?;
                     self.innermost(&mut open)?.text.push_str(&text);
                 }
-                Event::Eof => return Err(self.error("the file ends in the middle")),
+                Event::Eof => return Err(self.error("unexpected end of file")),
                 Event::Comment(_) | Event::Decl(_) | Event::PI(_) | Event::DocType(_) => {}
             }
             elements += usize::from(matches!(event, Event::Start(_) | Event::Empty(_)));
@@ -172,7 +164,7 @@ impl<'a> Document<'a> {
 
     fn element(&self, start: &BytesStart<'_>) -> Result<Element, ImportError> {
         let mut attributes: Vec<(String, String)> = Vec::new();
-        // The library's own search for repeated names takes quadratic time.
+        // The library's duplicate check takes quadratic time.
         for attribute in start.attributes().with_checks(false) {
             let attribute = attribute.map_err(|_| self.error("an attribute is malformed"))?;
             if attributes.len() == ATTRIBUTES_MAX {
@@ -194,7 +186,7 @@ impl<'a> Document<'a> {
         self.counted = (to.max(from), lines + breaks);
     }
 
-    /// An error at the reader's position.
+    /// Creates an error at the reader's position.
     pub(super) fn error(&self, problem: &str) -> ImportError {
         ImportError::at(self.counted.1, problem)
     }
@@ -243,8 +235,8 @@ mod tests {
         let laughs = "<!DOCTYPE r [<!ENTITY a \"ha\"><!ENTITY b \"&a;&a;\">]><r><x>&b;</x></r>";
         for (text, problem) in [
             ("", "no XML element"),
-            ("serial,key", "text in front"),
-            ("<r><a>", "ends in the middle"),
+            ("serial,key", "text before"),
+            ("<r><a>", "end of file"),
             ("<r><a></b></r>", "not well-formed"),
             ("<r><a b=1/></r>", "malformed"),
             ("<r><a>&nbsp;</a></r>", "entity"),

@@ -5,10 +5,7 @@ use super::{Device, Identity, ImportError, Parsed, Row, Sharing};
 use crate::algo::yubikey::decode_modhex;
 use crate::facts::Random;
 
-/// Reads a file. Keys without a public identity get a random number.
-///
-/// # Errors
-/// When a line is too long, or there are too many.
+/// Parses a file. Keys without a public ID get a random serial number.
 pub fn parse(text: &str, random: &mut Random) -> Result<Parsed, ImportError> {
     let mut parsed = Parsed::for_lines_of(text);
     for row in table::rows(text) {
@@ -40,14 +37,14 @@ pub fn parse(text: &str, random: &mut Random) -> Result<Parsed, ImportError> {
                     Row { place, token: row, counter: None, identity: identity("UBOM", fourth, third) }
                 }))?;
             }
-            "staticpassword" => parsed.skip(place, "a static password is no token"),
+            "staticpassword" => parsed.skip(place, "static passwords cannot be imported"),
             _ => parsed.skip(place, "neither Yubico OTP, OATH-HOTP nor a serial number in the first column"),
         }
     }
     Ok(parsed)
 }
 
-/// `serial, public id, private id, key, access code, date`.
+/// Parses a row in Yubico's format: `serial, public id, private id, key, access code, date`.
 fn yubico(
     parsed: &mut Parsed,
     place: usize,
@@ -55,7 +52,7 @@ fn yubico(
     [public_id, private_id, key]: [&str; 3],
 ) -> Result<(), ImportError> {
     match private_id {
-        "" => parsed.skip(place, "a static password is no token"),
+        "" => parsed.skip(place, "static passwords cannot be imported"),
         "0" => {
             let mut row = Device::new("hmac", &format!("UBOM{serial}_X"), key);
             row.otplen = Some(6);
@@ -66,7 +63,7 @@ fn yubico(
     Ok(())
 }
 
-/// A key in AES mode; its description is the public identity.
+/// Builds the row for a key in AES mode, with the public ID as its description.
 fn aes(place: usize, serial: &str, public_id: &str, key: &str) -> Row {
     let mut row = Device::new("yubikey", serial, key);
     row.otplen = u32::try_from(public_id.chars().count()).ok().map(|length| length.saturating_add(32));
@@ -74,14 +71,14 @@ fn aes(place: usize, serial: &str, public_id: &str, key: &str) -> Row {
     Row { place, token: row, counter: None, identity: None }
 }
 
-/// The identity a key sends; a key that sends none has none in the log.
+/// Returns `None` for keys that send no public ID.
 fn identity(prefix: &str, public_id: &str, slot: &str) -> Option<Box<Identity>> {
     let public_id = public_id.to_ascii_lowercase();
     let serial = format!("{prefix}{public_id}_{slot}");
     (!public_id.is_empty()).then(|| Box::new(Identity { public_id, serial, sharing: Sharing::Nobody }))
 }
 
-/// The number in a public identity: its first four bytes.
+/// Returns the first four bytes of a public ID as a number.
 fn number_of(public_id: &str) -> Option<u32> {
     let bytes = decode_modhex(&public_id.to_ascii_lowercase()).filter(|bytes| !bytes.is_empty())?;
     Some(bytes.iter().take(4).fold(0, |number, byte| number << 8 | u32::from(*byte)))

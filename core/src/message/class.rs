@@ -1,31 +1,30 @@
-//! The kinds of providers, by the names of LinOTP's classes.
+//! Provider types and their LinOTP class names.
 
 use crate::record::Channel;
 
-/// What a provider speaks.
+/// The protocol that a provider uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProviderClass {
-    /// SMS by a web request with parameters.
+    /// SMS via an HTTP request with parameters.
     HttpSms,
-    /// SMS by a web request with a JSON body.
+    /// SMS via an HTTP request with a JSON body.
     RestSms,
-    /// SMS by e-mail to a gateway.
+    /// SMS via an e-mail gateway.
     SmtpSms,
-    /// SMS by a device at the node.
+    /// SMS via a modem attached to the node.
     DeviceSms,
-    /// SMS into a file, for tests.
+    /// Writes SMS to a file, for tests.
     FileSms,
-    /// E-mail.
     SmtpEmail,
-    /// Calls by a service.
+    /// Voice calls via an HTTP service.
     CustomVoice,
     /// SMS by SMPP to a mobile operator.
     SmppSms,
-    /// Requests to LinOTP's app, by the service of its maker.
+    /// Push notifications to LinOTP's app via the vendor's service.
     DefaultPush,
 }
 
-/// Class, channel, and its names; SMS providers have a short name, one with module, and one with package.
+/// Each class with its channel and accepted names. SMS class names may also be qualified with a module or package.
 const CLASSES: [(ProviderClass, Channel, &[&str]); 9] = [
     (ProviderClass::HttpSms, Channel::Sms, &["HttpSMSProvider"]),
     (ProviderClass::RestSms, Channel::Sms, &["RestSMSProvider"]),
@@ -64,12 +63,11 @@ const CLASSES: [(ProviderClass, Channel, &[&str]); 9] = [
 ];
 
 impl ProviderClass {
-    /// Every class; the most common class of a channel comes first.
+    /// Returns all classes, with each channel's most common class first.
     pub fn all() -> impl Iterator<Item = Self> {
         CLASSES.iter().map(|(class, _, _)| *class)
     }
 
-    /// The class with this name.
     #[must_use]
     pub fn find(channel: Channel, name: &str) -> Option<Self> {
         let short = if channel == Channel::Sms { short_name(name)? } else { name };

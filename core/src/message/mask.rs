@@ -1,17 +1,17 @@
-//! Passwords in provider settings: shown as stars, and kept when the stars come back.
+//! Masks secrets in provider settings, and restores them when a client sends the mask back.
 
 use serde_json::Value;
 
 use crate::url::{Parts, STARS, masked};
 
-/// Parts of names whose values are secrets.
+/// A key that contains one of these strings holds a secret.
 const SECRET_NAMES: [&str; 9] =
     ["password", "passwd", "secret", "token", "authorization", "apikey", "api_key", "api-key", "x-auth"];
 
-/// What the PEM form of every private key has in its first line.
+/// Occurs in the PEM header of every private key.
 const PRIVATE_KEY: &str = "PRIVATE KEY-----";
 
-/// Puts stars in the place of every secret.
+/// Replaces every secret with asterisks.
 pub fn mask(config: &mut Value) {
     walk(config, false);
 }
@@ -35,14 +35,14 @@ fn walk(value: &mut Value, in_secret: bool) {
     }
 }
 
-/// Whether the value under this name is a secret.
+/// Returns true if the setting with this name is a secret.
 #[must_use]
 pub fn is_secret(name: &str) -> bool {
     let name = name.to_lowercase();
     SECRET_NAMES.iter().any(|part| name.contains(part))
 }
 
-/// What a server said, with stars where it repeats a secret of the settings as it is written there.
+/// Masks any secret from `config` that appears verbatim in a server's response.
 #[must_use]
 pub fn cover(said: &str, config: &Value) -> String {
     let (mut shown, mut covered) = (config.clone(), said.to_owned());
@@ -75,20 +75,19 @@ fn hide(text: &mut String, value: &Value, shown: &Value) {
     }
 }
 
-/// Settings that say where a provider is; the passwords are meant for this place only.
+/// Settings that determine where secrets are sent. Stored secrets are not reused if one of these changes.
 const PLACES: [&str; 8] =
     ["URL", "server_url", "push_url", "mailserver", "SMTP_SERVER", "PROXY", "proxy", "SERVER_CERTIFICATE"];
 
-/// Stars came back that cannot be replaced by the secret they stood for.
+/// A masked value cannot be restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("its passwords have to be given again, for it is not the provider they were given for")]
+#[error("the passwords must be entered again, because the provider is new or its server has changed")]
 pub struct SecretsNeeded;
 
-/// Restores the previous value wherever a value is exactly what was shown for it.
+/// Replaces masked values with the stored secrets.
 ///
-/// # Errors
-/// If there was none, or if the secrets would be sent elsewhere: being allowed to change a provider does not include
-/// reading them.
+/// Fails if there is no stored secret or the destination has changed. Permission to edit a provider must not allow
+/// redirecting its secrets to another server.
 pub fn unmask(config: &mut Value, before: &Value) -> Result<(), SecretsNeeded> {
     if !config.to_string().contains(STARS) {
         return Ok(());

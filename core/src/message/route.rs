@@ -1,35 +1,31 @@
-//! The way of a message through its providers: each is tried at most once, in order, and only until one has been
-//! reached.
+//! Provider failover. Providers are tried in order, once each, until one is reachable.
 
 use crate::backoff::Backoff;
 use crate::time::UnixMillis;
 use crate::user::ProviderName;
 
-/// What became of a message that was handed to a provider.
+/// The outcome of one delivery attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Handover {
-    /// The provider took it.
+    /// The provider accepted the message.
     Sent,
-    /// The provider was reached but did not take it. No other one is tried: the message may have gone out.
+    /// The provider was reached but reported a failure. There is no failover, because the message may have been sent.
     Refused,
     /// The provider could not be reached.
     Unavailable,
 }
 
-/// What to do with a message next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// Hand it to this provider, and report the outcome.
+    /// Try this provider and report the outcome.
     Try(ProviderName),
-    /// It is on its way.
     Sent,
-    /// The provider that was reached did not take it.
     Refused,
     /// None of the providers can be reached.
     NoneReachable,
 }
 
-/// One message on its way.
+/// The failover state of one message.
 #[derive(Clone, Debug)]
 pub struct Route {
     providers: Vec<ProviderName>,
@@ -37,13 +33,12 @@ pub struct Route {
 }
 
 impl Route {
-    /// A message for the first of these providers that can be reached.
     #[must_use]
     pub const fn new(providers: Vec<ProviderName>) -> Self {
         Self { providers, position: 0 }
     }
 
-    /// The provider to begin with.
+    /// Selects the next provider that is not in backoff.
     pub fn begin(&mut self, backoff: &Backoff, now: UnixMillis) -> Next {
         while let Some(provider) = self.providers.get(self.position) {
             if backoff.blocked_until(provider.as_str(), now).is_none() {
@@ -54,7 +49,7 @@ impl Route {
         Next::NoneReachable
     }
 
-    /// What follows from the outcome of the last attempt.
+    /// Records the outcome of the last attempt and returns the next step.
     pub fn report(&mut self, handover: Handover, backoff: &mut Backoff, now: UnixMillis) -> Next {
         let Some(provider) = self.providers.get(self.position) else { return Next::NoneReachable };
         match handover {

@@ -1,4 +1,4 @@
-//! What a message says: the placeholders of texts and subjects.
+//! Message templates and placeholder expansion.
 
 use std::collections::BTreeMap;
 
@@ -9,22 +9,18 @@ use crate::secret::{SecretText, in_clear};
 /// The placeholder of the OTP in SMS and e-mails.
 pub const OTP: &str = "<otp>";
 
-/// The OTP a message carries, and what it belongs to.
+/// The values for a message's placeholders.
 #[derive(Clone, Copy, Debug)]
 pub struct Carried<'a> {
-    /// The OTP.
     pub otp: &'a SecretText,
-    /// The token.
     pub serial: &'a str,
-    /// The challenge.
     pub transaction: &'a str,
 }
 
-/// Placeholders are no longer than this, which keeps the search short in a text full of brackets.
+/// Maximum placeholder length. Bounds the search in templates with many brackets.
 const PLACEHOLDER_MAX: usize = 100;
 
-/// Replaces placeholders in one pass, so that nothing in a value is taken for a placeholder. Those without a value
-/// stay.
+/// Expands placeholders in a single pass, so values are never expanded again. Unknown placeholders are kept.
 fn fill<'v>(text: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
     let mut filled = String::with_capacity(text.len());
     let mut rest = text;
@@ -50,46 +46,36 @@ fn fill<'v>(text: &str, value_of: impl Fn(&str) -> Option<&'v str>) -> String {
     filled
 }
 
-/// Everything there is to say, before a provider adds its own. Sealed as a whole while it waits.
+/// The provider-independent content of a message. It is encrypted while in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Content {
-    /// Number or address.
+    /// Phone number or e-mail address.
     pub to: String,
-    /// The OTP.
     #[serde(with = "in_clear")]
     pub otp: SecretText,
-    /// The token.
     pub serial: String,
-    /// The challenge.
     pub transaction: String,
-    /// The words.
     pub wording: Wording,
 }
 
-/// What a message says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wording {
-    /// An SMS.
     Sms(SmsText),
-    /// An e-mail.
     Mail(MailText),
-    /// A call.
     Call(CallText),
-    /// A request to an app, which is complete as it is.
+    /// A push request, which needs no template.
     Push,
-    /// An e-mail about a token. A provider's template is made for OTPs and does not apply. Format level 4.
+    /// A notification e-mail about a token. The provider's OTP template does not apply. Requires format level 4.
     Notice(MailText),
 }
 
 impl Content {
-    /// What fills the placeholders.
     #[must_use]
     pub fn carried(&self) -> Carried<'_> {
         Carried { otp: &self.otp, serial: &self.serial, transaction: &self.transaction }
     }
 }
 
-/// What a call says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CallText {
     /// The text, with the placeholder `{otp}`, which the provider fills.
@@ -103,7 +89,7 @@ pub struct CallText {
 pub struct SmsText(String);
 
 impl SmsText {
-    /// A text that contains the OTP: without a placeholder for it, it comes first. An empty text means the OTP alone.
+    /// Creates a template, prepending the OTP placeholder if `text` lacks it.
     #[must_use]
     pub fn new(text: &str) -> Self {
         Self(match text {
@@ -113,7 +99,7 @@ impl SmsText {
         })
     }
 
-    /// The message.
+    /// Expands the placeholders.
     #[must_use]
     pub fn fill(&self, carried: Carried<'_>) -> SecretText {
         SecretText::new(fill(&self.0, |name| match name {
@@ -128,29 +114,27 @@ impl SmsText {
 /// The subject of an e-mail if neither a policy nor the provider has one.
 const SUBJECT: &str = "Your OTP";
 
-/// An e-mail as policies word it, before its placeholders are filled.
+/// An e-mail template defined by policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MailText {
     /// The subject, if a policy has one.
     pub subject: Option<Box<str>>,
     /// The text, if a policy has one.
     pub body: Option<Box<str>>,
-    /// The token owner's attributes in the user store, for `${attribute}`.
+    /// The token owner's attributes, for `${attribute}`.
     pub attributes: BTreeMap<String, String>,
 }
 
 /// Subject and text of an e-mail. Both may contain the OTP.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mail {
-    /// One line.
+    /// Never contains line breaks.
     pub subject: SecretText,
-    /// The text.
     pub body: SecretText,
 }
 
 impl MailText {
-    /// The e-mail from a provider with this subject. If the text has no placeholder for the OTP, the OTP is appended
-    /// without a blank.
+    /// Expands the subject and body. If the body has no OTP placeholder, the OTP is appended without a space.
     #[must_use]
     pub fn fill(&self, carried: Carried<'_>, provider_subject: Option<&str>) -> Mail {
         let value_of = |name: &str| match name {
@@ -162,7 +146,7 @@ impl MailText {
             }
         };
         let subject = self.subject.as_deref().or(provider_subject).unwrap_or(SUBJECT);
-        // A line break would begin another header.
+        // Line breaks would allow header injection.
         let subject = fill(subject, value_of).replace(['\r', '\n'], " ");
         let body = self.body.as_deref().unwrap_or(OTP);
         let ending = if body.contains(OTP) { "" } else { OTP };
@@ -174,14 +158,12 @@ impl MailText {
     }
 }
 
-/// What else a template can refer to.
+/// Header values that a template can refer to.
 #[derive(Clone, Copy, Debug)]
 pub struct Headers<'a> {
-    /// The sender.
     pub from: &'a str,
-    /// The recipient.
     pub to: &'a str,
-    /// The date in the format of e-mails.
+    /// The date in RFC 5322 format.
     pub date: &'a str,
     /// The unique id of the e-mail (RFC 5322 section 3.6.4).
     pub id: &'a str,
@@ -189,18 +171,17 @@ pub struct Headers<'a> {
     pub subject: Option<&'a str>,
 }
 
-/// An e-mail made from a template, in readable form; the connector encodes it for transport.
+/// An e-mail rendered from a template, before the connector encodes it for transport.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Letter {
-    /// Names and values of the headers; no filled-in value can begin a new one. Any of them may contain the OTP.
+    /// Header names and values. Values contain no line breaks but may contain the OTP.
     pub headers: Vec<(String, SecretText)>,
-    /// The text.
     pub body: SecretText,
 }
 
 impl MailText {
-    /// The e-mail made from a template, which has its own headers. Policies do not apply. Missing headers are added,
-    /// except those about the format of the text.
+    /// Renders a provider's template, which includes headers and overrides policies. Missing headers are added, except
+    /// for content headers.
     #[must_use]
     pub fn render(&self, carried: Carried<'_>, template: &str, headers: &Headers<'_>) -> Letter {
         let subject = headers.subject.unwrap_or(SUBJECT);
@@ -239,7 +220,7 @@ impl MailText {
     }
 }
 
-/// Names and values of headers, with folded ones joined; `None` if a line is anything else.
+/// Parses headers and unfolds continuation lines. Returns `None` if any line is not a header.
 fn fields(head: &str) -> Option<Vec<(&str, String)>> {
     let mut fields: Vec<(&str, String)> = Vec::new();
     for line in head.lines() {
@@ -307,7 +288,7 @@ mod tests {
         let head = "X-Name: Groß Bcc: all@example.org\nContent-Type: text/html; charset=utf-8\n";
         let body = "<p>287082</p>\n${nosuch} hans@example.org";
         assert_eq!(rendered(template), format!("{head}{own}{body}"));
-        // Whatever is not a header is text.
+        // Anything that is not a header belongs to the body.
         for text in ["Your code: ${otp}", "Dear Sir,\n\nit is ${otp}", " ${otp}\n\nBye"] {
             assert_eq!(rendered(text), format!("{own}{}", text.replace("${otp}", "287082")));
         }

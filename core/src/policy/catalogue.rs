@@ -1,9 +1,8 @@
 //! Every policy action, by scope.
 //!
-//! One item per action: its name, the type of its value, the allowed values, and the text that `getPolicyDef` and the
-//! manual show. Decisions ask with the item ([`crate::policy::query`]); no other code spells an action's name. Actions
-//! of features that do not exist yet are defined too, so that they are checked, stored and listed; [`waiting`] says
-//! what they wait for.
+//! Each action has a constant with its name, value type, allowed values, and the description shown by `getPolicyDef`
+//! and the manual. Decisions pass these constants to [`crate::policy::query`] instead of spelling out names.
+//! Unimplemented actions are defined too, so that they can be validated, stored and listed.
 
 pub mod access;
 pub mod admin;
@@ -24,9 +23,7 @@ pub use waiting::Feature;
 /// A policy action whose value is read as a `T`.
 #[derive(Debug)]
 pub struct Action<T> {
-    /// Its scope.
     pub scope: Scope,
-    /// Its name in policies.
     pub name: &'static str,
     value: PhantomData<fn() -> T>,
 }
@@ -37,49 +34,43 @@ impl<T> Action<T> {
     }
 }
 
-/// Which values an action may be given.
+/// The values that an action accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Values {
-    /// Any of its type.
     Any,
-    /// One of these.
     OneOf(&'static [&'static str]),
-    /// A number from the first to the second.
+    /// A number in this inclusive range.
     Within(i64, i64),
-    /// Words separated by blanks, each one of these.
+    /// A space-separated list of these words.
     Parts(&'static [&'static str]),
 }
 
-/// What is known about an action.
+/// An action's metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Definition {
-    /// Its scope.
     pub scope: Scope,
-    /// Its name.
     pub name: &'static str,
-    /// The type of its value.
     pub kind: Kind,
-    /// Its values.
     pub values: Values,
     doc: &'static str,
 }
 
 impl Definition {
-    /// What it does, in plain sentences.
+    /// Returns the description as plain text.
     #[must_use]
     pub fn description(&self) -> String {
         let lines: Vec<&str> = self.doc.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
         lines.join(" ").replace('`', "")
     }
 
-    /// The feature without which it has no effect yet.
+    /// Returns the unimplemented feature that this action depends on, if any.
     #[must_use]
     pub fn waits_for(&self) -> Option<Feature> {
         waiting::feature(self.scope, self.name)
     }
 }
 
-/// The actions of one scope: typed items, and the list of their definitions.
+/// Declares a typed constant for each action and a list of their definitions.
 macro_rules! actions {
     ($list:ident in $scope:expr; $($(#[doc = $doc:literal])+ $item:ident: $value:ty = $name:literal $(, $values:expr)?;)+) => {
         $($(#[doc = $doc])+ pub const $item: $crate::policy::catalogue::Action<$value> =
@@ -97,7 +88,7 @@ macro_rules! actions {
     };
 }
 
-/// Actions whose names end with a token type, in capitals.
+/// Declares one action per token type, named by a prefix and the uppercase type.
 macro_rules! family {
     ($list:ident in $scope:expr, $prefix:literal: $value:ty, $before:literal, $after:literal; $($token_type:literal)+) => {
         pub(super) const $list: &[$crate::policy::catalogue::Definition] = &[$(
@@ -123,7 +114,6 @@ macro_rules! values {
 
 pub(crate) use {actions, family, values};
 
-/// The definitions of a scope.
 pub fn definitions(scope: Scope) -> impl Iterator<Item = &'static Definition> {
     let lists: &[&'static [Definition]] = match scope {
         Scope::Admin => &[admin::INIT, admin::DEFINITIONS],
@@ -149,7 +139,7 @@ pub fn definitions(scope: Scope) -> impl Iterator<Item = &'static Definition> {
     lists.iter().copied().flatten()
 }
 
-/// The definition an action's key belongs to: only the part before its first dot counts.
+/// Looks up an action, ignoring any sub-key after the first dot.
 #[must_use]
 pub fn find(scope: Scope, key: &str) -> Option<&'static Definition> {
     let name = key.split_once('.').map_or(key, |(name, _)| name);

@@ -1,4 +1,4 @@
-//! The conditions of a policy: one file per column, each with its grammar, its test vectors and how it is matched.
+//! Policy conditions, with one module per column.
 
 pub mod client;
 pub mod pattern;
@@ -6,18 +6,18 @@ pub mod realm;
 pub mod time;
 pub mod user;
 
-/// How closely a condition matches. Ordered by precedence: the closest wins.
+/// How specifically a condition matches, in ascending order of precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
     /// Only `*` matched.
     Wildcard,
-    /// An expression, a resolver or an attribute matched; only users have this class.
+    /// A pattern, resolver or attribute matched. Applies only to user conditions.
     Pattern,
-    /// The thing itself is named.
+    /// The value is listed explicitly.
     Exact,
 }
 
-/// An entry without its leading sign, and whether there was one. No blank may separate the two.
+/// Strips a leading `-` or `!` and returns whether there was one. No space may follow the sign.
 fn negation(entry: &str) -> (bool, &str) {
     match entry.strip_prefix(['-', '!']) {
         Some(rest) => (true, rest),
@@ -25,7 +25,7 @@ fn negation(entry: &str) -> (bool, &str) {
     }
 }
 
-/// The trimmed, non-empty entries of a list.
+/// Splits a list into trimmed, non-empty entries.
 fn entries(list: &str, separator: char) -> impl Iterator<Item = &str> {
     list.split(separator).map(str::trim).filter(|entry| !entry.is_empty())
 }

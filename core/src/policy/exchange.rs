@@ -1,6 +1,6 @@
 //! Policies as a text file, for export and import.
 //!
-//! An unknown key is never skipped: a policy without its `realm` or `active` would apply to everybody.
+//! Unknown keys are errors. If a misspelled `realm` or `active` were ignored, the policy would apply to all users.
 
 use std::collections::BTreeMap;
 
@@ -14,54 +14,44 @@ const KEYS: [&str; 8] = ["action", "scope", "realm", "user", "time", "client", "
 /// Why a file cannot be imported. Lines count from 1.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
-    /// There is no section in it.
     #[error("the file contains no policy")]
     Empty,
     /// The line is not a section, an assignment or a comment.
     #[error("line {0}: expected [name], key = value, or a comment")]
     Line(usize),
     /// An assignment before the first section.
-    #[error("line {0}: there is no [name] before this line")]
+    #[error("line {0}: expected a [name] section before this line")]
     NoSection(usize),
     /// A duplicate section or key.
-    #[error("line {line}: '{name}' is there twice")]
+    #[error("line {line}: '{name}' appears twice")]
     Twice {
-        /// The line.
         line: usize,
-        /// The section or key.
         name: String,
     },
-    /// A key that policies do not have.
-    #[error("line {line}: policies have no '{key}', only {known}", known = KEYS.join(", "))]
+    #[error("line {line}: unknown key '{key}', expected one of {known}", known = KEYS.join(", "))]
     Unknown {
-        /// The line.
         line: usize,
-        /// The key.
         key: String,
     },
-    /// `active` is neither yes nor no.
+    /// `active` is not a boolean.
     #[error("line {line}: {problem}")]
     Active {
-        /// The line.
         line: usize,
-        /// What is wrong.
         problem: String,
     },
-    /// A value in a word processor's quotation marks.
-    #[error("line {0}: write plain quotation marks, \" or '")]
+    /// A value is enclosed in typographic quotes.
+    #[error("line {0}: use straight quotation marks, \" or '")]
     Curly(usize),
     /// A quote that is not closed, or text after a closed one.
     #[error("line {0}: the quotation marks do not match")]
     Quotes(usize),
     /// A value that looks like a comment.
-    #[error("line {0}: a value that begins with # has to stand between quotation marks")]
+    #[error("line {0}: a value that begins with # must be quoted")]
     Comment(usize),
     /// A section without a required key.
     #[error("policy {policy} has no {key}")]
     Missing {
-        /// The policy.
         policy: String,
-        /// The key.
         key: &'static str,
     },
 }
@@ -92,7 +82,7 @@ pub fn export<'a, P: IntoIterator<Item = &'a Policy>>(policies: P) -> String {
     file
 }
 
-/// A value, quoted if necessary.
+/// Quotes a value if necessary.
 fn quoted(value: &str) -> String {
     let needs = value.is_empty()
         || value.trim() != value
@@ -108,12 +98,9 @@ fn quoted(value: &str) -> String {
     }
 }
 
-/// Reads a file: the policies by name, in the order of the file.
-///
-/// # Errors
-/// [`ImportError`].
+/// Parses a policy file, preserving the order of the policies.
 pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
-    // Old Macintosh line ends: no other file lacks the line feed.
+    // A file without any LF uses classic Mac line endings.
     let line_end = if file.contains('\n') { '\n' } else { '\r' };
     let mut reader = Reader { rest: file.trim_start_matches('\u{feff}'), line: 0, line_end };
     let mut sections: Vec<(String, BTreeMap<&str, String>)> = Vec::new();
@@ -195,7 +182,7 @@ impl<'a> Reader<'a> {
         Some(line.strip_suffix('\r').unwrap_or(line))
     }
 
-    /// A value; one in triple quotes may span several lines.
+    /// Parses a value. Triple-quoted values may span several lines.
     fn value(&mut self, text: &'a str) -> Result<String, ImportError> {
         for quotes in ["'''", "\"\"\""] {
             if let Some(rest) = text.strip_prefix(quotes) {
@@ -227,7 +214,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// One quoted value, or several separated by commas, which are joined.
+    /// Parses one or more comma-separated quoted values and joins them.
     fn quoted(&self, text: &str) -> Result<String, ImportError> {
         let mut values: Vec<&str> = Vec::new();
         let mut rest = text;
@@ -262,7 +249,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// An unquoted value up to a trailing comment.
+/// Strips a trailing comment from an unquoted value.
 fn without_comment(text: &str) -> &str {
     let end = text.match_indices('#').map(|(at, _)| at).find(|at| {
         text.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with(char::is_whitespace))
@@ -309,7 +296,6 @@ scope = authentication
         Policy::compile(PolicyName::from(name), Arc::new(record))
     }
 
-    /// The quoting rules.
     #[test]
     fn what_is_exported_is_imported_as_it_was() {
         for action in [
@@ -352,7 +338,7 @@ scope = authentication
         assert_eq!(&*one("[a]\naction = otppin=1, autosms\nscope=x\nrealm = r1, r2").realm, "r1, r2");
     }
 
-    /// Whoever writes `Realm` or `Active` means it, and must not get a policy for everybody.
+    /// Ignoring `Realm` or `Active` would make the policy apply to all users.
     #[test]
     fn keys_and_switches_are_read_in_any_case() {
         for active in ["False", "false", "no", "OFF", "0"] {
@@ -366,13 +352,12 @@ scope = authentication
             );
         }
         let error = import("[a]\naction = x\nscope = x\nactive = nein").unwrap_err().to_string();
-        assert_eq!(error, "line 4: active: 'nein' is neither yes nor no; write True or False");
+        assert_eq!(error, "line 4: active: 'nein' is not a boolean; use True or False");
         let error = import("[a]\nrealms = x").unwrap_err().to_string();
         let known = "action, scope, realm, user, time, client, active, name";
-        assert_eq!(error, format!("line 2: policies have no 'realms', only {known}"));
+        assert_eq!(error, format!("line 2: unknown key 'realms', expected one of {known}"));
     }
 
-    /// However an editor saves a file, it says what the plain file says.
     #[test]
     fn encodings_and_line_ends_do_not_matter() {
         let plain = "[a]\naction = smstext=grüße\nscope = authentication\nrealm = \"r1, r2\"\nactive = no\n";
@@ -383,14 +368,14 @@ scope = authentication
         let marked = format!("\u{feff}{plain}");
         for (file, what) in [
             (plain.as_bytes().to_vec(), "plain"),
-            (marked.clone().into_bytes(), "with a mark"),
+            (marked.clone().into_bytes(), "with a BOM"),
             (utf16(&marked, u16::to_le_bytes), "UTF-16, little endian"),
             (utf16(&marked, u16::to_be_bytes), "UTF-16, big endian"),
-            (utf16(plain, u16::to_le_bytes), "UTF-16 without a mark"),
-            (utf16(plain, u16::to_be_bytes), "UTF-16 without a mark, big endian"),
+            (utf16(plain, u16::to_le_bytes), "UTF-16 without a BOM"),
+            (utf16(plain, u16::to_be_bytes), "UTF-16 without a BOM, big endian"),
             (plain.replace('\n', "\r\n").into_bytes(), "Windows"),
             (plain.replace('\n', "\r").into_bytes(), "Macintosh"),
-            (plain.replace('\n', " \u{a0}\n\n").replace(" = ", "\t=\u{a0} ").into_bytes(), "blanks"),
+            (plain.replace('\n', " \u{a0}\n\n").replace(" = ", "\t=\u{a0} ").into_bytes(), "whitespace"),
             (format!("; policies\n# of today\n{plain}").into_bytes(), "comments"),
         ] {
             assert_eq!(import(&decoded(file, "").unwrap()).as_ref(), Ok(&expected), "{what}");

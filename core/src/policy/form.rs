@@ -1,34 +1,34 @@
-//! Action columns as forms show them: a value for each action, and back to a text.
+//! Conversion between a policy's action string and form fields.
 
 use super::catalogue;
 use super::items::{ItemsError, Written, pieces, quoted, split};
 use super::scope::Scope;
 use super::value::{ActionValue as _, Kind};
 
-/// What switches have as their value.
+/// Form values for boolean actions.
 const ON: &str = "true";
 const OFF: &str = "false";
 
-/// An action with its value as a form shows it.
+/// An action and its form value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Its name, with everything behind a dot.
+    /// The action name, including any sub-key.
     pub key: String,
-    /// `true` or `false` for switches, else the value without its quotation marks.
+    /// `true` or `false` for boolean actions, otherwise the unquoted value.
     pub value: String,
 }
 
 /// A value that the grammar cannot express.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}: a text cannot have both kinds of quotation marks")]
+#[error("{0}: a value cannot contain both single and double quotes")]
 pub struct Inexpressible(pub String);
 
-/// The type of an action's value; switches are what is not known.
+/// Returns an action's value type. Unknown actions are treated as booleans.
 fn kind(scope: Option<Scope>, key: &str) -> Kind {
     scope.and_then(|scope| catalogue::find(scope, key)).map_or(Kind::Bool, |definition| definition.kind)
 }
 
-/// A written value as forms show it.
+/// Converts a raw value to its form value.
 #[must_use]
 pub fn value(scope: Option<Scope>, key: &str, written: &Written) -> String {
     let is_known = scope.is_some_and(|scope| catalogue::find(scope, key).is_some());
@@ -43,19 +43,13 @@ pub fn value(scope: Option<Scope>, key: &str, written: &Written) -> String {
     }
 }
 
-/// The actions of a column, in its order.
-///
-/// # Errors
-/// When the column cannot be parsed.
+/// Parses an action string into form entries, in order.
 pub fn entries(scope: Option<Scope>, column: &str) -> Result<Vec<Entry>, ItemsError> {
     let pieces = pieces(column)?.into_iter();
     Ok(pieces.map(|(key, written)| Entry { value: value(scope, &key, &written), key: key.into() }).collect())
 }
 
-/// The column with these actions. What is as in the former column stays as it is written there.
-///
-/// # Errors
-/// [`Inexpressible`].
+/// Builds an action string from form entries. Unchanged entries keep their formatting from `previous`.
 pub fn column(scope: Option<Scope>, former: &str, wanted: &[Entry]) -> Result<String, Inexpressible> {
     let mut kept: Vec<(Entry, &str)> = Vec::new();
     for piece in split(former).unwrap_or_default() {

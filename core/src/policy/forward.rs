@@ -1,7 +1,7 @@
-//! The value of `forward_server`: its servers, and their secrets.
+//! Parsing of the `forward_server` action and encryption of its secrets.
 //!
-//! Secrets are never stored, shown, exported or audited in the clear. A RADIUS server's secret is a parameter of the
-//! URL, a web server's is the password in `user:password@host`; once sealed, both are in the parameter `encsecret`.
+//! Secrets are never stored, shown, exported or audited in plaintext. A RADIUS secret is a URL parameter, and an HTTP
+//! secret is the password in `user:password@host`. Once encrypted, either is stored in the `encsecret` parameter.
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
@@ -11,7 +11,7 @@ use crate::secret::Sealed;
 use crate::settings::parse_auto;
 use crate::url::Parts;
 
-/// What the sealed secrets are bound to.
+/// The associated data that the encrypted secrets are bound to.
 pub const SEALED_IN: &str = "forward_server";
 
 const SECRET: &str = "secret";
@@ -24,16 +24,12 @@ pub enum ForwardError<E> {
     /// The field cannot be parsed.
     #[error(transparent)]
     Items(#[from] ItemsError),
-    /// The secret could not be sealed.
-    #[error("sealing failed")]
+    #[error("failed to encrypt the secret")]
     Seal(E),
 }
 
-/// Replaces every secret in the URLs of `forward_server` by its sealed form; passwords of users in URLs only if
-/// `passwords` is set. Everything else stays exactly as it is.
-///
-/// # Errors
-/// [`ForwardError`]; nothing is changed then.
+/// Encrypts the secrets in `forward_server` URLs, including HTTP passwords if `passwords` is set. The rest of the
+/// action string is unchanged.
 pub fn seal_secrets<E>(
     action: &str,
     passwords: bool,
@@ -42,11 +38,7 @@ pub fn seal_secrets<E>(
     rewrite(action, |url| seal_url(url, passwords, &mut seal))
 }
 
-/// Passes every sealed secret of an action to `visit` and replaces it by the result, for a change of the cluster key.
-/// Anything that does not have the form of a sealed secret is skipped.
-///
-/// # Errors
-/// [`ForwardError`]; nothing is changed then.
+/// Replaces each encrypted secret with the result of `visit`, for key rotation. Malformed values are skipped.
 pub fn replace_sealed<E>(
     action: &str,
     mut visit: impl FnMut(&Sealed) -> Result<Option<Sealed>, E>,
@@ -61,29 +53,28 @@ pub fn replace_sealed<E>(
 /// A server named by `forward_server`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Server {
-    /// One with LinOTP's web interface.
+    /// A server with LinOTP's HTTP API.
     Http {
         /// Scheme, host, port and path.
         url: String,
-        /// Whether its certificate has to be valid: unless the query says `verify_ssl_certificate=false`.
+        /// True unless the query has `verify_ssl_certificate=false`.
         verifies: bool,
-        /// The password of the user in the URL, if it is sealed.
+        /// The URL's password, if it is stored encrypted.
         password: Option<Sealed>,
     },
-    /// A RADIUS server.
     Radius {
         /// Name or address.
         host: String,
-        /// Port, 1812 unless given.
+        /// Defaults to 1812.
         port: u16,
-        /// The shared secret; `None` if there is no readable one.
+        /// `None` if the secret is missing or malformed.
         secret: Option<Sealed>,
-        /// Whether its replies must have a Message-Authenticator from the first one on.
+        /// Whether even the first reply must have a Message-Authenticator.
         signs: bool,
     },
 }
 
-/// The usable servers of a value, in order. URLs with another scheme or without a host are left out.
+/// Parses the server list, skipping URLs with an unsupported scheme or no host.
 #[must_use]
 pub fn servers(value: &str) -> Vec<Server> {
     value.split_whitespace().filter_map(server).collect()
@@ -105,7 +96,7 @@ fn server(url: &str) -> Option<Server> {
         }
         "radius" if path.is_empty() => {
             let (host, port) = host_and_port(authority)?;
-            // An unknown word may be a typo; it must not weaken anything.
+            // Fail closed: an unrecognized value may be a typo.
             let signs = parameter(query, SIGNS).is_some_and(|word| parse_auto(word) != Some(false));
             Some(Server::Radius { host, port, secret: encsecret(url), signs })
         }
@@ -115,7 +106,7 @@ fn server(url: &str) -> Option<Server> {
 
 const RADIUS_PORT: u16 = 1812;
 
-/// `host`, `host:port`, `[address]`, `[address]:port`.
+/// Parses `host`, `host:port`, `[address]` or `[address]:port`.
 pub(crate) fn host_and_port(authority: &str) -> Option<(String, u16)> {
     let (host, port) = match authority.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
         Some((address, "")) => (address, None),
@@ -126,19 +117,19 @@ pub(crate) fn host_and_port(authority: &str) -> Option<(String, u16)> {
     (!host.is_empty()).then(|| (host.to_owned(), port))
 }
 
-/// The first value of a parameter.
+/// Returns the first value of a query parameter.
 fn parameter<'a>(query: &'a str, name: &str) -> Option<&'a str> {
     query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
 }
 
-/// The sealed secret of a URL.
+/// Extracts the encrypted secret from a URL.
 fn encsecret(url: &str) -> Option<Sealed> {
     let (_, query) = url.split_once('?')?;
     let value = parameter(query, SEALED)?;
     Sealed::from_text(&percent_decode_str(value).decode_utf8_lossy())
 }
 
-/// Rewrites the URLs of `forward_server`; `None` keeps one as it is.
+/// Rewrites each `forward_server` URL for which `change` returns a replacement.
 fn rewrite<E>(
     action: &str,
     mut change: impl FnMut(&str) -> Result<Option<String>, E>,
@@ -164,7 +155,7 @@ fn rewrite<E>(
     Ok(fields.join(","))
 }
 
-/// The URLs of a value, rewritten; `None` if none changed.
+/// Rewrites a space-separated list of URLs. Returns `None` if none changed.
 fn rewrite_urls<E>(
     urls: &str,
     change: &mut impl FnMut(&str) -> Result<Option<String>, E>,
@@ -196,7 +187,7 @@ fn seal_url<E>(
     Ok(Some(with_sealed(url, &seal(&clear)?)))
 }
 
-/// The URL with this sealed secret after its other parameters, of which only the first of each name is kept.
+/// Appends the encrypted secret to the URL, dropping any old secret and duplicate parameters.
 fn with_sealed(url: &str, sealed: &str) -> String {
     let (base, query) = url.split_once('?').unwrap_or((url, ""));
     let key_of = |pair: &str| pair.split_once('=').map_or(pair.to_owned(), |(key, _)| key.to_owned());

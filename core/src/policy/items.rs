@@ -27,7 +27,7 @@ pub struct Items(BTreeMap<Box<str>, Written>);
 pub enum ItemsError {
     /// A quote is never closed.
     #[error(
-        "a quotation mark ({0}) is opened and not closed; put a text with such a character between the other kind of quotation marks"
+        "unclosed quote ({0}); to use this character in a value, enclose the value in the other kind of quotes"
     )]
     OpenQuote(char),
     /// The same key has two values.
@@ -36,10 +36,6 @@ pub enum ItemsError {
 }
 
 impl Items {
-    /// Parses an action field.
-    ///
-    /// # Errors
-    /// [`ItemsError`].
     pub fn parse(text: &str) -> Result<Self, ItemsError> {
         let mut items = Self::default();
         for (key, written) in pieces(text)? {
@@ -54,10 +50,7 @@ impl Items {
         Ok(items)
     }
 
-    /// Parses an action field in which keys may be repeated, as in scope `reporting`; here the first one counts.
-    ///
-    /// # Errors
-    /// [`ItemsError::OpenQuote`].
+    /// Parses an action field that may repeat keys, as in scope `reporting`. The first value wins.
     pub fn parse_repeating(text: &str) -> Result<Self, ItemsError> {
         let mut items = Self::default();
         for (key, written) in pieces(text)? {
@@ -66,34 +59,30 @@ impl Items {
         Ok(items)
     }
 
-    /// The value of a key, literally: `*` is a key like any other.
+    /// Looks up a key literally, without treating `*` as a wildcard.
     #[must_use]
     pub fn get(&self, key: &str) -> Option<&Written> {
         self.0.get(key)
     }
 
-    /// Whether `*` is one of the keys: it matches every action name, without a value.
+    /// Returns true if `*` is present. It matches every action name but supplies no value.
     #[must_use]
     pub fn has_star(&self) -> bool {
         self.0.contains_key("*")
     }
 
-    /// All keys with their values, ordered by key.
+    /// Iterates in key order.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Written)> {
         self.0.iter().map(|(key, written)| (&**key, written))
     }
 
-    /// Whether there is no item at all.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 }
 
-/// The items in the order they are written.
-///
-/// # Errors
-/// [`ItemsError::OpenQuote`].
+/// Parses the items in their original order.
 pub fn pieces(text: &str) -> Result<Vec<(Box<str>, Written)>, ItemsError> {
     let mut found = Vec::new();
     for piece in split(text)? {
@@ -123,9 +112,9 @@ pub fn pieces(text: &str) -> Result<Vec<(Box<str>, Written)>, ItemsError> {
 /// One item, untrimmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Piece<'a> {
-    /// Its text, without the commas around it.
+    /// The item without the surrounding commas.
     pub(super) text: &'a str,
-    /// Where the `=` between key and value stands.
+    /// Offset of the `=` between key and value.
     pub(super) equals: Option<usize>,
 }
 
@@ -155,7 +144,7 @@ pub(super) fn split(text: &str) -> Result<Vec<Piece<'_>>, ItemsError> {
     Ok(found)
 }
 
-/// A trimmed value, without quotes if a single pair encloses all of it.
+/// Parses a trimmed value, removing one enclosing pair of quotes.
 fn written(value: &str) -> Written {
     let between = |quote: char| {
         let inner = value.strip_prefix(quote)?.strip_suffix(quote)?;
@@ -165,8 +154,8 @@ fn written(value: &str) -> Written {
     if inner.eq_ignore_ascii_case("false") { Written::Off } else { Written::Text(inner.into()) }
 }
 
-/// Self-service actions with their former names replaced, each once; `None` if there is none, or the field cannot be
-/// parsed.
+/// Replaces legacy self-service action names and removes duplicates. Returns `None` if there are no legacy names or the
+/// field is invalid.
 #[must_use]
 pub fn with_present_names(action: &str) -> Option<String> {
     const FORMER: [(&str, &str); 2] =
@@ -195,7 +184,7 @@ pub fn with_present_names(action: &str) -> Option<String> {
     Some(texts.join(", "))
 }
 
-/// A value written so that it is read back as the same text.
+/// Quotes a value as needed so that it parses back unchanged.
 #[must_use]
 pub fn quoted(value: &str) -> String {
     let plain = !value.contains([',', '"', '\'']) && value.trim() == value;

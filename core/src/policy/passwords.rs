@@ -1,4 +1,4 @@
-//! Whether logins can make a resolver check a password, which takes long enough to reveal that the user exists.
+//! Detects whether logins may check resolver passwords. Such checks are slow enough to reveal that a user exists.
 
 use super::Scope;
 use super::catalogue::authentication::{OTPPIN, PASSTHRU};
@@ -7,7 +7,7 @@ use super::set::PolicySet;
 use super::value::{ActionValue as _, OtpPinMode};
 
 impl PolicySet {
-    /// Whether an active policy has the passwords of some users checked at `/validate` and by RADIUS.
+    /// Returns true if an active policy causes password checks for `/validate` or RADIUS logins.
     #[must_use]
     pub fn checks_passwords(&self) -> bool {
         let pin_is_password =

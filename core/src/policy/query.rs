@@ -1,4 +1,4 @@
-//! The only way to ask which value applies to a request.
+//! Policy evaluation: determines which policies and values apply to a request.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -14,36 +14,33 @@ use crate::decision::{Refusal, Stop};
 use crate::user::{PolicyName, UserEntry};
 use crate::zone::Moment;
 
-/// The user stores, as far as conditions need them.
+/// The user lookups that conditions need.
 pub trait Directory {
-    /// The user with this login in the named resolver; `None` if the resolver does not exist, does not have the login,
-    /// or does not answer.
-    ///
-    /// # Errors
-    /// To ask the user store.
+    /// Looks up a login, possibly stopping to query the resolver. Returns `None` if the resolver is missing, does not
+    /// respond or has no such user.
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop>;
 }
 
-/// Whom user conditions are compared with.
+/// The user that conditions are matched against.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Identity<'a> {
-    /// The login, as the user store has it.
+    /// The login as spelled in the resolver.
     pub login: &'a str,
-    /// The login in lower case, if its user store ignores the case of logins.
+    /// The lowercase login, if the resolver is case-insensitive.
     pub folded: Option<&'a str>,
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
-    /// Name of the resolver it was found in.
+    /// The resolver in which the user was found.
     pub resolver: Option<&'a str>,
-    /// What that resolver says about it.
+    /// The user's entry in that resolver.
     pub entry: Option<&'a UserEntry>,
 }
 
-/// A condition that may literally be a user.
+/// A condition's text, for exact comparison with a user's name.
 #[derive(Clone, Debug)]
 pub(super) struct Name {
     written: Box<str>,
-    /// In lower case, for users of stores that ignore case.
+    /// For case-insensitive resolvers.
     folded: Box<str>,
 }
 
@@ -54,7 +51,7 @@ impl Name {
 }
 
 impl Identity<'_> {
-    /// Whether a condition is literally this user: `login`, `login@realm` or `login.resolver:`.
+    /// Returns true if `name` identifies this user exactly: `login`, `login@realm` or `login.resolver:`.
     pub(super) fn is_named_by(&self, name: &Name) -> bool {
         !self.login.is_empty()
             && (self.has_name(self.login, &name.written)
@@ -69,7 +66,7 @@ impl Identity<'_> {
         rest.is_empty() || self.realm.is_some_and(in_realm) || self.resolver.is_some_and(in_resolver)
     }
 
-    /// Whether the login exists in a resolver, even if the user was found through another one.
+    /// Returns true if the login exists in a resolver, even if the user was found through another one.
     pub(super) fn in_resolver(&self, name: &str, directory: &mut dyn Directory) -> Result<bool, Stop> {
         if self.resolver == Some(name) && self.entry.is_some() {
             return Ok(true);
@@ -77,7 +74,7 @@ impl Identity<'_> {
         Ok(!self.login.is_empty() && directory.find(name, self.login)?.is_some())
     }
 
-    /// Tests the user's record in a resolver, or in the user's own one, which requires a realm.
+    /// Applies `test` to the user's entry in `resolver`. Defaults to the user's own resolver, which requires a realm.
     pub(super) fn with_entry(
         &self,
         resolver: Option<&str>,
@@ -98,52 +95,42 @@ impl Identity<'_> {
     }
 }
 
-/// What a request is about. Parts that are `None` are not compared.
+/// The request attributes that policies are matched against. Fields that are `None` are ignored.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Subject<'a> {
-    /// The user.
     pub user: Option<Identity<'a>>,
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
-    /// The client's address.
     pub client: Option<IpAddr>,
-    /// The time.
     pub moment: Option<Moment>,
 }
 
-/// A value, and where it comes from.
+/// An action's value and the policy that set it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyValue<T> {
-    /// The value.
     pub value: T,
-    /// The policy it is taken from.
     pub policy: PolicyName,
-    /// The first policy of the same precedence with a different value.
+    /// The first policy of equal precedence that sets a different value.
     pub contradicted_by: Option<PolicyName>,
 }
 
-/// A policy that matches, and how closely.
+/// A matching policy and the specificity of each column. Columns that were not compared are `None`.
 #[derive(Clone, Copy, Debug)]
 pub struct Match<'s> {
-    /// The policy.
     pub policy: &'s Policy,
-    /// How the user matches, if users were compared.
     pub user: Option<Class>,
-    /// How the realm matches, if realms were compared.
     pub realm: Option<Class>,
-    /// How the client matches, if clients were compared.
     pub client: Option<Class>,
 }
 
-/// How closely a policy matches in one column.
 type ClassOf = fn(&Match<'_>) -> Option<Class>;
 
-/// Which of the matching policies count.
+/// How to select among matching policies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Precedence {
-    /// The closest by user; of those the closest by realm; of those the closest by client.
+    /// Keep the most specific matches by user, then by realm, then by client.
     Strict,
-    /// All of them.
+    /// Keep all matches.
     Lazy,
 }
 
@@ -152,18 +139,13 @@ pub enum Precedence {
 pub enum Column {
     /// The action is switched off.
     Action,
-    /// The users.
     User,
-    /// The realms.
     Realm,
-    /// The client addresses.
     Client,
-    /// The times.
     Time,
 }
 
 impl Column {
-    /// Its name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -176,31 +158,28 @@ impl Column {
     }
 }
 
-/// The result of a look-up for one policy.
+/// Whether a policy applies to a query and, if not, why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Applicability {
-    /// It counts.
     Counts,
-    /// It matches, but another one is closer in this column.
+    /// The policy matches, but another is more specific in this column.
     Hidden(Column),
     /// This column does not match.
     Differs(Column),
-    /// The time does not match, and part of the column never will: it was stored by a version that did not check it.
+    /// The time does not match, and part of the column never can. An older version stored it without validation.
     Never(String),
-    /// It is not active.
     Inactive,
     /// A column cannot be parsed; the request fails.
     Broken(String),
 }
 
-/// What is looked up.
+/// A policy query.
 #[derive(Clone, Copy, Debug)]
 pub struct Lookup<'a> {
-    /// The scope.
     pub scope: Scope,
     /// Only policies with this action, or with `*`.
     pub action: Option<&'a str>,
-    /// Ignores policies whose item is false: for permissions and presence checks.
+    /// Skips policies that set the action to false. Used for permissions and presence checks.
     pub set_only: bool,
     /// Which of the matching policies are returned.
     pub selection: Precedence,
@@ -209,7 +188,7 @@ pub struct Lookup<'a> {
 }
 
 impl<'a> Lookup<'a> {
-    /// The closest policies that have an action, whatever its value.
+    /// Selects the most specific policies that contain `action`, regardless of its value.
     #[must_use]
     pub const fn strict(scope: Scope, action: &'a str) -> Self {
         Self { scope, action: Some(action), set_only: false, selection: Precedence::Strict, complete: false }
@@ -217,10 +196,8 @@ impl<'a> Lookup<'a> {
 }
 
 impl PolicySet {
-    /// The policies that apply, ordered by name.
-    ///
-    /// # Errors
-    /// To ask a user store; a refusal if a relevant policy cannot be parsed.
+    /// Returns the applicable policies, sorted by name. May stop to query a resolver, and fails if a relevant policy
+    /// cannot be parsed.
     pub fn select<'s>(
         &'s self,
         lookup: &Lookup<'_>,
@@ -245,10 +222,7 @@ impl PolicySet {
         Ok(matches)
     }
 
-    /// The value of an action; `None` if no policy sets it, not even with `*`.
-    ///
-    /// # Errors
-    /// As [`Self::select`], and a refusal if the value is not of the action's type.
+    /// Returns an action's value, or `None` if no applicable policy sets one. Fails if the value has the wrong type.
     pub fn value<T: ActionValue>(
         &self,
         action: &Action<T>,
@@ -258,10 +232,7 @@ impl PolicySet {
         self.named_value(action.scope, action.name, subject, directory)
     }
 
-    /// As [`Self::value`], for a name built at run time: a sub-key, or one of a family.
-    ///
-    /// # Errors
-    /// As [`Self::value`].
+    /// Like [`Self::value`], for a name built at run time, such as a sub-key or a per-token-type action.
     pub fn named_value<T: ActionValue>(
         &self,
         scope: Scope,
@@ -290,10 +261,7 @@ impl PolicySet {
         Ok(first)
     }
 
-    /// The values of all policies that apply, those of the closest ones first.
-    ///
-    /// # Errors
-    /// As [`Self::value`].
+    /// Returns the distinct values of all applicable policies, most specific first.
     pub fn all_values<T: ActionValue>(
         &self,
         action: &Action<T>,
@@ -320,10 +288,7 @@ impl PolicySet {
         Ok(values)
     }
 
-    /// Whether a permission is granted, or an action whose presence counts is set.
-    ///
-    /// # Errors
-    /// As [`Self::select`].
+    /// Returns true if a permission is granted or a flag action is set.
     pub fn is_set(
         &self,
         scope: Scope,
@@ -335,10 +300,7 @@ impl PolicySet {
         Ok(!self.select(&lookup, subject, directory)?.is_empty())
     }
 
-    /// The result for each policy of the scope that has the action, inactive ones included, ordered by name.
-    ///
-    /// # Errors
-    /// To ask a user store.
+    /// Explains whether each policy with the action applies, including inactive policies. Sorted by name.
     pub fn explain(
         &self,
         lookup: &Lookup<'_>,
@@ -387,13 +349,13 @@ impl PolicySet {
         Ok(explained)
     }
 
-    /// Whether any active policy sets an action, for anybody.
+    /// Returns true if any active policy sets the action, for any user.
     #[must_use]
     pub fn mentions(&self, scope: Scope, action: &str) -> bool {
         self.candidates(scope, Some(action)).iter().any(|policy| policy.sets(action).unwrap_or(true))
     }
 
-    /// As [`Self::mentions`], for a policy that names this realm instead of applying to all.
+    /// Like [`Self::mentions`], but only for policies that list `realm` explicitly.
     #[must_use]
     pub fn mentions_realm(&self, action: &Action<bool>, realm: &str) -> bool {
         self.candidates(action.scope, Some(action.name)).iter().any(|policy| {
@@ -426,13 +388,13 @@ fn broken(policy: &Policy, fault: &Fault) -> Stop {
 }
 
 impl Policy {
-    /// Whether the policy grants a right to those it applies to. One that cannot be parsed grants nothing.
+    /// Returns true if the policy grants this right. A policy that cannot be parsed grants nothing.
     #[must_use]
     pub fn grants(&self, action: &str) -> bool {
         self.sets(action).unwrap_or(false)
     }
 
-    /// Whether the policy has an action by name or `*`, and its item is not false.
+    /// Returns true if the policy enables the action, by name or through `*`.
     fn sets(&self, action: &str) -> Result<bool, &Fault> {
         let items = self.items.as_ref()?;
         Ok(match items.get(action) {
@@ -441,12 +403,12 @@ impl Policy {
         })
     }
 
-    /// Whether the policy is sound and names only other users.
+    /// Returns true if the policy is valid and clearly does not match the user.
     fn rules_out(&self, who: &Identity<'_>) -> bool {
         self.is_sound && self.user.as_ref().is_ok_and(|users| users.rules_out(who))
     }
 
-    /// Whether the policy is in the scope and has the action, or might have it.
+    /// Returns true if the policy is in the scope and may contain the action.
     fn concerns(&self, lookup: &Lookup<'_>) -> bool {
         let has = |action: &str| {
             self.items.as_ref().map_or(true, |items| items.get(action).is_some() || items.has_star())
@@ -489,7 +451,7 @@ impl Policy {
         {
             return Ok(Err(Column::Time));
         }
-        // Users last: only their conditions may have to ask the outside world.
+        // Check users last, because only user conditions may require a resolver query.
         let user = match &subject.user {
             None => None,
             Some(who) => {

@@ -6,9 +6,9 @@ use crate::algo::radius::dictionary::ReplyAttribute;
 use crate::pattern::matches_pattern;
 use crate::user::UserEntry;
 
-/// Stands for the short names of a user's groups.
+/// Placeholder for the short names of a user's groups.
 const GROUPS: &str = "groups";
-/// Where directories have them.
+/// The LDAP attribute that lists a user's groups.
 const MEMBER_OF: &str = "memberOf";
 
 /// The attributes that a policy sends to RADIUS clients.
@@ -20,7 +20,7 @@ pub struct RadiusReply(pub(crate) Vec<Template>);
 pub(crate) struct Template {
     pub(crate) name: String,
     pub(crate) attribute: ReplyAttribute,
-    /// Up to the placeholder.
+    /// The text before the placeholder.
     text: String,
     placeholder: Option<Placeholder>,
 }
@@ -28,7 +28,7 @@ pub(crate) struct Template {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Placeholder {
     field: String,
-    /// Only values like this, in lower case.
+    /// A lowercase wildcard pattern that filters the values.
     pattern: String,
     after: String,
 }
@@ -44,13 +44,13 @@ impl ActionValue for RadiusReply {
 impl RadiusReply {
     /// The error says what was expected.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        // Two semicolons stand for one inside a value.
+        // `;;` is an escaped semicolon.
         let text = text.replace(";;", "\0");
         let pairs = text.split(';').filter(|pair| !pair.trim().is_empty());
         pairs.map(|pair| Template::parse(&pair.replace('\0', ";"))).collect::<Result<_, _>>().map(Self)
     }
 
-    /// What user stores have to be asked for.
+    /// Returns the user attributes that must be fetched from the resolver.
     pub(super) fn fields(&self) -> impl Iterator<Item = &str> {
         let fields = self.0.iter().filter_map(|template| Some(template.placeholder.as_ref()?.field.as_str()));
         fields.map(|field| if field == GROUPS { MEMBER_OF } else { field })
@@ -63,7 +63,7 @@ impl Template {
         let (name, value) = (name.trim(), value.trim());
         let attribute = ReplyAttribute::find(name).ok_or_else(|| {
             let known: Vec<&str> = ReplyAttribute::names().collect();
-            format!("in the place of {name}, 26.VENDOR.TYPE or one of {}", known.join(", "))
+            format!("instead of {name}, 26.VENDOR.TYPE or one of {}", known.join(", "))
         })?;
         let (text, placeholder) = match value.split_once('{') {
             None => {
@@ -83,7 +83,7 @@ impl Template {
         Ok(Self { name: name.to_owned(), attribute, text: text.to_owned(), placeholder })
     }
 
-    /// One value for each that the user has in the placeholder's field.
+    /// Expands the template once for each matching value of the user's attribute.
     pub(crate) fn values(&self, user: Option<&UserEntry>) -> Vec<String> {
         let Some(Placeholder { field, pattern, after }) = &self.placeholder else {
             return vec![self.text.clone()];
@@ -103,7 +103,7 @@ impl Template {
     }
 }
 
-/// The first value of a distinguished name, without its escapes (RFC 4514 section 2.4).
+/// Returns the unescaped value of a DN's first component (RFC 4514 section 2.4).
 fn short_name(group: &str) -> String {
     let Some((_, value)) = group.split_once('=') else { return group.to_owned() };
     let (mut rest, mut name) = (value.as_bytes(), Vec::new());
@@ -148,14 +148,14 @@ mod tests {
     fn mistakes_are_named() {
         for (text, told) in [
             ("staff", "a list such as"),
-            ("State=1", "in the place of State"),
-            ("26.0.80=1", "in the place of 26.0.80"),
+            ("State=1", "instead of State"),
+            ("26.0.80=1", "instead of 26.0.80"),
             ("Session-Timeout=1h", "a number"),
             ("26.9.2:ipaddr=::1", "an IPv4 address"),
-            ("Class=", "a text"),
+            ("Class=", "a non-empty string"),
             ("Class={a}{b}", "one placeholder"),
             ("Class={a", "one placeholder"),
-            (&format!("Cisco-AVPair={}", "x".repeat(248)), "a shorter text"),
+            (&format!("Cisco-AVPair={}", "x".repeat(248)), "a shorter string"),
         ] {
             assert!(RadiusReply::parse(text).unwrap_err().contains(told), "{text}");
         }

@@ -1,4 +1,4 @@
-//! Users for the tests of this folder.
+//! User fixtures for policy tests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use super::query::{Directory, Identity};
 use crate::decision::Stop;
 use crate::user::{UserEntry, UserId};
 
-/// User stores: logins with their attributes, by resolver.
+/// Users keyed by resolver and login.
 pub(super) struct People(BTreeMap<(&'static str, &'static str), Arc<UserEntry>>);
 
 impl Directory for People {
@@ -18,7 +18,6 @@ impl Directory for People {
 }
 
 impl People {
-    /// Nobody.
     pub(super) fn nobody() -> Self {
         Self(BTreeMap::new())
     }
@@ -31,7 +30,6 @@ impl People {
         people
     }
 
-    /// Adds a user.
     pub(super) fn add(&mut self, resolver: &'static str, login: &'static str, attributes: &[(&str, &str)]) {
         let attributes =
             attributes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
@@ -40,7 +38,7 @@ impl People {
     }
 }
 
-/// A user found through a resolver, whose record has not been read.
+/// Returns an identity whose resolver entry has not been loaded.
 pub(super) const fn identity<'a>(login: &'a str, realm: &'a str, resolver: &'a str) -> Identity<'a> {
     Identity { login, folded: None, realm: Some(realm), resolver: Some(resolver), entry: None }
 }

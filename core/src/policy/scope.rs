@@ -2,40 +2,40 @@
 
 use std::fmt;
 
-/// A scope. Names are compared exactly.
+/// A policy scope. Names are case-sensitive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
-    /// What administrators may do with tokens and users.
+    /// Administrators' rights over tokens and users.
     Admin,
-    /// Who may read the audit trail.
+    /// Access to the audit log.
     Audit,
     /// How users are authenticated.
     Authentication,
-    /// Whether an authenticated user is let in, and what the client is told.
+    /// Access control after authentication, and the details returned to the client.
     Authorization,
-    /// Who may manage the cluster itself.
+    /// Cluster management rights.
     Cluster,
-    /// What tokens look like and how many there may be.
+    /// Properties of new tokens and limits on their number.
     Enrollment,
-    /// Who may fetch OTP values of tokens.
+    /// Retrieval of a token's OTP values.
     GetToken,
-    /// Who may look at the state of the system.
+    /// Access to monitoring data.
     Monitoring,
-    /// Whom to tell about events.
+    /// User notifications.
     Notification,
-    /// A former scope; stored, never consulted.
+    /// Legacy scope that is stored but never evaluated.
     Ocra,
-    /// A former scope; stored, never consulted.
+    /// Legacy scope that is stored but never evaluated.
     Ocra2,
-    /// What is counted.
+    /// Recording of token counts.
     Reporting,
-    /// Who may read the counts.
+    /// Access to recorded token counts.
     ReportingAccess,
-    /// What users may do with their own tokens.
+    /// Users' rights over their own tokens.
     Selfservice,
-    /// Who may read and write the configuration.
+    /// Access to the configuration.
     System,
-    /// Who may use the tools.
+    /// Access to the `/tools` endpoints.
     Tools,
 }
 
@@ -60,7 +60,6 @@ impl Scope {
         Self::Tools,
     ];
 
-    /// The name in policies.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -83,13 +82,12 @@ impl Scope {
         }
     }
 
-    /// The scope with this name.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|scope| scope.name() == name)
     }
 
-    /// Whether an empty `user` or `client` field stands for everybody.
+    /// Returns true if an empty `user` or `client` field defaults to `*`.
     #[must_use]
     pub const fn completes_empty_fields(self) -> bool {
         match self {
@@ -112,13 +110,13 @@ impl Scope {
         }
     }
 
-    /// Whether its users are administrators.
+    /// Returns true if the scope's user column refers to administrators.
     #[must_use]
     pub const fn is_about_administrators(self) -> bool {
         self.knows_star()
     }
 
-    /// Which conditions are ignored by design.
+    /// Returns the conditions that this scope deliberately ignores.
     #[must_use]
     pub const fn ignores(self) -> Ignored {
         match self {
@@ -141,7 +139,7 @@ impl Scope {
         }
     }
 
-    /// Whether `*` is a valid action here, standing for all of them.
+    /// Returns true if `*` can be used to grant all actions.
     #[must_use]
     pub const fn knows_star(self) -> bool {
         match self {
@@ -165,12 +163,9 @@ impl Scope {
     }
 }
 
-/// Conditions a scope does not look at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ignored {
-    /// The realm.
     pub realm: bool,
-    /// The client address.
     pub client: bool,
 }
 

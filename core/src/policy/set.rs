@@ -15,30 +15,24 @@ use super::value::ActionValue as _;
 use crate::record::PolicyV1;
 use crate::user::PolicyName;
 
-/// What an empty time column stands for.
+/// The default for an empty time column.
 const ALWAYS: &str = "* * * * * *;";
 
-/// A policy's texts as administrators see them, with empty columns completed.
+/// A policy's columns as displayed, with defaults filled in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fields {
-    /// `true` in any case, or empty, in the stored text.
+    /// True if the stored value is empty or `true`, ignoring case.
     pub active: bool,
-    /// The scope.
     pub scope: Box<str>,
-    /// The actions.
     pub action: Box<str>,
     /// The realms, in lower case.
     pub realm: Box<str>,
-    /// The users.
     pub user: Box<str>,
-    /// The client addresses.
     pub client: Box<str>,
-    /// The times.
     pub time: Box<str>,
 }
 
 impl Fields {
-    /// Completes the texts of a record.
     #[must_use]
     pub fn of(record: &PolicyV1) -> Self {
         let scope = given(&record.scope);
@@ -48,7 +42,7 @@ impl Fields {
             if text.is_empty() { fallback.into() } else { text.into() }
         };
         let everybody = if completes { "*" } else { "" };
-        // The client counts even in scopes where LinOTP ignores it: nobody ever filled it in there.
+        // Tessera checks the client even in scopes where LinOTP ignores it, so existing policies leave it empty there.
         let any_client = Scope::find(scope).is_some_and(|scope| scope != Scope::Notification);
         let active = given(&record.active);
         Self {
@@ -63,7 +57,7 @@ impl Fields {
     }
 }
 
-/// The text of a column; the word `None` comes from old exports and means empty.
+/// Maps a blank column or `None`, which old exports contain, to the empty string.
 pub(super) fn given(text: &str) -> &str {
     match text.trim() {
         "" | "None" => "",
@@ -74,16 +68,12 @@ pub(super) fn given(text: &str) -> &str {
 /// Why a stored policy cannot be applied. Every lookup that reaches the column fails.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// The action column.
     #[error("action: {0}")]
     Action(#[from] ItemsError),
-    /// The user column.
     #[error("user: {0}")]
     User(#[from] InvalidUser),
-    /// The client column.
     #[error("client: {0}")]
     Client(#[from] InvalidClient),
-    /// The time column.
     #[error("time: {0}")]
     Time(#[from] InvalidTime),
 }
@@ -91,13 +81,11 @@ pub enum Fault {
 /// A compiled policy.
 #[derive(Clone, Debug)]
 pub struct Policy {
-    /// Its name.
     pub name: PolicyName,
-    /// Its texts.
     pub fields: Fields,
-    /// The texts as they are stored.
+    /// The stored record, without defaults.
     pub record: Arc<PolicyV1>,
-    /// Its scope, if that is a known one.
+    /// `None` if the scope is unknown.
     pub scope: Option<Scope>,
     /// Whether all columns can be parsed.
     pub(super) is_sound: bool,
@@ -109,7 +97,7 @@ pub struct Policy {
 }
 
 impl Policy {
-    /// Compiles a record. A column that cannot be parsed is kept as a fault.
+    /// Compiles a record. Parse errors are stored per column instead of being returned.
     #[must_use]
     pub fn compile(name: PolicyName, record: Arc<PolicyV1>) -> Self {
         let fields = Fields::of(&record);
@@ -134,13 +122,13 @@ impl Policy {
         policy
     }
 
-    /// The first column that cannot be parsed.
+    /// Returns the first parse error.
     #[must_use]
     pub fn fault(&self) -> Option<&Fault> {
         self.faults().next()
     }
 
-    /// The columns that cannot be parsed.
+    /// Returns the parse errors of all columns.
     pub fn faults(&self) -> impl Iterator<Item = &Fault> {
         let faults = [
             self.items.as_ref().err(),
@@ -151,30 +139,21 @@ impl Policy {
         faults.into_iter().flatten()
     }
 
-    /// The actions, unless they cannot be parsed.
-    ///
-    /// # Errors
-    /// The fault of the action column.
     pub fn items(&self) -> Result<&Items, &Fault> {
         self.items.as_ref()
     }
 
-    /// The condition on users, unless it cannot be parsed.
-    ///
-    /// # Errors
-    /// The fault of the user column.
     pub fn user(&self) -> Result<&UserCondition, &Fault> {
         self.user.as_ref()
     }
 
-    /// How the policy matches a realm, given in lower case.
     #[must_use]
     pub fn realm(&self) -> &RealmCondition {
         &self.realm
     }
 }
 
-/// Policies that are to be written, by name; `None` stands for one that is to be deleted.
+/// Pending policy changes by name. `None` means deletion.
 pub type Changes = BTreeMap<PolicyName, Option<Arc<Policy>>>;
 
 /// All policies, with the active ones indexed by scope and action.
@@ -188,9 +167,9 @@ pub struct PolicySet {
 #[derive(Clone, Debug, Default)]
 struct ScopeIndex {
     active: Vec<Arc<Policy>>,
-    /// By the keys that occur in the scope; every list includes the policies of `any`.
+    /// Policies by action name. Every list also includes those in `any`.
     by_action: BTreeMap<Box<str>, Vec<Arc<Policy>>>,
-    /// Those that concern every action: with a `*`, or with actions that cannot be parsed.
+    /// Policies that may affect any action, because they contain `*` or cannot be parsed.
     any: Vec<Arc<Policy>>,
 }
 
@@ -247,8 +226,7 @@ impl PolicySet {
         Self { all, scopes }
     }
 
-    /// The set with these changes: each policy stands in the place of the one with its name or joins the others; `None` is one
-    /// that is gone.
+    /// Returns a copy of the set with `changes` applied.
     #[must_use]
     pub fn with(&self, changes: &Changes) -> Self {
         let mut all = self.all.clone();
@@ -261,18 +239,17 @@ impl PolicySet {
         Self::of(all)
     }
 
-    /// A policy by its name.
     #[must_use]
     pub fn get(&self, name: &PolicyName) -> Option<&Arc<Policy>> {
         self.all.get(name)
     }
 
-    /// All policies, inactive ones included, ordered by name.
+    /// Iterates over all policies, including inactive ones, in name order.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<Policy>> {
         self.all.values()
     }
 
-    /// The attributes of users that active policies look at or send, ordered by name.
+    /// Returns the sorted user attributes that active policies use in conditions or RADIUS replies.
     #[must_use]
     pub fn attributes(&self) -> Arc<[Box<str>]> {
         let active = self.all.values().filter(|policy| policy.fields.active);
@@ -288,25 +265,25 @@ impl PolicySet {
         names.into_iter().map(Box::from).collect()
     }
 
-    /// Whether a scope has an active policy: only then is it restricted.
+    /// Returns true if the scope has an active policy. Scopes without one are unrestricted.
     #[must_use]
     pub fn has_active(&self, scope: Scope) -> bool {
         self.scopes.contains_key(&scope)
     }
 
-    /// Whether an active policy may set an action, for anybody.
+    /// Returns true if an active policy might set the action for some user.
     #[must_use]
     pub fn may_say(&self, scope: Scope, action: &str) -> bool {
         !self.candidates(scope, Some(action)).is_empty()
     }
 
-    /// Whether an active policy of any scope says what administrators may do.
+    /// Returns true if any active policy restricts administrators.
     #[must_use]
     pub fn limits_administrators(&self) -> bool {
         self.scopes.keys().any(|scope| scope.is_about_administrators())
     }
 
-    /// The active policies of a scope that may concern an action, or all of them.
+    /// Returns the scope's active policies, optionally only those that may affect `action`.
     pub(super) fn candidates(&self, scope: Scope, action: Option<&str>) -> &[Arc<Policy>] {
         let Some(index) = self.scopes.get(&scope) else { return &[] };
         match action {
@@ -331,7 +308,7 @@ mod tests {
         let closed = Fields::of(&record("notification", "enrollment"));
         assert_eq!((&*closed.user, &*closed.client, &*closed.time), ("", "", ALWAYS));
         let system = Fields::of(&record("system", "*"));
-        assert_eq!((&*system.user, &*system.client), ("", "*"), "or else it would lock everybody out");
+        assert_eq!((&*system.user, &*system.client), ("", "*"), "an empty client must not lock out all administrators");
         let old = PolicyV1 {
             user: "None".into(),
             client: " None ".into(),

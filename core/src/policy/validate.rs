@@ -1,4 +1,4 @@
-//! What is checked before a policy is written.
+//! Validation of policies before they are stored.
 
 use super::catalogue::authentication::AUTH_CACHE;
 use super::catalogue::authorization::RADIUS_REPLY;
@@ -12,7 +12,6 @@ use super::value::{ActionValue, AuthCache, IntOrDuration, Kind, words};
 use crate::record::PolicyV1;
 use crate::settings::parse_switch;
 
-/// Why an action is not written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidAction {
     /// The scope does not exist.
@@ -21,41 +20,29 @@ pub enum InvalidAction {
     /// The action does not exist in the scope.
     #[error("there is no action '{action}' in scope {scope}")]
     Unknown {
-        /// The scope.
         scope: Scope,
-        /// The action.
         action: Box<str>,
     },
-    /// A value is needed.
-    #[error("action '{0}' needs a value: write {0}=...")]
+    #[error("action '{0}' needs a value: use {0}=...")]
     Bare(&'static str),
-    /// The value is not one the action may have.
     #[error("action '{action}' cannot be '{value}': {expected} is expected")]
     Value {
-        /// The action.
         action: &'static str,
-        /// The value.
         value: Box<str>,
-        /// What would be right.
         expected: Box<str>,
     },
 }
 
-/// Why another text of a policy is not written.
+/// An invalid `active` or `time` column.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidText {
-    /// Neither yes nor no.
-    #[error("active: '{0}' is neither yes nor no; write True or False")]
+    #[error("active: '{0}' is not a boolean; use True or False")]
     Active(Box<str>),
-    /// The time column.
     #[error("time: {0}")]
     Time(#[from] InvalidTime),
 }
 
-/// The stored form of whether a policy is active: the only word that makes a stored policy active is `True`.
-///
-/// # Errors
-/// [`InvalidText::Active`].
+/// Normalizes the `active` column. In stored policies, `True` is the only word that means active.
 pub fn written_active(text: &str) -> Result<&str, InvalidText> {
     if given(text).is_empty() || matches!(text.trim(), word if word.eq_ignore_ascii_case("true")) {
         return Ok(text.trim());
@@ -67,10 +54,7 @@ pub fn written_active(text: &str) -> Result<&str, InvalidText> {
     }
 }
 
-/// The texts of a policy in their stored form, so that every node reads what the administrator means.
-///
-/// # Errors
-/// [`InvalidText`].
+/// Converts a policy to its stored form, which nodes of all versions interpret identically.
 pub fn written(record: PolicyV1) -> Result<PolicyV1, InvalidText> {
     let active = written_active(&record.active)?.into();
     let time = if given(&record.time).is_empty() { record.time } else { time::written(&record.time)?.into() };
@@ -79,11 +63,8 @@ pub fn written(record: PolicyV1) -> Result<PolicyV1, InvalidText> {
 
 /// Checks the actions of a policy.
 ///
-/// A text or a set without a value is always refused. Whether an action exists and its value is right is checked only
-/// if `completely`, following the setting `policy_action_validation`.
-///
-/// # Errors
-/// [`InvalidAction`].
+/// A string or set action without a value is always rejected. Action names and values are only checked if `strict` is
+/// set, which follows the `policy_action_validation` setting.
 pub fn check_actions(scope: &str, items: &Items, completely: bool) -> Result<(), InvalidAction> {
     let known = Scope::find(scope);
     if completely && known.is_none() && !is_misspelt(scope, items) {
@@ -97,9 +78,6 @@ pub fn check_actions(scope: &str, items: &Items, completely: bool) -> Result<(),
 }
 
 /// Checks one action, as [`check_actions`] does.
-///
-/// # Errors
-/// [`InvalidAction`].
 pub fn check_action(
     scope: Scope,
     key: &str,
@@ -119,13 +97,13 @@ pub fn check_action(
     if completely { check_value(definition, written) } else { Ok(()) }
 }
 
-/// Values with a grammar of their own are always checked: a mistake in them would refuse every login.
+/// Checks values that have their own syntax. This always runs, because an error in them would fail every login.
 fn check_grammar(action: &'static str, written: &Written) -> Result<(), InvalidAction> {
     let value = Box::<str>::read(written).unwrap_or_default();
     let expected = if action == RADIUS_REPLY.name {
         RadiusReply::parse(&value).err()
     } else if action == AUTH_CACHE.name && AuthCache::read(written).is_none() {
-        Some("a time of a day at most with a number of repeats, such as 10s/2,".to_owned())
+        Some("a duration of at most one day and a repeat count, such as 10s/2,".to_owned())
     } else {
         None
     };
@@ -182,11 +160,11 @@ fn expectation(definition: &Definition) -> String {
     match (definition.values, definition.kind) {
         (Values::OneOf(list), _) => format!("one of {}", list.join(", ")),
         (Values::Within(least, most), _) => format!("a number from {least} to {most}"),
-        (Values::Parts(list), _) => format!("a list of {}, separated by blanks,", list.join(", ")),
+        (Values::Parts(list), _) => format!("a space-separated list of {}", list.join(", ")),
         (Values::Any, Kind::Bool) => "true or false".to_owned(),
         (Values::Any, Kind::Int) => "a number".to_owned(),
         (Values::Any, Kind::IntOrDuration) => "a number or a duration such as '8d 1m'".to_owned(),
-        (Values::Any, Kind::Text | Kind::Set) => "a text".to_owned(),
+        (Values::Any, Kind::Text | Kind::Set) => "a string".to_owned(),
     }
 }
 
@@ -199,14 +177,14 @@ pub enum Lockout {
     /// The policy names no realm.
     #[error("the policy has no realm")]
     NoRealm,
-    /// Nobody could write the configuration any more.
+    /// No administrator could change the configuration anymore.
     #[error("no active system policy with the action 'write' or '*' would remain")]
     NoWriter,
 }
 
-/// The reason to warn about a change of a system policy; the last one that applies.
+/// Checks whether a change to a system policy could lock administrators out.
 ///
-/// `others` are all other policies; `changed` is the policy as written, or as it was before its deletion.
+/// `changed` is the policy being written or deleted, and `others` are all remaining policies.
 pub fn lockout<'a, P: Iterator<Item = &'a Policy>>(
     others: P,
     changed: &Policy,
@@ -335,7 +313,6 @@ mod tests {
         }
     }
 
-    /// What nobody can have meant is refused even where actions are not checked.
     #[test]
     fn without_validation_only_missing_values_are_refused() {
         for (scope, action, expected) in [

@@ -1,25 +1,20 @@
-//! The types of action values: how a stored value is read at run time.
+//! Typed action values and their parsers.
 
 use super::items::Written;
 use crate::settings::parse_duration;
 
-/// The type of an action's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// On or off.
     Bool,
-    /// A number.
     Int,
-    /// Any text.
     Text,
-    /// One word, or several separated by blanks.
+    /// One or more space-separated words.
     Set,
-    /// A number, or a duration.
     IntOrDuration,
 }
 
 impl Kind {
-    /// The name in `getPolicyDef`.
+    /// Returns the type name used by `getPolicyDef`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -33,14 +28,13 @@ impl Kind {
 
 /// A type that an action's value can be read as.
 pub trait ActionValue: Sized + PartialEq {
-    /// Its type in the catalogue.
     const KIND: Kind;
 
-    /// Reads a written value; `None` if it is not of this type, which makes the request fail.
+    /// Parses a raw value. `None` means that it has the wrong type, which fails the request.
     fn read(written: &Written) -> Option<Self>;
 }
 
-/// A switch. `yes` and `on` count as true, and so does every number but zero.
+/// `true`, `yes`, `on` and positive numbers count as true.
 impl ActionValue for bool {
     const KIND: Kind = Kind::Bool;
 
@@ -80,7 +74,6 @@ impl ActionValue for Box<str> {
     }
 }
 
-/// Words separated by blanks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Words(pub Vec<Box<str>>);
 
@@ -96,7 +89,7 @@ impl ActionValue for Words {
     }
 }
 
-/// The words of a list separated by blanks; surplus blanks are ignored.
+/// Splits a whitespace-separated list.
 pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split_whitespace()
 }
@@ -104,7 +97,7 @@ pub fn words(text: &str) -> impl Iterator<Item = &str> {
 /// A number, or a duration in seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IntOrDuration {
-    /// A number whose unit the action knows.
+    /// A number whose unit depends on the action.
     Int(i64),
     /// A duration in seconds.
     Seconds(u64),
@@ -128,24 +121,24 @@ fn is_digits(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// What precedes (or follows) the OTP.
+/// The credential that accompanies the OTP.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OtpPinMode {
     /// The token's PIN.
     #[default]
     TokenPin,
-    /// The password of the user store.
+    /// The user's resolver password.
     Password,
     /// Nothing: everything submitted is the OTP.
     OnlyOtp,
-    /// Anything.
+    /// Any PIN is accepted.
     IgnorePin,
 }
 
 impl ActionValue for OtpPinMode {
     const KIND: Kind = Kind::Set;
 
-    /// An unknown value stands for the token's PIN, as in LinOTP.
+    /// Unknown values select the token PIN, as in LinOTP.
     fn read(written: &Written) -> Option<Self> {
         let text = match written {
             Written::On => "1",
@@ -161,17 +154,17 @@ impl ActionValue for OtpPinMode {
     }
 }
 
-/// When locks end if a policy has the action without a value, in seconds.
+/// The lock duration if `lock_ends` has no value.
 pub(crate) const USUAL: u64 = 15 * 60;
 
-/// The value of `lock_ends`: after how many seconds a first lock ends; `None` for locks that last until a reset.
+/// The value of `lock_ends`: the duration of the first lock in seconds, or `None` to stay locked until a reset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LockEnds(pub Option<u64>);
 
 impl ActionValue for LockEnds {
     const KIND: Kind = Kind::IntOrDuration;
 
-    /// 0 and `false` mean that locks never end. As a number of seconds, 0 would mean that there are no locks.
+    /// 0 and `false` mean that locks never expire. Taken literally, 0 seconds would disable locking.
     fn read(written: &Written) -> Option<Self> {
         let seconds = match (written, IntOrDuration::read(written)) {
             (Written::On, _) => USUAL,
@@ -186,9 +179,9 @@ impl ActionValue for LockEnds {
 /// The value of `auth_cache`: `10s/2`, or `8h` for any number of repeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AuthCache {
-    /// From the login on; 0 turns it off.
+    /// Lifetime measured from the login. 0 disables the cache.
     pub seconds: u64,
-    /// How often the login may be repeated.
+    /// How many times the login may be repeated.
     pub repeats: u32,
 }
 

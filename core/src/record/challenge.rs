@@ -16,11 +16,10 @@ pub struct ChallengeV1 {
     pub message: Box<str>,
     /// Type-specific data, JSON text.
     pub data: Box<str>,
-    /// When it was created.
     pub created_at: UnixMillis,
-    /// When the record may be removed. The configuration decides at reading time whether it can still be answered.
+    /// When the record may be removed. Whether the challenge is still valid depends on the current configuration.
     pub expires_at: UnixMillis,
-    /// Whether it can still be answered.
+    /// Whether the challenge can still be answered.
     pub open: bool,
     /// The user confirmed (`true`) or refused (`false`) it, for types that support this.
     pub confirmed: Option<bool>,
@@ -28,12 +27,12 @@ pub struct ChallengeV1 {
     pub received_count: u32,
     /// An answer has arrived.
     pub received: bool,
-    /// The last answer was right.
+    /// The last answer was correct.
     pub valid: bool,
 }
 
 impl ChallengeV1 {
-    /// Returns true if both ask the same token the same thing at the same time, as the copy of a challenge does.
+    /// Returns true if both challenges have the same token, data and creation time, as copies do.
     #[must_use]
     pub fn asks_the_same(&self, other: &Self) -> bool {
         (&self.serial, &self.data, self.created_at) == (&other.serial, &other.data, other.created_at)
@@ -47,7 +46,7 @@ pub struct RevocationV1 {
     pub expires_at: UnixMillis,
 }
 
-/// The answer to a check that its client may repeat (`Idempotency-Key`).
+/// The stored reply to a request with an `Idempotency-Key`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplyV1 {
     /// Keyed hash of the request, so that no other request gets the answer.
@@ -56,45 +55,41 @@ pub struct ReplyV1 {
     pub expires_at: UnixMillis,
     /// Whether the login was accepted.
     pub accepted: bool,
-    /// Lengths of PIN and OTP in the order they were sent, if the client wanted them.
+    /// Lengths of PIN and OTP in the order they were sent, if the client requested them.
     pub auth_info: Option<Vec<(Box<str>, u32)>>,
     /// The root transaction, if several tokens were challenged.
     pub root: Option<TransactionId>,
     /// The tokens that were challenged.
     pub challenges: Vec<ChallengedV1>,
-    /// What else policies let the client know, as JSON text.
+    /// Additional details that policies disclose to the client, as JSON.
     pub detail: Option<Box<str>>,
 }
 
-/// What a client was told about one challenged token.
+/// The part of a stored reply that describes one challenge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChallengedV1 {
-    /// The id to answer.
+    /// The ID that the client's response must include.
     pub transaction_id: TransactionId,
     /// Prompt, or payload for the authenticator.
     pub message: Box<str>,
-    /// The token.
     pub serial: Serial,
-    /// Its type.
     pub token_type: TokenType,
-    /// Its description.
     pub description: Box<str>,
-    /// What else its type told the client, by name.
+    /// Additional attributes specific to the token type.
     pub attributes: Vec<(Box<str>, ChallengeAttributeV1)>,
 }
 
-/// A further member of what a client was told about a challenge.
+/// An additional attribute in a challenge reply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChallengeAttributeV1 {
-    /// A text.
     Text(Box<str>),
-    /// A text that is also shown as a QR code.
+    /// A string that is also shown as a QR code.
     Code(Box<str>),
     /// Any other JSON value, as JSON text.
     Json(Box<str>),
 }
 
-/// The root of a transaction id: the part before the dot.
+/// Returns the part of a transaction ID before the dot.
 pub(crate) fn root(id: &TransactionId) -> TransactionId {
     match id.as_str().split_once('.') {
         Some((root, _)) => TransactionId::from(root),

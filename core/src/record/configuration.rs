@@ -1,4 +1,4 @@
-//! Records an administrator configures the cluster with.
+//! Configuration records.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub struct RealmV1 {
     pub resolvers: Vec<ResolverSpec>,
 }
 
-/// The kind of user store behind a resolver.
+/// A resolver's backend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum ResolverKind {
     /// A file in passwd format.
@@ -37,9 +37,8 @@ pub enum Parameter {
 /// A resolver definition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResolverV1 {
-    /// The kind of user store.
     pub kind: ResolverKind,
-    /// Parameters by LinOTP's names (`fileName`, `LDAPURI`, …).
+    /// Parameters keyed by LinOTP's names (`fileName`, `LDAPURI`, …).
     pub parameters: BTreeMap<Box<str>, Parameter>,
     /// A managed resolver: its users are imported, and it can only be renamed.
     pub readonly: bool,
@@ -48,33 +47,30 @@ pub struct ResolverV1 {
 /// A value of the system configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SettingValue {
-    /// Shown as it is.
+    /// Stored and shown in plaintext.
     Plain(Box<str>),
-    /// Stored sealed, never shown.
+    /// Stored encrypted, never shown.
     Secret(Sealed),
 }
 
 /// An entry of the system configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SettingV1 {
-    /// The value.
     pub value: SettingValue,
-    /// The type given with it, informational (`password` values are stored sealed).
+    /// The declared type. It is informational, except that `password` values are encrypted.
     pub kind: Box<str>,
-    /// The description given with it.
     pub description: Box<str>,
 }
 
 /// A local administrator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdminV1 {
-    /// argon2id hash of the password in PHC form, sealed.
+    /// The encrypted argon2id password hash in PHC format.
     pub password: Sealed,
 }
 
 /// A secret that all nodes share, such as the key that signs session tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterSecretV1 {
-    /// The secret bytes, sealed.
     pub secret: Sealed,
 }

@@ -1,4 +1,4 @@
-//! Gateways that ask by RADIUS, and logins that they may send again.
+//! Records for RADIUS clients and cached logins.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,39 +6,35 @@ use crate::secret::Sealed;
 use crate::time::UnixMillis;
 use crate::user::{RealmName, Serial};
 
-/// A RADIUS client, under its name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GatewayV1 {
-    /// Where it asks from: networks with their prefix length.
+    /// Allowed source networks in CIDR notation.
     pub networks: Vec<Box<str>>,
-    /// How it proves who it is.
     pub credential: GatewayCredential,
-    /// The realm of its users; without one their logins say it.
+    /// The realm of the client's users. If `None`, it is derived from the login.
     pub realm: Option<RealmName>,
     /// Whether its requests may lack a Message-Authenticator.
     pub allows_unsigned: bool,
 }
 
-/// How a gateway proves who it is. Appended to, never reordered: the position is the stored form.
+/// How a RADIUS client authenticates. Variants are stored by position, so only append new ones.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GatewayCredential {
-    /// Over UDP, by a shared secret.
+    /// A shared secret, over UDP.
     Secret(Sealed),
-    /// Over TLS, by a certificate for this host name.
+    /// A certificate for this host name, over TLS.
     Certificate(Box<str>),
 }
 
-/// A login that the same credential may stand for again (`auth_cache`).
+/// A successful login whose credential may be reused (`auth_cache`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CachedLoginV1 {
-    /// The token.
     pub serial: Serial,
-    /// The nonce of its sealed seed, which is another one after a new enrolment.
+    /// The nonce of the token's encrypted seed, which changes on re-enrollment.
     pub seed_nonce: Option<[u8; 12]>,
-    /// When its OTP was accepted.
+    /// When the OTP was accepted.
     pub accepted_at: UnixMillis,
-    /// When it ends at the latest.
     pub expires_at: UnixMillis,
-    /// How often it was repeated.
+    /// How many times the credential has been reused.
     pub repeats: u32,
 }

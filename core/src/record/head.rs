@@ -1,4 +1,4 @@
-//! What lists need from a token, read in place: a list may have a million tokens and show fifty of them.
+//! Zero-copy views of token records, for lists that scan a million tokens to show fifty.
 
 use std::fmt;
 use std::ops::Deref;
@@ -13,8 +13,8 @@ use crate::secret::{KeyId, PinHash};
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
-/// A text as held in the state. Lists compare most texts and forget them; only texts that somebody reads are checked to
-/// be UTF-8, which takes longer than the comparison.
+/// A borrowed string with deferred UTF-8 validation. Lists only compare most strings, which is cheaper than validating
+/// them.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HeldText<'a>(&'a [u8]);
 
@@ -23,13 +23,13 @@ impl<'a> HeldText<'a> {
         Self(encoding)
     }
 
-    /// The text. It was valid when it was stored.
+    /// Validates and returns the string. It was valid UTF-8 when stored.
     #[must_use]
     pub fn as_str(self) -> &'a str {
         str::from_utf8(self.0).unwrap_or_default()
     }
 
-    /// Its encoding, which sorts the same way.
+    /// Returns the bytes, which sort in the same order as the string.
     #[must_use]
     pub const fn as_bytes(self) -> &'a [u8] {
         self.0
@@ -63,7 +63,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for HeldText<'a> {
 /// The beginning of an encoded [`super::Record::Token`]; other records are not read.
 #[derive(Debug, Deserialize)]
 pub enum TokenRecord<'a> {
-    /// Up to the last field that lists need.
+    /// The fields up to the last one that lists need.
     #[serde(borrow)]
     Token(TokenHead<'a>),
 }
@@ -71,17 +71,15 @@ pub enum TokenRecord<'a> {
 /// An encoded [`super::Record::Usage`]; other records are not read.
 #[derive(Debug, Deserialize)]
 pub enum UsageRecord {
-    /// Nothing of a token.
+    /// Placeholder that keeps the variant indexes aligned.
     Token,
-    /// The whole usage.
     Usage(UsageV1),
 }
 
-/// A token without its secrets, digits, windows and information. The fields are in the order of [`TokenV1`], so that it
-/// is read from the encoding of one; skipped fields leave nothing behind.
+/// The token fields that lists need. The field order must match [`TokenV1`], whose encoding this is decoded from.
+/// Skipped fields have type `()`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct TokenHead<'a> {
-    /// The type.
     pub token_type: TokenType,
     #[serde(deserialize_with = "pass_sealed")]
     seed: (),
@@ -95,25 +93,22 @@ pub struct TokenHead<'a> {
     /// The names of the realms, in order.
     #[serde(borrow)]
     pub realms: Names<'a>,
-    /// Description.
     #[serde(borrow)]
     pub description: HeldText<'a>,
     /// Number of failures after which the token is locked.
     #[serde(deserialize_with = "last_number")]
     pub fail_count_max: u32,
-    /// Enabled.
     pub active: bool,
-    /// When the token was created.
     pub created_at: UnixMillis,
-    /// The end of its validity, as it is written in the information.
+    /// The unparsed `validity_period_end` from the token info.
     #[serde(borrow, deserialize_with = "end_of_validity")]
     pub ends: Option<HeldText<'a>>,
 }
 
-/// An [`Owner`] in place.
+/// A borrowed [`Owner`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 pub struct OwnerHead<'a> {
-    /// Specification of the resolver the user lives in.
+    /// The specification of the user's resolver.
     #[serde(borrow)]
     pub resolver: HeldText<'a>,
     /// The user's id inside that resolver.
@@ -121,12 +116,11 @@ pub struct OwnerHead<'a> {
     pub user_id: HeldText<'a>,
 }
 
-/// Names read in place. Most tokens are in one realm or none, and need no memory for it.
+/// Borrowed names. Avoids allocating in the common case of at most one realm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Names<'a> {
-    /// A single name.
     One(HeldText<'a>),
-    /// Any other number.
+    /// Zero names, or more than one.
     Several(Vec<HeldText<'a>>),
 }
 
@@ -178,7 +172,6 @@ impl<'de> Visitor<'de> for NamesVisitor {
 }
 
 impl OwnerHead<'_> {
-    /// The owner alone.
     #[must_use]
     pub fn to_owner(self) -> Owner {
         Owner { resolver: self.resolver.as_str().into(), user_id: self.user_id.as_str().into() }
@@ -212,9 +205,9 @@ impl<'a> From<&'a TokenV1> for TokenHead<'a> {
     }
 }
 
-/// As [`crate::secret::Sealed`].
+/// Mirrors the encoding of [`crate::secret::Sealed`].
 #[derive(Deserialize)]
-#[expect(dead_code, reason = "a sealed secret is passed over")]
+#[expect(dead_code, reason = "decoded only to be skipped")]
 struct SealedForm<'a> {
     key: KeyId,
     #[serde(deserialize_with = "encoding::octets")]
@@ -222,9 +215,9 @@ struct SealedForm<'a> {
     ciphertext: &'a [u8],
 }
 
-/// As [`super::Pin`].
+/// Mirrors the encoding of [`super::Pin`].
 #[derive(Deserialize)]
-#[expect(dead_code, reason = "what a PIN is made of is passed over")]
+#[expect(dead_code, reason = "decoded only to be skipped")]
 enum PinForm<'a> {
     Unset,
     Hashed(PinHash),
@@ -240,12 +233,11 @@ fn pass_pin<'de, D: Deserializer<'de>>(from: D) -> Result<(), D::Error> {
     PinForm::deserialize(from).map(drop)
 }
 
-/// The key of the end of a token's validity.
 const END: &str = "validity_period_end";
 
-/// As [`super::InfoValue`].
+/// Mirrors the encoding of [`super::InfoValue`].
 #[derive(Deserialize)]
-#[expect(dead_code, reason = "only texts are looked at")]
+#[expect(dead_code, reason = "only string values are read")]
 enum InfoForm<'a> {
     #[serde(borrow)]
     Text(HeldText<'a>),
@@ -278,7 +270,7 @@ impl<'de> Visitor<'de> for EndVisitor {
     }
 }
 
-/// The highest number of failures, after the digits and both windows.
+/// Skips `digits` and both windows, then reads `fail_count_max`.
 fn last_number<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
     <[u32; 4]>::deserialize(from).map(|[.., last]| last)
 }

@@ -1,4 +1,4 @@
-//! Providers of messages, and messages on their way.
+//! Records for message providers and the outbox.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,62 +6,54 @@ use crate::secret::Sealed;
 use crate::time::UnixMillis;
 use crate::user::{ProviderName, Serial, TransactionId};
 
-/// A provider of messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderV1 {
-    /// Its class as it was given: one of LinOTP's names.
+    /// The LinOTP class name, as entered.
     pub class: Box<str>,
-    /// Seconds, or seconds to connect and seconds to reply, as they were given.
+    /// One timeout, or connect and read timeouts, in seconds and as entered.
     pub timeout: Box<str>,
-    /// Its settings: a JSON object, sealed as a whole because passwords are among them.
+    /// The settings as a JSON object, encrypted because they include passwords.
     pub config: Sealed,
-    /// The password that protects the definition, if one does.
+    /// An optional password that protects the definition.
     pub managed: Option<Sealed>,
 }
 
 /// A message with an OTP to be delivered. It is removed once it is delivered or has expired.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageV1 {
-    /// How it reaches its user.
     pub channel: Channel,
     /// The providers that may be tried, in this order.
     pub providers: Vec<ProviderName>,
-    /// Address, OTP and text as JSON, sealed.
+    /// Recipient, OTP and text as encrypted JSON.
     pub content: Sealed,
-    /// The challenge it belongs to, which is removed too if nobody takes the message.
+    /// The associated challenge, which is removed if delivery fails.
     pub challenge: Option<TransactionId>,
-    /// The token that was enrolled with it, which is then removed too: nobody has heard of it.
+    /// A token enrolled along with this message. It is removed if delivery fails, since the user never learned of it.
     pub enrolled: Option<Serial>,
-    /// Until then one node is responsible for it; afterwards the leader delivers it.
+    /// When the sending node's claim expires and the leader takes over delivery.
     pub claimed_until: UnixMillis,
-    /// When it is no longer of any use.
     pub expires_at: UnixMillis,
 }
 
-/// How an OTP reaches its user. Appended to, never reordered: the position is the stored form.
+/// A delivery channel. Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Channel {
-    /// A text message.
     Sms,
-    /// An e-mail.
     Email,
-    /// A telephone call.
     Voice,
-    /// A notification to an app.
     Push,
 }
 
 impl Channel {
-    /// All channels.
     pub const ALL: [Self; 4] = [Self::Sms, Self::Email, Self::Voice, Self::Push];
 
-    /// The channel with this name, in any case.
+    /// Looks up a channel by name, ignoring case.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|channel| channel.name().eq_ignore_ascii_case(name))
     }
 
-    /// The configuration key that names its default provider.
+    /// Returns the configuration key for the channel's default provider.
     #[must_use]
     pub const fn default_key(self) -> &'static str {
         match self {
@@ -72,7 +64,7 @@ impl Channel {
         }
     }
 
-    /// The prefix of its providers' configuration keys.
+    /// Returns the configuration key prefix for the channel's providers.
     #[must_use]
     pub const fn config_key(self) -> &'static str {
         match self {
@@ -83,7 +75,7 @@ impl Channel {
         }
     }
 
-    /// The `type` of its providers.
+    /// Returns the provider `type` used in the API.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -1,4 +1,4 @@
-//! The nodes of the cluster: which ids were assigned, to whom, and which are never used again.
+//! The registry of assigned and retired node IDs.
 
 use std::collections::BTreeMap;
 
@@ -12,19 +12,17 @@ pub struct NodesV1 {
     /// The highest id ever assigned; it only grows. An id up to this one without an entry was assigned once and is
     /// retired.
     pub last_id: u64,
-    /// What became of the ids.
     pub nodes: BTreeMap<u64, NodeEntry>,
 }
 
-/// What a node id stands for.
+/// The state of a node ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NodeEntry {
-    /// One of the first nodes, named in the configuration of the node that created the cluster; it may register once,
-    /// without a token.
+    /// An initial node, listed in the bootstrap node's configuration. It may register once, without a token.
     Expected,
     /// A node that may register once, with a token.
     Invited(InvitationV1),
-    /// A node with a data directory, which belongs to the cluster.
+    /// A registered node, tied to one data directory.
     Member(NodeMemberV1),
     /// Removed, or never used. Permanent.
     Retired(UnixMillis),
@@ -35,7 +33,6 @@ pub enum NodeEntry {
 pub struct InvitationV1 {
     /// SHA-256 of the token.
     pub token_hash: [u8; 32],
-    /// When the token expires.
     pub expires_at: UnixMillis,
     /// The member that the new node replaces.
     pub replaces: Option<u64>,
@@ -44,16 +41,15 @@ pub struct InvitationV1 {
 /// A node that belongs to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeMemberV1 {
-    /// Drawn when its data directory was created. An emptied directory gets another one, and is refused.
+    /// A random ID of the data directory. A wiped directory gets a new one and is rejected.
     pub incarnation: [u8; 16],
-    /// `host:port` where the other nodes reach it.
+    /// The `host:port` for cluster traffic.
     pub raft_addr: Box<str>,
-    /// Base URL of its web API.
+    /// Base URL of the HTTP API.
     pub api_url: Box<str>,
-    /// When it registered.
     pub joined_at: UnixMillis,
-    /// The member to remove once this one votes.
+    /// The member to remove once this one becomes a voter.
     pub replaces: Option<u64>,
-    /// One of the first nodes of the cluster, which vote as soon as they have caught up.
+    /// Whether this is an initial node. Initial nodes become voters as soon as they catch up.
     pub first: bool,
 }

@@ -1,7 +1,7 @@
-//! Keys as bytes that sort like the keys: a node arranges its records by them in memory.
+//! An order-preserving byte encoding of keys, used for the in-memory state.
 //!
-//! These bytes are neither stored nor sent and may change with every version. The kind of a key is a number, the
-//! position of its variant, followed by the unchanged text.
+//! The encoding is never stored or sent, so it may change between versions. It consists of the variant index followed
+//! by the key's string.
 
 use std::str;
 
@@ -46,7 +46,7 @@ impl Key {
         to.extend_from_slice(text.as_bytes());
     }
 
-    /// Reads what [`Self::write_ordered`] wrote; `None` for anything else.
+    /// Decodes the output of [`Self::write_ordered`].
     #[must_use]
     pub fn from_ordered(bytes: &[u8]) -> Option<Self> {
         let (kind, text) = bytes.split_first()?;
@@ -86,20 +86,20 @@ impl Key {
     }
 }
 
-/// The serial number in the ordered bytes of a [`Key::Token`]; `None` for other keys.
+/// Extracts the serial from an encoded [`Key::Token`]. Returns `None` for other keys.
 #[must_use]
 pub fn token_serial(ordered: &[u8]) -> Option<&str> {
     str::from_utf8(ordered.strip_prefix(&[0])?).ok()
 }
 
-/// The serial number in the ordered bytes of a [`Key::Usage`]; `None` for other keys.
+/// Extracts the serial from an encoded [`Key::Usage`]. Returns `None` for other keys.
 #[must_use]
 pub fn usage_serial(ordered: &[u8]) -> Option<HeldText<'_>> {
     ordered.strip_prefix(&[1]).map(HeldText::new)
 }
 
 impl IndexKey {
-    /// Appends the index as ordered bytes. None is a prefix of another, so its members may follow.
+    /// Appends the encoded index key. The encoding is prefix-free, so a member key can follow it.
     pub fn write_ordered(&self, to: &mut Vec<u8>) {
         match self {
             Self::Configuration => to.push(0),
@@ -137,8 +137,8 @@ impl IndexKey {
     }
 }
 
-/// A text with an end marker that sorts before all its bytes: the marker is zero, and the bytes are raised by one.
-/// UTF-8 never uses the highest byte.
+/// Appends a string and a zero terminator. Each byte is incremented so that the terminator sorts first, which is safe
+/// because UTF-8 never uses 0xff.
 fn ended(text: &str, to: &mut Vec<u8>) {
     to.extend(text.bytes().map(|byte| byte.saturating_add(1)));
     to.push(0);
@@ -150,7 +150,7 @@ mod tests {
     use crate::record::TokenType;
     use crate::user::Owner;
 
-    /// In ascending order, with the extremes of Unicode and texts with common prefixes.
+    /// In ascending order, with the extremes of Unicode and strings with common prefixes.
     const TEXTS: [&str; 8] = ["", "\0", "\0a", "a", "a\0", "ab", "b", "\u{10ffff}"];
 
     fn keys() -> Vec<Key> {

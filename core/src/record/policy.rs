@@ -1,25 +1,19 @@
-//! A policy as it is stored.
+//! The stored form of a policy.
 
 use serde::{Deserialize, Serialize};
 
-/// A policy: seven texts as the administrator wrote them.
+/// A policy's seven columns, as the administrator entered them.
 ///
-/// Only secrets in `forward_server` are replaced by their sealed form. What the texts mean, and what an empty one
-/// stands for, is worked out when the configuration is loaded.
+/// Only the secrets in `forward_server` are replaced, by their encrypted form. Parsing and defaults are applied when
+/// the configuration is loaded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PolicyV1 {
-    /// `true` in any case, or empty: active. Anything else is not.
+    /// The policy is active if this is empty or `true`, ignoring case.
     pub active: Box<str>,
-    /// The part of the system it governs.
     pub scope: Box<str>,
-    /// The actions it sets.
     pub action: Box<str>,
-    /// The realms it applies to.
     pub realm: Box<str>,
-    /// The users it applies to.
     pub user: Box<str>,
-    /// The client addresses it applies to.
     pub client: Box<str>,
-    /// When it applies.
     pub time: Box<str>,
 }

@@ -1,4 +1,4 @@
-//! Sessions of users in the self-service, and links that lead to one.
+//! Self-service sessions and one-time links.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,33 +8,32 @@ use crate::user::{Owner, RealmName, Serial, TransactionId};
 /// A session. It is stored under a hash of its secret, so that no snapshot holds a usable cookie or link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionV1 {
-    /// Whose it is. Somebody else who gets the same login does not inherit it.
+    /// The user's ID, so that another user who later gets the same login does not inherit the session.
     pub owner: Owner,
-    /// The login, as the user store spells it.
+    /// The login as spelled in the resolver.
     pub login: Box<str>,
     /// The realm that the user has signed in to.
     pub realm: RealmName,
-    /// The address it was begun from.
+    /// The client address that started the session.
     pub client: Box<str>,
-    /// When it ends, however much it is used.
+    /// Absolute expiry, regardless of activity.
     pub expires_at: UnixMillis,
-    /// What it is good for.
     pub stage: Stage,
-    /// When a second factor was last shown.
+    /// When a second factor was last verified.
     pub confirmed_at: Option<UnixMillis>,
-    /// The challenge whose answer it waits for.
+    /// The challenge that the session is waiting on.
     pub asked: Option<TransactionId>,
-    /// The token that is being set up in it.
+    /// The token being enrolled in this session.
     pub setting_up: Option<Serial>,
 }
 
-/// What a session is good for. Appended to, never reordered: the position is the stored form.
+/// A session's access level. Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stage {
-    /// The password was right; the second factor is missing.
+    /// The password is verified, but the second factor is not.
     Password,
-    /// Everything that policies allow.
+    /// Fully authenticated.
     Complete,
-    /// Setting up one token.
+    /// Limited to setting up one token.
     Invited,
 }

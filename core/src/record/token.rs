@@ -1,4 +1,4 @@
-//! A token: its definition, which changes by administration, and its usage, which changes with every login.
+//! Token records: the rarely changing definition, and the usage that changes with every login.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::secret::{PinHash, Sealed};
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName};
 
-/// The types of tokens. Appended to, never reordered: the position is the stored form.
+/// A token type. Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum TokenType {
     /// Event-based OTP, RFC 4226.
@@ -27,7 +27,7 @@ pub enum TokenType {
     Yubikey,
     /// Challenge-response, RFC 6287.
     Ocra2,
-    /// The OTPs of another token.
+    /// Delegates to another token.
     Forward,
     /// A Yubikey that Yubico's server checks.
     Yubico,
@@ -37,17 +37,17 @@ pub enum TokenType {
     Email,
     /// OTPs read out in a call.
     Voice,
-    /// OTPs that another server with this web interface checks.
+    /// OTPs checked by a remote LinOTP-compatible server.
     Remote,
     /// OTPs that a RADIUS server checks.
     Radius,
     /// A passkey or security key, Web Authentication.
     Fido2,
-    /// A security key of the generation before.
+    /// A legacy U2F security key.
     U2f,
     /// A phone that reads a QR code and shows a code.
     Qr,
-    /// A phone that asks whether it is its owner.
+    /// A phone app that asks the user to approve a login.
     Push,
     /// Recovery codes on paper.
     Tan,
@@ -59,9 +59,8 @@ pub enum Pin {
     /// Never set: only the empty PIN matches.
     #[default]
     Unset,
-    /// One-way.
     Hashed(PinHash),
-    /// Reversible, at the administrator's request.
+    /// Encrypted instead of hashed, at the administrator's request.
     Reversible(Sealed),
 }
 
@@ -76,19 +75,18 @@ pub enum InfoValue {
     Json(Box<str>),
 }
 
-/// Free-form token information by LinOTP's keys. Unknown keys survive every update.
+/// Free-form token info, using LinOTP's keys. Updates preserve unknown keys.
 pub type TokenInfo = BTreeMap<Box<str>, InfoValue>;
 
 /// A token's definition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenV1 {
-    /// The type.
     pub token_type: TokenType,
-    /// The seed as typed at enrolment (hex text for the OATH types), sealed under [`crate::secret::Purpose::Seed`].
+    /// The seed as entered (hex for OATH types), encrypted with [`crate::secret::Purpose::Seed`].
     pub seed: Option<Sealed>,
     /// The OTP PIN.
     pub pin: Pin,
-    /// A device PIN (mOTP, OCRA), sealed.
+    /// The encrypted device PIN (mOTP, OCRA).
     pub user_pin: Option<Sealed>,
     /// The owner, if assigned.
     pub owner: Option<Owner>,
@@ -98,28 +96,26 @@ pub struct TokenV1 {
     pub description: Box<str>,
     /// Number of characters of the OTP part.
     pub digits: u32,
-    /// Look-ahead of a login, in counters or time steps.
+    /// Look-ahead window for logins, in counters or time steps.
     pub count_window: u32,
-    /// Look-ahead of a resynchronisation.
+    /// Look-ahead window for resynchronization.
     pub sync_window: u32,
     /// Number of failures after which the token is locked.
     pub fail_count_max: u32,
-    /// Enabled.
     pub active: bool,
-    /// When the token was created.
     pub created_at: UnixMillis,
     /// Everything else an administrator may set.
     pub info: TokenInfo,
 }
 
-/// Our key for the id of a credential, as text.
+/// Token info key for the credential ID (a Tessera extension).
 pub const CREDENTIAL_ID: &str = "credential_id";
 
-/// LinOTP's key for how far the pairing with a phone is.
+/// LinOTP's token info key for the pairing state.
 pub const PAIRING: &str = "state";
 
 impl TokenV1 {
-    /// Whether the token takes part in logins: if it is enabled, or while its phone has still to show that it works.
+    /// Returns true if the token takes part in logins: it is enabled, or its phone has yet to complete pairing.
     #[must_use]
     pub fn is_usable(&self) -> bool {
         let has_phone = matches!(self.token_type, TokenType::Qr | TokenType::Push);
@@ -132,7 +128,7 @@ impl TokenV1 {
         self.active || (has_phone && is_being_paired())
     }
 
-    /// The id of the credential that the token stands for; only passkeys have one.
+    /// Returns the credential ID of a passkey.
     #[must_use]
     pub fn credential_id(&self) -> Option<&str> {
         match self.info.get(CREDENTIAL_ID) {
@@ -142,25 +138,25 @@ impl TokenV1 {
     }
 }
 
-/// The memory of an automatic resynchronisation.
+/// The state kept between the two OTPs of an automatic resync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AutoResync {
     /// Counter or time step of the first of the two OTPs (`otp1c`).
     pub counter: u64,
-    /// HOTP only: until when the second OTP has to arrive, in seconds (`dueDate`).
+    /// HOTP only: the deadline for the second OTP, in Unix seconds (`dueDate`).
     pub due_at: Option<u64>,
 }
 
-/// A token's usage: what a login reads and writes.
+/// The token state that logins update.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UsageV1 {
-    /// The next acceptable counter or time step (`Count`); never goes back except by re-enrolment.
+    /// The next acceptable counter or time step (`Count`). Only re-enrollment can lower it.
     pub next_counter: u64,
     /// Failures since the last success or reset.
     pub fail_count: u32,
     /// TOTP: drift of the device's clock in seconds (`timeShift`).
     pub time_shift: i64,
-    /// Memory of an automatic resynchronisation.
+    /// An automatic resync in progress.
     pub auto_resync: Option<AutoResync>,
     /// Number of authentications (`count_auth`); `None` until first counted.
     pub count_auth: Option<u32>,
@@ -170,6 +166,6 @@ pub struct UsageV1 {
     pub last_match_at: Option<UnixMillis>,
     /// Last successful login, if recorded (`LastAuthSuccess`).
     pub last_success_at: Option<UnixMillis>,
-    /// Information learned from logins (later token types).
+    /// Type-specific data recorded during logins.
     pub info: TokenInfo,
 }

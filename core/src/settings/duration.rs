@@ -1,7 +1,7 @@
 //! Durations in settings, policies and look-ups.
 
-/// A duration in seconds: a number of seconds, `1d 3h 4m` with short or long unit names, or ISO 8601 with a year of 365
-/// and a month of 30 days.
+/// Parses a duration into seconds. Accepts a plain number, `1d 3h 4m` with short or long unit names, or ISO 8601 with
+/// 365-day years and 30-day months.
 #[must_use]
 pub fn parse_duration(text: &str) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();

@@ -1,33 +1,33 @@
 //! Settings that protect logins.
 //!
-//! A new cluster has the three switches on. An upgraded one lacks them and keeps its behaviour, because turning them on could
-//! lock its users out.
+//! The three flags are enabled in new clusters. Upgraded clusters leave them unset, because enabling them could lock
+//! users out.
 
 use super::Settings;
 
 /// `/userservice` needs a fresh second factor for changes, as the portal does.
 pub const USERSERVICE_FACTOR: &str = "security.userservice_factor";
 
-/// Passkeys are accepted only from the web origins that the operator names.
+/// Passkeys are accepted only from the web origins that the operator lists.
 pub const PASSKEY_ORIGINS: &str = "security.passkey_origins";
 
 /// An `otppin` policy applies to administrators only if it names their realm.
 pub const ADMIN_TOKEN_PIN: &str = "security.admin_token_pin";
 
 impl Settings {
-    /// [`USERSERVICE_FACTOR`].
+    /// See [`USERSERVICE_FACTOR`].
     #[must_use]
     pub fn userservice_needs_factor(&self) -> bool {
         self.switch(USERSERVICE_FACTOR, false)
     }
 
-    /// [`PASSKEY_ORIGINS`].
+    /// See [`PASSKEY_ORIGINS`].
     #[must_use]
     pub fn restricts_passkey_origins(&self) -> bool {
         self.switch(PASSKEY_ORIGINS, false)
     }
 
-    /// [`ADMIN_TOKEN_PIN`].
+    /// See [`ADMIN_TOKEN_PIN`].
     #[must_use]
     pub fn admins_use_token_pin(&self) -> bool {
         self.switch(ADMIN_TOKEN_PIN, false)
@@ -45,7 +45,7 @@ impl Settings {
         self.limit("security.max_messages")
     }
 
-    /// `security.max_open_challenges`: logins per user that wait for an answer.
+    /// `security.max_open_challenges`: pending logins per user.
     #[must_use]
     pub fn open_challenges_max(&self) -> usize {
         self.limit("security.max_open_challenges")

@@ -1,4 +1,4 @@
-//! Which values the configuration keys accept.
+//! Validation of setting values.
 
 use std::net::IpAddr;
 
@@ -8,10 +8,7 @@ use super::{
 };
 use crate::zone::Zone;
 
-/// Checks a value against the type of its key; most keys accept any text.
-///
-/// # Errors
-/// What would be right.
+/// Validates a value for `key`; most keys accept any string. The error describes the expected format.
 pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
     let (good, rule) = match stored_key(key) {
         "user_lookup_cache.expiration"
@@ -32,13 +29,13 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
             (parse_retention(value).is_some(), "a whole number, or 0 to keep everything")
         }
         "token.last_access" => {
-            (parse_switch(value).is_some() || is_date_format(value), "a boolean word or a strftime format")
+            (parse_switch(value).is_some() || is_date_format(value), "a boolean or a strftime format")
         }
         "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR" => (parse_auto(value).is_some(), "auto or yes"),
         "selfservice.url" => (
             value.trim().is_empty()
                 || ["https://", "http://"].iter().any(|scheme| value.trim().starts_with(scheme)),
-            "an address such as https://otp.example.com",
+            "a URL such as https://otp.example.com",
         ),
         "selfservice.language" => (matches!(value.trim(), "" | "en" | "de"), "en or de"),
         "policy_time_zone" => (
@@ -50,7 +47,7 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
     if good { Ok(()) } else { Err(rule) }
 }
 
-/// A strftime format: at least one directive, and only known ones.
+/// Returns true for a strftime format with at least one directive and no unknown ones.
 pub(super) fn is_date_format(text: &str) -> bool {
     let mut pieces = text.split('%');
     pieces.next();
@@ -89,7 +86,7 @@ mod tests {
             ("resolver_lookup_cache.expiration", "", false),
             ("client.FORWARDED_PROXY", "10.0.0.0/8, 192.0.2.7, ::1/128", true),
             ("client.FORWARDED_PROXY", "", true),
-            // Names are not resolved while requests wait.
+            // Host names are rejected to avoid DNS lookups during requests.
             ("client.FORWARDED_PROXY", "proxy.example", false),
             ("client.FORWARDED_PROXY", "10.0.0.0/33", false),
             ("client.FORWARDED_PROXY", "999.1.1.1", false),

@@ -10,10 +10,10 @@ use crate::token_info;
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
 
-/// Seconds for which a challenge can be answered if the configured number cannot be read.
+/// Challenge lifetime in seconds if the configured value is invalid.
 pub(crate) const VALIDITY_DEFAULT: u64 = 120;
 
-/// Seconds for which a challenge of this token can be answered.
+/// Returns the lifetime of this token's challenges.
 pub(crate) fn validity_seconds(settings: &Settings, token: &TokenV1) -> u64 {
     let own = token_info::integer(&token.info, "challenge_validity_time");
     match own {
@@ -57,15 +57,14 @@ pub(crate) fn store(
     cx.view.put(Key::Challenge(id.clone()), Record::Challenge(Arc::new(record)));
 }
 
-/// A further member of a challenge in a reply.
+/// An additional field in a challenge reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Attribute {
-    /// A text.
     Text(String),
-    /// A text that is also shown as a QR code: an object of `value` and `img`.
+    /// A string that is also rendered as a QR code, in an object with `value` and `img`.
     Code(String),
     /// Any other JSON value, as JSON text.
     Json(String),
-    /// As [`Self::Code`], for a text with a seed in it. It is never stored.
+    /// Like [`Self::Code`], but contains a seed and is never stored.
     Seed(SecretText),
 }

@@ -10,7 +10,6 @@ use crate::time::DateTime;
 use crate::token::Foretold;
 use crate::token::init::Init;
 
-/// The type.
 pub(super) struct Dpw;
 
 impl TokenRules for Dpw {
@@ -23,8 +22,7 @@ impl TokenRules for Dpw {
         &PROFILE
     }
 
-    /// The seed is text and used as it is. It has to be printed into the list of passwords, so generating one would not
-    /// help anybody.
+    /// The seed is used verbatim. It must match the printed password list, so it cannot be generated.
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
         let seed = request.seed.given.clone().ok_or(Refusal::MissingParameter("otpkey"))?;
         let digits = request.otplen.unwrap_or_else(|| cx.view.configuration().settings.default_digits());

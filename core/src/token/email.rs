@@ -21,12 +21,11 @@ use crate::record::InfoValue;
 use crate::settings::Settings;
 use crate::token::init::Init;
 
-/// The type.
 pub(super) struct Email;
 
-/// Where the address is kept.
+/// Token info key for the address.
 const ADDRESS: &str = "email_address";
-/// The counter of the OTP that was sent, in the data of its challenge.
+/// Challenge data key for the counter of the OTP that was sent.
 const COUNTER: &str = "counter_value";
 
 impl TokenRules for Email {
@@ -43,7 +42,7 @@ impl TokenRules for Email {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
         let address = given(request.email_address.as_deref());
-        // As in LinOTP, this does not have the error number of a missing parameter.
+        // LinOTP does not use its missing-parameter error code here.
         let address = address.ok_or_else(|| Refusal::Other(format!("Missing parameter: '{ADDRESS}'")))?;
         set_seed(cx, request, draft)?;
         draft.token.info.insert(ADDRESS.into(), InfoValue::Text(address.into()));
@@ -82,7 +81,7 @@ impl TokenRules for Email {
     }
 }
 
-/// The counter in the data of a challenge.
+/// Extracts the counter from a challenge's data.
 pub(super) fn sent_counter(data: &str, name: &str) -> Option<u64> {
     let data: Value = serde_json::from_str(data).ok()?;
     data.get(name)?.as_str()?.parse().ok()

@@ -1,4 +1,4 @@
-//! What token types are asked, and what they answer.
+//! Argument and result types of the `TokenRules` methods.
 
 use crate::time::{DateTime, UnixMillis};
 
@@ -14,7 +14,7 @@ use crate::token::init::Shown;
 use crate::token_info::InfoFault;
 use crate::user::Serial;
 
-/// How a type takes part in a login.
+/// The login modes that a token type supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Modes {
     /// PIN and OTP in one request.
@@ -28,30 +28,26 @@ pub enum Modes {
 /// An attempt to log in with a token, with the PIN already split off.
 #[derive(Clone, Copy, Debug)]
 pub struct Attempt<'a> {
-    /// The token.
     pub serial: &'a Serial,
-    /// Its definition.
     pub token: &'a TokenV1,
-    /// Its usage so far.
     pub usage: &'a UsageV1,
-    /// The OTP part of what was submitted.
+    /// The OTP part of the submitted password.
     pub otp: &'a str,
-    /// Login and realm of the user who logs in, if the request names one.
+    /// The user's login and realm, if the request specifies a user.
     pub login: Option<(&'a str, &'a str)>,
-    /// The challenge that is answered, if there is one.
+    /// The challenge being answered, if any.
     pub challenge: Option<Answered<'a>>,
-    /// The answer to the type's question.
+    /// The answer to the query from `TokenRules::question`.
     pub answer: Option<&'a Answer>,
     /// Cluster time.
     pub now: UnixMillis,
-    /// The system configuration.
     pub settings: &'a Settings,
-    /// The keys the seed is sealed under.
+    /// The keys for decrypting the seed.
     pub keyring: &'a Keyring,
 }
 
 impl<'a> Attempt<'a> {
-    /// An OTP by itself: nobody logs in, and it answers no challenge.
+    /// Creates an attempt that checks an OTP without a user or a challenge.
     pub(crate) const fn alone(
         (serial, token, usage): (&'a Serial, &'a TokenV1, &'a UsageV1),
         otp: &'a str,
@@ -66,141 +62,128 @@ impl<'a> Attempt<'a> {
 /// A challenge that an attempt answers.
 #[derive(Clone, Copy, Debug)]
 pub struct Answered<'a> {
-    /// What the type stored with it.
+    /// The type-specific data stored with the challenge.
     pub data: &'a str,
-    /// Whether the answer names the transaction.
+    /// Whether the request included the transaction ID.
     pub by_transaction: bool,
-    /// When it was posed.
     pub posed_at: UnixMillis,
 }
 
 /// Two consecutive OTPs for a resynchronisation.
 #[derive(Clone, Copy, Debug)]
 pub struct OtpPair<'a> {
-    /// The first one.
     pub first: &'a str,
-    /// The one the device showed next.
+    /// The OTP that immediately follows `first`.
     pub second: &'a str,
-    /// The data of the challenges they answer, for types that need one.
+    /// The challenge data for each OTP, for challenge-response types.
     pub challenges: Option<(&'a str, &'a str)>,
 }
 
-/// While a challenge is this young, its token is not challenged again: the client is told about the existing one.
+/// The period after a challenge during which the client gets the existing challenge instead of a new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rest {
-    /// Its length.
     pub seconds: u32,
-    /// What the client is told then.
+    /// The message returned during the cooldown.
     pub message: &'static str,
 }
 
-/// A challenge as worded by a type.
+/// A challenge created by a token type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Posed {
     /// The prompt or URL returned to the client.
     pub message: String,
-    /// What the type needs to check the answer, JSON text.
+    /// JSON data needed to verify the response.
     pub data: String,
-    /// What else the client is told.
+    /// Additional fields for the reply.
     pub attributes: Vec<(&'static str, Attribute)>,
 }
 
-/// How a type recognises that a submission answers a challenge.
+/// How a token type recognizes a response to a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answering {
     /// The request names the transaction; the whole submission is the OTP.
     ByTransaction,
-    /// Anything but the PIN alone, while there is a challenge; this includes PIN and OTP together.
+    /// While a challenge is open, any input other than the bare PIN is a response, including PIN plus OTP.
     WheneverOpen,
     /// PIN and OTP together at any time; the bare OTP if the request names the transaction.
     Anytime,
-    /// By the phone itself. The client only learns what was decided there.
+    /// The phone responds directly, and the client only polls for the result.
     OnPhone,
-    /// As [`Self::ByTransaction`]. A PIN in front of the answer is not needed; if there is one, it has to be right.
+    /// Like [`Self::ByTransaction`], with an optional leading PIN that must be correct if present.
     BehindPin,
 }
 
-/// What happens to the memory of an automatic resynchronisation.
+/// A change to the automatic resync state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Memory {
-    /// It stays.
     #[default]
     Keep,
-    /// It is replaced.
     Remember(AutoResync),
-    /// It is cleared.
     Forget,
 }
 
-/// What a phone says about a request, when the client asks.
+/// The confirmation status of a phone challenge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Heard {
-    /// Nothing yet.
     Nothing,
-    /// It was accepted, and this login may go on; with the challenge's data from then on.
+    /// The user approved, and this login may proceed. Holds the updated challenge data.
     Accepted(String),
-    /// It was declined, or all logins that were waiting for it have gone on.
+    /// The user declined, or the approval has already been consumed.
     Refused,
     /// The client has sent the code that the phone shows.
     Code,
-    /// It has sent another one.
+    /// The client has sent an incorrect code.
     WrongCode,
 }
 
-/// Something that the first accepted OTP reveals about the device; kept in the usage's information.
+/// Device data learned from an accepted OTP, to be stored in the usage info.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Learned {
-    /// LinOTP's key for it.
+    /// LinOTP's token info key.
     pub key: &'static str,
-    /// What was learnt.
     pub value: InfoValue,
 }
 
-/// Proof that an OTP is right, and how far it moves the token. Has no effect until [`super::TokenRules::advance`].
+/// The result of a successful verification. It has no effect until passed to [`super::TokenRules::advance`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proof {
     /// The counter or time step of the OTP.
     pub counter: u64,
-    /// The drift of the device's clock in seconds, where there is one.
+    /// The drift of the device's clock in seconds, for time-based tokens.
     pub time_shift: Option<i64>,
-    /// What the memory of an automatic resynchronisation becomes.
     pub memory: Memory,
-    /// What the OTP revealed about the device.
     pub learned: Vec<Learned>,
-    /// How long PIN and OTP were, if another server has told them apart.
+    /// The lengths of PIN and OTP, if a remote server split them.
     pub lengths: Option<Vec<(String, u32)>>,
 }
 
 impl Proof {
-    /// The OTP of this counter.
+    /// Creates a proof for the OTP at `counter`.
     #[must_use]
     pub const fn at(counter: u64) -> Self {
         Self { counter, time_shift: None, memory: Memory::Keep, learned: Vec::new(), lengths: None }
     }
 
-    /// What a type without a counter returns.
+    /// The proof for types without a counter.
     pub const UNCOUNTED: Self = Self::at(0);
 }
 
 /// The result of checking an OTP.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verification {
-    /// It is right.
     Accepted(Proof),
-    /// It is wrong, or not yet enough.
+    /// The OTP is wrong, or is only the first of a resync pair.
     Refused(Memory),
-    /// The server that decides asks a question in return.
+    /// The remote server responded with a challenge.
     Asked(Posed),
-    /// Its owner says that it is not them who log in.
+    /// The owner declined the login.
     Declined {
-        /// How.
         reason: Decline,
     },
-    /// It is wrong, and the audit row should say why.
+    /// Verification failed for a reason that belongs in the audit row.
     Rejected {
-        /// Why.
         reason: String,
-        /// Whether it proves that somebody has copied the device: the token is disabled then.
+        /// Set if the device was provably cloned, which disables the token.
         is_copied: bool,
     },
 }
@@ -208,54 +191,50 @@ pub enum Verification {
 /// Why a token cannot be used at all. Concerns only this token; a login continues with the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TokenFault {
-    /// The sealed seed does not open.
+    /// The seed failed to decrypt.
     #[error("{0}")]
     Seal(#[from] SealError),
-    /// The seed is missing.
     #[error("the token has no seed")]
     NoSeed,
-    /// The seed is not what the algorithm needs.
+    /// The seed is invalid for the algorithm.
     #[error("{0}")]
     Seed(#[from] SeedError),
-    /// The number of digits is not possible.
     #[error("{0}")]
     Digits(#[from] UnsupportedDigits),
-    /// The length of a mOTP value is not possible.
     #[error("{0}")]
     Length(#[from] UnsupportedLength),
-    /// The token information is not what the type needs.
+    /// The token info is invalid for this type.
     #[error("{0}")]
     Info(#[from] InfoFault),
-    /// What is stored cannot be used for another reason, which the text names.
+    /// Any other problem with the stored token.
     #[error("{0}")]
     Unusable(&'static str),
 }
 
-/// A token being set up, before its secrets are sealed.
+/// A token being enrolled, before its secrets are encrypted.
 #[derive(Clone, Debug)]
 pub struct Draft {
-    /// The token.
     pub serial: Serial,
-    /// The definition; a new one with the defaults, or the stored one.
+    /// The stored definition, or the defaults for a new token.
     pub token: TokenV1,
-    /// The usage; a new one, or the stored one.
+    /// The stored usage, or the default for a new token.
     pub usage: UsageV1,
     /// The new seed, as it will be stored. Setting one resets the counters.
     pub seed: Option<SecretText>,
     /// The new device PIN.
     pub device_pin: Option<SecretText>,
-    /// The seed as the reply shows it; `None` for types whose seed does not leave the server.
+    /// The seed to include in the reply. `None` for types whose seed never leaves the server.
     pub shown_seed: Option<SecretText>,
-    /// What else the reply tells, by its name there.
+    /// Additional reply fields.
     pub detail: Vec<(&'static str, Shown)>,
-    /// Who issues the token, as devices show it.
+    /// The issuer name displayed on devices.
     pub issuer: String,
-    /// What devices call the token: login, serial or what a policy says.
+    /// The account label displayed on devices: the login, the serial or a policy-defined label.
     pub account: String,
 }
 
 impl Draft {
-    /// Sets a seed that the reply shows as stored.
+    /// Sets the seed and includes it in the reply.
     pub fn set_shown_seed(&mut self, seed: SecretText) {
         self.shown_seed = Some(seed.clone());
         self.seed = Some(seed);
@@ -265,43 +244,41 @@ impl Draft {
 /// The names in an `otpauth` URI.
 #[derive(Clone, Copy, Debug)]
 pub struct UriNames<'a> {
-    /// The issuer.
     pub issuer: &'a str,
     /// The account: login or serial.
     pub account: &'a str,
 }
 
-/// What may have been used between a backup and now.
+/// The range of OTPs that may have been used since a backup was taken.
 #[derive(Clone, Copy, Debug)]
 pub struct Spent<'a> {
-    /// This many OTPs of a token that counts uses.
+    /// The number of OTPs to skip for counter-based tokens.
     pub counters: u64,
-    /// All OTPs up to now of a token that counts time.
+    /// Time-based tokens skip all OTPs up to this time.
     pub now: UnixMillis,
-    /// The system configuration.
     pub settings: &'a Settings,
 }
 
-/// Values in the order in which they become valid.
+/// Future OTPs in the order in which they become valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Foretold {
-    /// Of a token that counts its uses: counter and value.
+    /// Counter and OTP, for counter-based tokens.
     Counters(Vec<(u64, SecretText)>),
-    /// Of a token that counts time.
+    /// For time-based tokens.
     Steps {
-        /// The time step, its beginning by our clock, and the value.
+        /// The time step, its start in server time, and the OTP.
         values: Vec<(u64, UnixMillis, SecretText)>,
         /// How far the device's clock is ahead, in seconds.
         shift: i64,
         /// The length of a step in seconds.
         length: u64,
     },
-    /// Of a token with a password for each day: a moment of the day, and the password.
+    /// Date and password, for daily-password tokens.
     Days(Vec<(DateTime, SecretText)>),
 }
 
 impl Foretold {
-    /// The value that is valid now.
+    /// Returns the currently valid OTP.
     #[must_use]
     pub fn first(&self) -> Option<&SecretText> {
         match self {
@@ -311,7 +288,6 @@ impl Foretold {
         }
     }
 
-    /// The number of values.
     #[must_use]
     pub const fn len(&self) -> usize {
         match self {
@@ -321,7 +297,6 @@ impl Foretold {
         }
     }
 
-    /// Whether there are none.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.len() == 0
@@ -335,6 +310,6 @@ pub enum Decline {
     Plain,
     /// The user reported that the login is not theirs.
     Alarm,
-    /// The user accepted with a button that the login does not show.
+    /// The user pressed a different button from the one shown at login.
     WrongButton,
 }

@@ -1,7 +1,7 @@
 //! `fido2`: passkeys and security keys.
 //!
-//! The authenticator makes the key, so a token is set up in two steps: the first tells the browser what to ask for, the second
-//! brings the answer. At a login the browser signs a challenge; nobody types a code.
+//! The authenticator generates the key, so enrollment takes two steps: the first returns the options for the browser,
+//! and the second submits its response. To log in, the authenticator signs a challenge.
 
 mod answer;
 pub(super) mod credential;
@@ -27,10 +27,9 @@ use crate::policy::value::OtpPinMode;
 use crate::record::{TokenInfo, TokenV1, UsageV1};
 use crate::token::init::Init;
 
-/// The type.
 pub(super) struct Fido2;
 
-/// LinOTP's number of OTP characters for a type without OTPs.
+/// The OTP length that LinOTP reports for this type, although it has no OTPs.
 const DIGITS: u32 = 32;
 
 impl TokenRules for Fido2 {
@@ -70,8 +69,8 @@ impl TokenRules for Fido2 {
         }
     }
 
-    /// Challenges are random and not part of a backup, so none can be answered again. A higher counter would only make the
-    /// next login look like that of a copy.
+    /// Challenges are random and not backed up, so they cannot be replayed. Raising the counter would only make the
+    /// next login look like a cloned device.
     fn give_up(&self, _: &TokenV1, _: &mut UsageV1, _: Spent<'_>) -> Result<(), TokenFault> {
         Ok(())
     }
@@ -97,7 +96,7 @@ impl TokenRules for Fido2 {
     }
 }
 
-/// An answer in JSON begins with a brace, so a PIN in front of it can be told apart.
+/// Splits an optional PIN from the JSON response that follows it.
 pub(super) fn split_before_json(submitted: &str) -> Split<'_> {
     let begin = submitted.find("{\"").or_else(|| submitted.find('{')).unwrap_or(submitted.len());
     let (pin, otp) = submitted.split_at_checked(begin).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! `forward`: a token whose OTPs are those of another token.
+//! `forward`: a token that delegates OTP checks to another token.
 //!
 //! [`crate::decide::login::attempt`] handles what a login does to the target.
 
@@ -16,7 +16,6 @@ use crate::token_info;
 use crate::user::Serial;
 use std::sync::Arc;
 
-/// The type.
 pub(super) struct Forward;
 
 impl TokenRules for Forward {
@@ -49,12 +48,12 @@ impl TokenRules for Forward {
         Err(TokenFault::Unusable("a forward token has no OTPs of its own"))
     }
 
-    /// Its own counter only mirrors the target's.
+    /// The forward token's counter only mirrors the target's.
     fn advance(&self, usage: &mut UsageV1, proof: Proof) {
         usage.next_counter = usage.next_counter.max(proof.counter.saturating_add(1));
     }
 
-    /// The target's challenge, which also names the target.
+    /// Issues the target's challenge and adds the target's details.
     fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
         let refuse = |fault: TokenFault| Stop::from(Refusal::Other(fault.to_string()));
         let Some(Target { serial, token, .. }) = find(cx, trigger.token).map_err(refuse)? else {
@@ -74,20 +73,17 @@ impl TokenRules for Forward {
 /// LinOTP's key for the target.
 pub(crate) const FORWARD_SERIAL: &str = "forward.serial";
 
-/// The token behind a forward token.
+/// The token that a forward token delegates to.
 #[derive(Clone, Debug)]
 pub(crate) struct Target {
     pub(crate) serial: Serial,
     pub(crate) token: Arc<TokenV1>,
     pub(crate) usage: Arc<UsageV1>,
-    /// What a refused OTP leaves in its memory.
+    /// The resync state change caused by a rejected OTP.
     pub(crate) memory: Memory,
 }
 
-/// The target of a token; `None` for a token that is not of this type.
-///
-/// # Errors
-/// If the target does not exist.
+/// Returns a forward token's target, or `None` for other token types. Fails if the target does not exist.
 pub(crate) fn find(cx: &mut Context<'_>, token: &TokenV1) -> Result<Option<Target>, TokenFault> {
     if token.token_type != TokenType::Forward {
         return Ok(None);

@@ -19,7 +19,6 @@ use crate::token::init::Init;
 use crate::token_info;
 use crate::user::Serial;
 
-/// The type.
 pub(super) struct Hmac;
 
 impl TokenRules for Hmac {
@@ -103,7 +102,7 @@ impl TokenRules for Hmac {
     }
 }
 
-/// An OTP beyond the window: the first one is remembered, and the one after it is accepted if it arrives in time.
+/// Handles an OTP beyond the window. The first is remembered, and its successor is accepted if it arrives in time.
 fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
     let now = attempt.now.seconds();
     match attempt.usage.auto_resync {
@@ -123,18 +122,18 @@ fn follows(first: AutoResync, counter: u64) -> bool {
     first.counter.checked_add(1) == Some(counter)
 }
 
-/// The token's seed, ready to produce values; with this hash if the token names none.
+/// Returns the token's HOTP generator. `hash` is the default for tokens that specify none.
 pub(super) fn hotp_of(attempt: &Attempt<'_>, hash: &str) -> Result<Hotp, TokenFault> {
     hotp_of_token(attempt.keyring, attempt.serial, attempt.token, hash)
 }
 
-/// Returns true if the OTP is that of the counter or time step before the next one.
+/// Returns true if the OTP belongs to the most recently used counter or time step.
 pub(super) fn is_last_code(attempt: &Attempt<'_>, hash: &str) -> Result<bool, TokenFault> {
     let Some(last) = attempt.usage.next_counter.checked_sub(1) else { return Ok(false) };
     Ok(hotp_of(attempt, hash)?.is_code(attempt.otp, last))
 }
 
-/// As [`hotp_of`], without an attempt to log in.
+/// Like [`hotp_of`], but without a login attempt.
 pub(super) fn hotp_of_token(
     keyring: &Keyring,
     serial: &Serial,
@@ -146,12 +145,11 @@ pub(super) fn hotp_of_token(
     Ok(Hotp::new(&key, hash_of(token, hash), token.digits)?)
 }
 
-/// The token's hash; an unknown name is treated as SHA-1.
+/// Returns the token's hash; an unknown name is treated as SHA-1.
 fn hash_of(token: &TokenV1, otherwise: &str) -> HashAlgorithm {
     known_hash(token_info::text(&token.info, "hashlib").unwrap_or(otherwise)).unwrap_or_default()
 }
 
-/// The hash with this name.
 pub(super) fn known_hash(name: &str) -> Option<HashAlgorithm> {
     let name = name.trim();
     [("sha1", HashAlgorithm::Sha1), ("sha256", HashAlgorithm::Sha256), ("sha512", HashAlgorithm::Sha512)]
@@ -168,7 +166,7 @@ pub(super) const fn seed_bytes(hash: HashAlgorithm) -> usize {
     }
 }
 
-/// The seed as typed, cleaned.
+/// Validates and normalizes a user-supplied hex seed.
 pub(super) fn typed_seed(typed: &SecretText) -> Result<SecretText, Refusal> {
     seed::clean_hex(typed).map_err(|problem| match problem {
         seed::SeedError::Empty => Refusal::MissingParameter("otpkey"),
@@ -199,7 +197,7 @@ pub(super) fn check_uri_digits(token: &TokenV1) -> Result<(), Refusal> {
     })
 }
 
-/// The URI of an OATH token.
+/// Builds the `otpauth` URI for an OATH token.
 pub(super) fn oath_uri(
     token: &TokenV1,
     seed: &SecretText,

@@ -1,4 +1,4 @@
-//! What an enrolment request can contain, and what the reply tells.
+//! Enrollment request parameters and reply fields.
 
 use crate::decide::directory::user::UserParams;
 use crate::secret::SecretText;
@@ -9,18 +9,18 @@ use crate::token::ocra2::callback::CallbackWish;
 pub struct SeedSource {
     /// `otpkey`.
     pub given: Option<SecretText>,
-    /// `genkey=1`: the server generates it.
+    /// `genkey=1`: the server generates the seed.
     pub generate: bool,
 }
 
-/// `admin/init`: creates a token, or re-enrols the one with this serial.
+/// `admin/init`: creates a token, or re-enrolls the one with this serial.
 #[derive(Clone, Debug, Default)]
 pub struct Init {
     /// `type`, any case; `hmac` if absent.
     pub token_type: Option<String>,
     /// `serial`; generated if absent.
     pub serial: Option<String>,
-    /// `prefix` of a generated serial; that of the type if absent.
+    /// `prefix` for a generated serial; defaults to the type's prefix.
     pub prefix: Option<String>,
     /// `otpkey` and `genkey`.
     pub seed: SeedSource,
@@ -28,17 +28,16 @@ pub struct Init {
     pub otplen: Option<u32>,
     /// `hashlib`; `sha1` if absent.
     pub hashlib: Option<String>,
-    /// `pin`; kept as it is if absent.
+    /// `pin`; unchanged if absent.
     pub pin: Option<SecretText>,
     /// `encryptpin=true`: the PIN is stored reversibly.
     pub encrypt_pin: bool,
     /// `user`, `realm`, `resConf`: the owner. A realm without a user only puts the token into the realm.
     pub user: UserParams,
-    /// `description`.
     pub description: Option<String>,
     /// `enable`; a new token is enabled if absent.
     pub enable: Option<bool>,
-    /// `verify`: the token counts only from its first right code on. A policy can make that the rule.
+    /// `verify`: the token stays pending until its first correct OTP. A policy can make this the default.
     pub verify: Option<bool>,
     /// `scope`, JSON text.
     pub scope: Option<String>,
@@ -46,7 +45,7 @@ pub struct Init {
     pub rollout: bool,
     /// `timeStep` in seconds (totp).
     pub time_step: Option<u64>,
-    /// `timeWindow` in seconds (totp); shown, without effect on checks.
+    /// `timeWindow` in seconds (totp); informational only.
     pub time_window: Option<u64>,
     /// `timeShift` in seconds (totp).
     pub time_shift: Option<i64>,
@@ -58,7 +57,6 @@ pub struct Init {
     pub card_pins: CardPins,
     /// `public_uid`: the modhex prefix of every OTP (yubikey); empty for a key that has none.
     pub public_uid: Option<String>,
-    /// What `ocra2` needs.
     pub ocra: OcraParams,
     /// `forward.serial`: the token whose OTPs are used (forward).
     pub forward_serial: Option<String>,
@@ -74,66 +72,65 @@ pub struct Init {
     pub radius: UpstreamParams,
     /// `phase`: `registration1` or `registration2` (u2f).
     pub phase: Option<String>,
-    /// `appid`: the application of the key; that of a policy if absent (u2f).
+    /// `appid`: the application ID; defaults to the policy value (u2f).
     pub app_id: Option<String>,
-    /// `attestationResponse`: the new credential, as JSON text (fido2). Its presence is the second step.
+    /// `attestationResponse`: the new credential, as JSON text (fido2). Its presence selects the second step.
     pub attestation: Option<String>,
 }
 
-/// A server that checks the OTPs of a token, and how it knows the token. Empty values count as absent.
+/// The remote server that verifies a token's OTPs, and the token's identity there. Empty values count as absent.
 #[derive(Clone, Debug, Default)]
 pub struct UpstreamParams {
     /// `server`: URLs, or a host with its port.
     pub server: Option<String>,
-    /// `path` after the URL, instead of that of the call.
+    /// `path`: overrides the endpoint path appended to the URL.
     pub path: Option<String>,
-    /// `user`: the login there.
+    /// `user`: the remote login.
     pub user: Option<String>,
-    /// `serial`: the token there.
+    /// `serial`: the remote token.
     pub serial: Option<String>,
-    /// `realm` of the login there.
+    /// `realm`: the remote realm.
     pub realm: Option<String>,
-    /// `resConf`: its resolver there.
+    /// `resConf`: the remote resolver.
     pub res_conf: Option<String>,
     /// `secret` shared with a RADIUS server.
     pub secret: Option<SecretText>,
-    /// `local_checkpin`: whether the PIN is checked here.
+    /// `local_checkpin`: whether the PIN is checked locally.
     pub checks_pin: Option<bool>,
 }
 
 /// The parameters of an `ocra2` token.
 #[derive(Clone, Debug, Default)]
 pub struct OcraParams {
-    /// `ocrasuite`; a default of the configuration if absent.
+    /// `ocrasuite`; defaults to the configured suite.
     pub suite: Option<String>,
     /// `sharedsecret` was present: the first phase of a roll-out.
     pub shared_secret: bool,
     /// `activationcode`: the second phase.
     pub activation_code: Option<SecretText>,
-    /// `message`: what the challenge of the second phase is about.
+    /// `message`: the text that the second phase's challenge signs.
     pub message: Option<String>,
-    /// `callback.id` and others: where the app sends what it has computed.
+    /// `callback.id` and related parameters: where the app sends its response.
     pub callback: CallbackWish,
 }
 
-/// A further member of the reply to an enrolment.
+/// An additional field in an enrollment reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Shown {
-    /// A text.
     Text(SecretText),
-    /// A text that is also shown as a QR code.
+    /// A string that is also shown as a QR code.
     Code(SecretText),
     /// Any other JSON value, as JSON text.
     Json(String),
-    /// A text for a phone to be paired, with its place among several, and what it is.
+    /// A pairing URL, preceded by its display order and description.
     Pairing(u8, &'static str, String),
 }
 
 /// The PINs of a card; `None` if unknown or not to be changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CardPins {
-    /// `userpin`: opens the card.
+    /// `userpin`: unlocks the card.
     pub user: Option<SecretText>,
-    /// `sopin`: the security officer's, sets a new user PIN.
+    /// `sopin`: the security officer PIN, which can reset the user PIN.
     pub officer: Option<SecretText>,
 }

@@ -18,7 +18,6 @@ use crate::record::{TokenV1, UsageV1};
 use crate::secret::SecretText;
 use crate::token::init::Init;
 
-/// The type.
 pub(super) struct Motp;
 
 /// Bytes of a generated seed, written as twice as many upper-case hex digits.
@@ -84,7 +83,7 @@ impl TokenRules for Motp {
     ) -> Result<Option<SecretText>, Refusal> {
         super::hmac::check_uri_digits(token)?;
         Ok(Some(otpauth::uri(&Otpauth {
-            // The seed's text, not the bytes it encodes: that is what the device hashes.
+            // The device hashes the seed string itself, not the decoded bytes.
             key: seed.expose().as_bytes(),
             digits: token.digits,
             hash: HashAlgorithm::Sha1,
@@ -95,7 +94,7 @@ impl TokenRules for Motp {
     }
 }
 
-/// The time slot of the OTP, if it is at most `window` slots away from `middle`.
+/// Returns the time slot of the OTP, if it is at most `window` slots away from `middle`.
 fn find(attempt: &Attempt<'_>, middle: u64, window: u64) -> Result<Option<u64>, TokenFault> {
     let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
     let pin = device_pin(attempt.keyring, attempt.serial, attempt.token)?;

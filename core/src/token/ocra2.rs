@@ -32,7 +32,6 @@ use crate::token::init::Init;
 use crate::token_info::{self, InfoFault};
 use crate::user::Serial;
 
-/// The type.
 pub(super) struct Ocra2;
 
 /// LinOTP's key for the suite.
@@ -42,7 +41,7 @@ const SEED_BYTES: usize = 20;
 /// Digits of a value that is not truncated.
 const DIGITS_WHOLE: u32 = 10;
 
-/// What is stored with a challenge.
+/// The data stored with a challenge.
 #[derive(Deserialize)]
 struct Question {
     challenge: String,
@@ -110,7 +109,7 @@ impl TokenRules for Ocra2 {
         wrong_answers <= settings.number("Ocra2MaxChallengeRequests", 3)
     }
 
-    /// Only if counter or time prevents challenge and answer from being replayed.
+    /// Allowed only if the suite includes a counter or time, which prevents replays.
     fn posed_by_client(&self, token: &TokenV1, options: &BTreeMap<String, String>) -> Option<String> {
         let suite = stored_suite(token).ok()?;
         if !suite.counter && suite.step_seconds.is_none() {
@@ -137,7 +136,7 @@ impl TokenRules for Ocra2 {
         let wish = CallbackWish::of(trigger.options);
         let callback = callback::url(cx, &QRTANURL, &wish, (trigger.serial, trigger.token), transaction)?
             .unwrap_or_default();
-        // Not part of the challenge, which would then be the same at every login.
+        // The default text is not part of the challenge, which would otherwise be the same at every login.
         let shown = if input.is_empty() { super::phone::wanted_text(cx, trigger)? } else { input.to_owned() };
         let mut parameters = vec![("tr", transaction), ("ch", challenge.as_str()), ("me", shown.as_str())];
         if !callback.is_empty() {
@@ -217,7 +216,7 @@ impl TokenRules for Ocra2 {
     }
 }
 
-/// The suite a token is enrolled with; an existing one takes precedence.
+/// Selects the suite for enrollment. An existing token keeps its suite.
 fn wanted_suite(request: &Init, token: &TokenV1, settings: &Settings) -> Result<Suite, Refusal> {
     let by_app = request.ocra.shared_secret || request.ocra.activation_code.is_some();
     let default = if by_app {
@@ -252,10 +251,10 @@ fn stored_question(
 }
 
 fn parse_question(data: &str) -> Result<Question, TokenFault> {
-    serde_json::from_str(data).map_err(|_| TokenFault::Unusable("the stored challenge is damaged"))
+    serde_json::from_str(data).map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))
 }
 
-/// The token's key. If it cannot be used, the administrator's request is refused.
+/// Decrypts the token's key, refusing the request if the key is unusable.
 fn open_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroizing<Vec<u8>>, Stop> {
     let refuse = |problem: String| Stop::from(Refusal::Other(problem));
     let text = seed_text(cx.facts.keyring, serial, token).map_err(|fault| match fault {
@@ -270,7 +269,7 @@ fn open_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroiz
     seed::key_bytes(&text).map_err(|problem| refuse(problem.to_string()))
 }
 
-/// A URL for the app, with form-encoded parameters.
+/// Builds a URL for the app, with form-encoded parameters.
 fn form_url(action: &str, parameters: &[(&str, &str)]) -> String {
     let pairs: Vec<String> = parameters
         .iter()
@@ -279,7 +278,7 @@ fn form_url(action: &str, parameters: &[(&str, &str)]) -> String {
     format!("lseqr://{action}?{}", pairs.join("&"))
 }
 
-/// A URL with the signature that proves to the app that the server made it.
+/// Appends a signature that lets the app authenticate the URL.
 fn signed(suite: &Suite, key: &[u8], url: &str) -> String {
     format!("{url}&si={}", signature(suite, key, url))
 }
@@ -288,15 +287,15 @@ fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
     HEXLOWER.encode(&sign(suite, key, url))
 }
 
-/// Where to search for an answer.
+/// The ranges to search for a response.
 struct Search {
-    /// Counters, for suites with one; otherwise a single place.
+    /// A single value if the suite has no counter.
     counters: std::ops::Range<u64>,
-    /// Seconds, for suites with a time step; otherwise a single place.
+    /// A single value if the suite has no time step.
     seconds: std::ops::Range<u64>,
 }
 
-/// A token's device as the server models it.
+/// The server's model of a token's device.
 struct Device {
     suite: Suite,
     key: Zeroizing<Vec<u8>>,
@@ -318,8 +317,8 @@ impl Device {
         })
     }
 
-    /// Where a login looks. An answer that names its challenge cannot be a replay of another one, so it may come from
-    /// further back.
+    /// Returns the login window. A response tied to a transaction cannot be a replay, so its window extends further
+    /// back.
     fn window(&self, attempt: &Attempt<'_>, by_transaction: bool) -> Result<Search, TokenFault> {
         let next = attempt.usage.next_counter;
         if self.suite.counter {
@@ -343,7 +342,6 @@ impl Device {
         Ok(Search { counters: 0..1, seconds: range })
     }
 
-    /// Where a resynchronisation looks.
     fn sync_window(&self, attempt: &Attempt<'_>) -> Search {
         let sync = u64::from(attempt.token.sync_window);
         let next = attempt.usage.next_counter;
@@ -355,7 +353,7 @@ impl Device {
         }
     }
 
-    /// The device's presumed second, for suites that have both counter and time.
+    /// Returns the device's estimated current second, for suites with both counter and time.
     fn now(&self, attempt: &Attempt<'_>) -> std::ops::Range<u64> {
         let now = attempt.now.seconds().saturating_add_signed(attempt.usage.time_shift);
         now..now.saturating_add(1)
@@ -366,7 +364,7 @@ impl Device {
         now.saturating_sub(reach)..now.saturating_add(reach)
     }
 
-    /// The first counter, or the first second of a time step, with this answer.
+    /// Returns the first counter, or the first second of the time step, that produces `otp`.
     fn find(&self, question: &Question, otp: &str, search: &Search) -> Option<u64> {
         let length = self.suite.step_seconds.unwrap_or(1).max(1);
         let last = search.seconds.end.saturating_sub(1);
@@ -400,7 +398,7 @@ impl Device {
         Verification::Accepted(Proof::at(if uncounted { attempt.usage.next_counter } else { place }))
     }
 
-    /// An answer beyond the window is remembered, and accepted the next time if it follows closely.
+    /// Remembers a response beyond the window, and accepts the next one if it follows closely.
     fn auto_resync(&self, attempt: &Attempt<'_>, question: &Question) -> Verification {
         let by_time = !self.suite.counter && self.suite.step_seconds.is_some();
         if !self.suite.counter && !by_time {
@@ -425,7 +423,7 @@ impl Device {
         })
     }
 
-    /// The drift of the device's clock if it shows this second now; none for suites without time.
+    /// Returns the clock drift implied by a match at this second, or `None` if the suite is not time-based.
     fn shift_to(&self, attempt: &Attempt<'_>, place: u64) -> Option<i64> {
         if self.suite.counter || self.suite.step_seconds.is_none() {
             return None;

@@ -1,4 +1,4 @@
-//! What `qr` and `push` tokens have in common: where phones send their answers, and how far a pairing is.
+//! Callback URLs and pairing state, shared by `qr` and `push` tokens.
 
 pub(crate) mod pairing;
 
@@ -15,14 +15,14 @@ use crate::token_info;
 /// LinOTP's key for the token's number on the phone.
 pub(super) const TOKEN_ID: &str = "user_token_id";
 
-/// Our key: the token had a working phone before it was unpaired.
+/// Tessera's token info key, set if the token had a working phone before it was unpaired.
 pub(crate) const WAS_PAIRED: &str = "was_paired";
 
-/// How far the pairing of a token is, in LinOTP's words.
+/// LinOTP's names for the intermediate pairing states.
 pub(super) const KEY_RECEIVED: &str = "pairing_response_received";
 pub(super) const ASKED: &str = "pairing_challenge_sent";
 
-/// The URL scheme of the app.
+/// Returns the app's URL scheme.
 pub(super) fn scheme(settings: &Settings) -> &str {
     settings.text("mobile_app_protocol_id").map(str::trim).filter(|name| !name.is_empty()).unwrap_or("lseqr")
 }
@@ -39,12 +39,11 @@ pub(super) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
     info.insert(key.into(), InfoValue::Text(value.into()));
 }
 
-/// A message that phones cannot take, as a refusal.
 pub(super) fn unfit(problem: Unfit) -> Stop {
     Refusal::Other(problem.to_string()).into()
 }
 
-/// The token, disabled and ready for another phone. It still counts as its owner's second factor if it did before.
+/// Returns the token disabled and ready to pair again. If it counted as the owner's second factor, it still does.
 pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
     let mut unpaired = TokenV1 { active: false, ..token.clone() };
     if token.token_type.rules().unfinished(&token.info).is_none() {
@@ -54,7 +53,7 @@ pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
     unpaired
 }
 
-/// Where a phone sends something: a URL, a number for SMS, or both.
+/// The destination for a phone's response: a URL, an SMS number, or both.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Callback {
     pub(super) url: Option<String>,
@@ -62,10 +61,7 @@ pub(super) struct Callback {
 }
 
 impl Callback {
-    /// What the policies say.
-    ///
-    /// # Errors
-    /// If they say nothing, or different things for the token's realms.
+    /// Reads the callback from policies. Fails if none is set or the token's realms disagree.
     pub(super) fn of(
         cx: &mut Context<'_>,
         token: &TokenV1,
@@ -83,20 +79,20 @@ impl Callback {
         for (action, text, most) in [(Some(url), &found.url, URL_MAX), (sms, &found.sms, SMS_MAX)] {
             let (Some(action), Some(text)) = (action, text) else { continue };
             if text.len() > most {
-                let text = format!("policy action {}: phones take at most {most} bytes", action.name);
+                let text = format!("policy action {}: the phone app accepts at most {most} bytes", action.name);
                 return Err(Refusal::Other(text).into());
             }
         }
         if found.url.is_none() && found.sms.is_none() {
             let other = sms.map_or(String::new(), |sms| format!(" or {}", sms.name));
-            let text = format!("a policy of scope authentication has to set {}{other}", url.name);
+            let text = format!("an authentication policy must set {}{other}", url.name);
             return Err(Refusal::Other(text).into());
         }
         Ok(found)
     }
 }
 
-/// The text that the client wants the phone to show.
+/// Returns the client-supplied text to display on the phone.
 pub(super) fn client_text<'a>(trigger: &Trigger<'a>) -> Option<&'a String> {
     trigger
         .options
@@ -105,7 +101,7 @@ pub(super) fn client_text<'a>(trigger: &Trigger<'a>) -> Option<&'a String> {
         .filter(|text| !text.trim().is_empty())
 }
 
-/// What the phone shows: the client's text, or else who logs in.
+/// Returns the text to display on the phone: the client's text, or a default that names the user.
 pub(super) fn wanted_text(cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<String, Stop> {
     if let Some(text) = client_text(trigger) {
         return Ok(text.clone());

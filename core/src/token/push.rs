@@ -1,7 +1,7 @@
-//! `push`: a phone asks its owner whether it is them who log in.
+//! `push`: the user approves a login on their phone.
 //!
-//! Two apps can do that. LinOTP's own is reached by a push service of its maker. The free privacyIDEA Authenticator asks the
-//! server itself, so it needs no service.
+//! Two apps are supported. LinOTP's app is reached through its vendor's push service. The free privacyIDEA
+//! Authenticator polls the server and needs no push service.
 
 mod free;
 mod linotp;
@@ -31,7 +31,7 @@ use crate::settings::Settings;
 use crate::token::init::Init;
 use crate::token_info;
 
-/// What a phone shows: the text, and where the request comes from.
+/// Appends the request's origin to the text displayed on the phone.
 fn with_caller(text: &str, trigger: &Trigger<'_>) -> String {
     match trigger.auth.caller().as_str() {
         "" => text.to_owned(),
@@ -39,33 +39,32 @@ fn with_caller(text: &str, trigger: &Trigger<'_>) -> String {
     }
 }
 
-/// The type.
 pub(super) struct Push;
 
-/// How far the pairing is: no phone yet, or a phone that has shown that it works.
+/// The initial and final pairing states.
 const UNPAIRED: &str = "unpaired";
 const ACTIVE: &str = "active";
-/// Our key: the app, unless it is LinOTP's.
+/// Tessera's token info key for the app. Absent for LinOTP's app.
 const APP: &str = "push_app";
 const FREE: &str = "privacyidea";
 
-/// What is stored with a challenge.
+/// The data stored with a push challenge.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Asked {
     /// 1 until the login has collected the phone's confirmation.
     logins: u32,
-    /// What LinOTP's app signs.
+    /// The data that LinOTP's app signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     sig_base: Option<String>,
-    /// What the other app shows.
+    /// The prompt for the privacyIDEA Authenticator.
     #[serde(skip_serializing_if = "Option::is_none")]
     question: Option<free::Question>,
 }
 
 impl Asked {
     pub(crate) fn read(data: &str) -> Result<Self, TokenFault> {
-        serde_json::from_str(data).map_err(|_| TokenFault::Unusable("the stored challenge is damaged"))
+        serde_json::from_str(data).map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))
     }
 
     fn to_text(&self) -> String {
@@ -73,7 +72,7 @@ impl Asked {
     }
 }
 
-/// What somebody has decided on the phone, and its signature.
+/// The user's signed decision.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Word {
@@ -84,15 +83,14 @@ pub(crate) struct Word {
     /// The button that was pressed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) answer: Option<String>,
-    /// Why it was declined.
+    /// The reason for declining.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reason: Option<String>,
 }
 
-/// The reason of somebody who has not tried to log in.
+/// The decline reason that means the user did not start this login.
 const ALARM: &str = "unknown_trigger";
 
-/// Whether a token is for privacyIDEA's app.
 pub(crate) fn is_free(info: &TokenInfo) -> bool {
     token_info::text(info, APP) == Some(FREE)
 }
@@ -128,7 +126,7 @@ impl TokenRules for Push {
             }
         };
         let wants_free = matches!(wanted, Some(Words(words)) if words.iter().any(|word| &**word == FREE));
-        // A phone that is to be replaced has the app it has.
+        // A token that is being paired again keeps its app.
         if is_free(&draft.token.info) || (wants_free && state(&draft.token.info).is_empty()) {
             free::begin(cx, draft)
         } else {
@@ -155,7 +153,7 @@ impl TokenRules for Push {
     fn pose(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
         let text = wanted_text(cx, trigger)?;
         if text.len() > MESSAGE_MAX {
-            let problem = format!("phones take at most {MESSAGE_MAX} bytes");
+            let problem = format!("the phone app accepts at most {MESSAGE_MAX} bytes");
             return Err(Refusal::InvalidParameter { name: "data".to_owned(), problem }.into());
         }
         Quota::of_token(trigger.serial, trigger.token).spend(cx, Sent::Prompt)?;
@@ -213,7 +211,7 @@ impl TokenRules for Push {
         Ok(Heard::Accepted(asked.to_text()))
     }
 
-    /// The first acceptance shows that the phone works.
+    /// The first approval completes the pairing.
     fn accepted(&self, token: &TokenV1) -> Option<TokenV1> {
         (state(&token.info) == ASKED).then(|| {
             let mut token = token.clone();

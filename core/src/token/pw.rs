@@ -1,6 +1,6 @@
-//! `pw`: a fixed password, the type of lost-token replacements.
+//! `pw`: a fixed password, also used to replace lost tokens.
 //!
-//! The password itself is not stored: its salted, keyed hash is sealed in place of the seed.
+//! The password itself is not stored: its salted, keyed hash is encrypted and stored in place of the seed.
 
 use data_encoding::HEXLOWER;
 
@@ -14,13 +14,12 @@ use crate::record::InfoValue;
 use crate::secret::{KeyId, PinHash, SecretText};
 use crate::token::init::Init;
 
-/// The type.
 pub(super) struct Pw;
 
-/// The longest password that can be enrolled, in characters. The length of a login is limited elsewhere.
+/// Maximum password length in characters. Login input is limited separately.
 const LENGTH_MAX: u32 = 255;
 
-/// Marks the stored form, so that another version of it can be told apart.
+/// Version tag of the stored hash.
 const FORM: &str = "pin-hash-1";
 
 impl TokenRules for Pw {
@@ -62,7 +61,7 @@ impl TokenRules for Pw {
     }
 }
 
-/// `onetime`: one successful login, counted from now.
+/// Applies `onetime`, which allows exactly one more successful login.
 pub(super) fn set_once(request: &Init, draft: &mut Draft) {
     if request.once {
         draft.token.info.insert("count_auth_success_max".into(), InfoValue::Integer(1));
@@ -70,7 +69,7 @@ pub(super) fn set_once(request: &Init, draft: &mut Draft) {
     }
 }
 
-/// The number of characters, which is where a login is split.
+/// Returns the password length in characters, which determines where the PIN is split off.
 fn length(password: &SecretText) -> Result<u32, Refusal> {
     let length = u32::try_from(password.expose().chars().count()).unwrap_or(u32::MAX);
     match length {
@@ -78,7 +77,7 @@ fn length(password: &SecretText) -> Result<u32, Refusal> {
         1..=LENGTH_MAX => Ok(length),
         _ => Err(Refusal::InvalidParameter {
             name: "otpkey".to_owned(),
-            problem: format!("a password has at most {LENGTH_MAX} characters"),
+            problem: format!("a password may have at most {LENGTH_MAX} characters"),
         }),
     }
 }

@@ -1,4 +1,4 @@
-//! `qr`: a phone reads a QR code, shows what it says, and answers with a signature or a code for people to type.
+//! `qr`: a phone scans a QR code, displays its message, and responds with a signature or a code for the user to type.
 
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
@@ -23,24 +23,24 @@ use crate::settings::Settings;
 use crate::token::init::{Init, Shown};
 use crate::token_info;
 
-/// The type.
 pub(super) struct Qr;
 
-/// LinOTP's key for the phone's key.
+/// LinOTP's token info key for the phone's public key.
 const PUBLIC_KEY: &str = "user_public_key";
-/// How far the pairing is: the phone has not answered yet, or has shown that it works.
+/// The initial and final pairing states.
 const URL_SENT: &str = "pairing_url_sent";
 const COMPLETE: &str = "pairing_complete";
 /// How many digits a code may have.
 const DIGITS: std::ops::RangeInclusive<u32> = 6..=12;
 
-/// What is stored with a challenge. The expected answers are there as fingerprints only: administrators can see challenges.
+/// The data stored with a challenge. Expected responses are stored only as fingerprints, because administrators can
+/// view challenges.
 #[derive(Serialize, Deserialize)]
 struct Expected {
     message: String,
     /// The phone's signature.
     answer: String,
-    /// The code made from it.
+    /// The code derived from the signature.
     tan: String,
 }
 
@@ -57,16 +57,16 @@ impl TokenRules for Qr {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
         if !matches!(state(&draft.token.info), "" | URL_SENT) {
-            let text = format!("token {} has its phone already: unpair it first", draft.serial);
+            let text = format!("token {} is already paired: unpair it first", draft.serial);
             return Err(Refusal::Other(text).into());
         }
         let callback = Callback::of(cx, &draft.token, &QRTOKEN_PAIRING_URL, Some(&QRTOKEN_PAIRING_SMS))?;
-        // Without it the token could be paired, and never used.
+        // Without a challenge callback, the token could be paired but never used.
         Callback::of(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let settings = cx.view.configuration();
         let digits = request.otplen.unwrap_or_else(|| settings.settings.number("QRTokenOtpLen", 8));
         if !DIGITS.contains(&digits) {
-            let problem = format!("a code has {} to {} digits", DIGITS.start(), DIGITS.end());
+            let problem = format!("the code must have {} to {} digits", DIGITS.start(), DIGITS.end());
             return Err(Refusal::InvalidParameter { name: "otplen".to_owned(), problem }.into());
         }
         let partition = pairing::begin(cx, &mut draft.token)?;
@@ -95,7 +95,7 @@ impl TokenRules for Qr {
 
     fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
         if state(&token.info) != URL_SENT {
-            return Err(Refusal::Other("the token has its phone already".to_owned()).into());
+            return Err(Refusal::Other("the token is already paired".to_owned()).into());
         }
         let mut token = token.clone();
         token.info.insert(TOKEN_ID.into(), InfoValue::Integer(paired.token_id.into()));
@@ -160,14 +160,14 @@ impl TokenRules for Qr {
         let refused = Ok(Verification::Refused(Memory::Keep));
         let Some(answered) = attempt.challenge else { return refused };
         let expected: Expected = serde_json::from_str(answered.data)
-            .map_err(|_| TokenFault::Unusable("the stored challenge is damaged"))?;
+            .map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))?;
         let sent = mark(attempt.keyring, attempt.otp.trim_end_matches('='))?;
         let is_right =
             [&expected.answer, &expected.tan].map(|right| equal(right.as_bytes(), sent.as_bytes()));
         if is_right.contains(&true) { Ok(Verification::Accepted(Proof::at(1))) } else { refused }
     }
 
-    /// The first right answer shows that the phone works.
+    /// The first correct response completes the pairing.
     fn accepted(&self, token: &TokenV1) -> Option<TokenV1> {
         (state(&token.info) == ASKED).then(|| {
             let mut token = token.clone();
@@ -192,14 +192,13 @@ impl TokenRules for Qr {
     }
 }
 
-/// The fingerprint of an answer.
 fn mark(keyring: &Keyring, answer: &str) -> Result<String, SealError> {
     Ok(base64url::encode(&keyring.fingerprint(answer.as_bytes())?))
 }
 
-/// The token's number on the phone, and the phone's key.
+/// Returns the token's ID on the phone and the phone's public key.
 fn phone_of(token: &TokenV1) -> Result<(u32, [u8; 32]), TokenFault> {
-    let missing = TokenFault::Unusable("it is not paired with a phone");
+    let missing = TokenFault::Unusable("the token is not paired with a phone");
     let number = token_info::integer(&token.info, TOKEN_ID)?.and_then(|number| u32::try_from(number).ok());
     let key = token_info::text(&token.info, PUBLIC_KEY).and_then(|text| BASE64.decode(text.as_bytes()).ok());
     let key = key.and_then(|key| <[u8; 32]>::try_from(key).ok());

@@ -12,10 +12,9 @@ use crate::secret::SecretText;
 use crate::token::init::{Init, UpstreamParams};
 use crate::token_info;
 
-/// The type.
 pub(super) struct Radius;
 
-/// LinOTP's keys.
+/// LinOTP's token info keys.
 const SERVER: &str = "radius.server";
 const USER: &str = "radius.user";
 const SECRET: &str = "radius.secret";
@@ -24,7 +23,7 @@ impl Upstream for Radius {
     const NAMES: (&'static str, &'static str) = ("radius", "LSRA");
     const LOCAL_PIN: (&'static str, bool) = ("radius.local_checkpin", false);
 
-    /// The secret is kept as the seed: the hex digits of its text.
+    /// The shared secret is hex-encoded and stored as the seed.
     fn set_up(
         &self,
         _: &mut Context<'_>,
@@ -36,7 +35,7 @@ impl Upstream for Radius {
         let user = user.as_deref().ok_or(Refusal::MissingParameter(USER))?;
         let secret = secret.as_ref().ok_or(Refusal::MissingParameter(SECRET))?;
         if host_and_port(server).is_none() {
-            let problem = "a host is needed, or host:port".to_owned();
+            let problem = "expected host or host:port".to_owned();
             return Err(Refusal::InvalidParameter { name: SERVER.to_owned(), problem });
         }
         let info = &mut draft.token.info;

@@ -1,10 +1,10 @@
-//! `remote`: OTPs that another server with LinOTP's web interface checks.
+//! `remote`: OTPs verified by another server through LinOTP's HTTP API.
 //!
 //! Either the PIN is checked here and only the OTP is sent, or everything is sent and the other server checks the PIN
 //! as well. The other server prevents replays.
 //!
-//! A URL may contain a password. Then the URLs are sealed in place of a seed, which these tokens do not have, and the
-//! token information shows stars for the password.
+//! If a URL contains a password, the URLs are encrypted in the otherwise unused seed field, and the password is masked
+//! in the token info.
 
 use serde_json::{Value, json};
 
@@ -26,10 +26,9 @@ use crate::token_info;
 use crate::url::{Parts, STARS, all_masked};
 use crate::user::Serial;
 
-/// The type.
 pub(super) struct Remote;
 
-/// LinOTP's keys.
+/// LinOTP's token info keys.
 const SERVER: &str = "remote.server";
 const PATH: &str = "remote.path";
 const SERIAL: &str = "remote.serial";
@@ -37,29 +36,28 @@ const USER: &str = "remote.user";
 const REALM: &str = "remote.realm";
 const RES_CONF: &str = "remote.resConf";
 
-/// The lengths of PIN and OTP.
+/// `auth_info` has at most two entries: PIN and OTP.
 const LENGTHS_MAX: usize = 2;
 
-/// The prompt of a challenge, unless the other server has one.
+/// The default prompt, used if the remote server sends none.
 const PROMPT: &str = "Remote Otp: ";
-/// Characters of an OTP if the PIN is checked here, unless the request says otherwise.
+/// The default OTP length when the PIN is checked locally.
 const DIGITS_DEFAULT: u32 = 6;
 
-/// What differs between the types whose OTPs another server checks: which server, and how it is asked.
+/// The protocol-specific parts of token types that delegate to a remote server.
 pub(super) trait Upstream: Sync {
     /// The name of the type, and the prefix of its serials.
     const NAMES: (&'static str, &'static str);
-    /// LinOTP's key for whether the PIN is checked here, and the default.
+    /// LinOTP's key for whether the PIN is checked locally, and the default.
     const LOCAL_PIN: (&'static str, bool);
 
-    /// What both types have in common.
     const PROFILE: Profile = Profile {
         skips_blanks: false,
         is_challenged_by_pin: true,
         ..Profile::new(Self::NAMES.0, Self::NAMES.0, Self::NAMES.1, Modes::Both)
     };
 
-    /// Stores what is needed to ask the server, and where the PIN is checked if the request says so.
+    /// Stores the server settings. Returns whether to check the PIN locally, if the request specifies it.
     fn set_up(
         &self,
         cx: &mut Context<'_>,
@@ -67,7 +65,7 @@ pub(super) trait Upstream: Sync {
         draft: &mut Draft,
     ) -> Result<Option<bool>, Refusal>;
 
-    /// What the server is asked about an OTP.
+    /// Builds the query for the remote server.
     fn ask(&self, attempt: &Attempt<'_>, checks_pin: bool) -> Result<Question, TokenFault>;
 }
 
@@ -85,7 +83,7 @@ impl<T: Upstream> TokenRules for T {
     }
 
     fn checks_pin(&self, token: &TokenV1) -> bool {
-        // An unreadable value stands for the default.
+        // Fall back to the default for invalid values.
         match token.info.get(T::LOCAL_PIN.0) {
             Some(InfoValue::Text(text)) if !text.trim().is_empty() => text.trim() != "0",
             Some(InfoValue::Integer(number)) => *number != 0,
@@ -115,7 +113,7 @@ impl<T: Upstream> TokenRules for T {
         judge(attempt)
     }
 
-    /// A challenge that the PIN triggered here; the other server does not know about it.
+    /// Issues a local challenge without involving the remote server.
     fn pose(&self, _: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<Posed, Stop> {
         let data = json!({ "serial": trigger.serial.as_str() }).to_string();
         Ok(Posed { message: PROMPT.to_owned(), data, attributes: Vec::new() })
@@ -136,14 +134,14 @@ impl Upstream for Remote {
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
         let is_url = |url: &str| url.starts_with("https://") || url.starts_with("http://");
         if !servers(server).all(is_url) || servers(server).next().is_none() {
-            let problem = "an https:// URL is needed, or several separated by blanks".to_owned();
+            let problem = "expected one or more space-separated https:// URLs".to_owned();
             return Err(Refusal::InvalidParameter { name: SERVER.to_owned(), problem });
         }
         if is_sealed(server) {
-            let problem = "the password has to be given again, not the stars that stand for it".to_owned();
+            let problem = "the URL contains a masked password; enter the real password again".to_owned();
             return Err(Refusal::InvalidParameter { name: SERVER.to_owned(), problem });
         }
-        // The password of an earlier enrolment must not survive a change of the server.
+        // The password of an earlier enrollment must not survive a change of the server.
         draft.token.seed = None;
         let shown = all_masked(server).filter(|_| seals_urls(cx));
         if shown.is_some() {
@@ -183,7 +181,7 @@ impl Upstream for Remote {
                 add("realm", Some(realm));
                 (login, "")
             }
-            (None, None, None) => return Err(TokenFault::Unusable("it names nobody on the other server")),
+            (None, None, None) => return Err(TokenFault::Unusable("the token has no remote user or serial")),
         };
         let transaction = answered_transaction(attempt);
         add("state", transaction.as_deref());
@@ -202,17 +200,16 @@ impl Upstream for Remote {
     }
 }
 
-/// Non-empty text in the token information.
 fn given<'i>(info: &'i TokenInfo, key: &str) -> Option<&'i str> {
     token_info::text(info, key).filter(|text| !text.is_empty())
 }
 
-/// Whether the passwords in these URLs are replaced by stars.
+/// Returns true if the passwords in these URLs are masked.
 fn is_sealed(urls: &str) -> bool {
     servers(urls).filter_map(Parts::of).any(|parts| parts.password == Some(STARS))
 }
 
-/// The URLs with their passwords; `None` if there are none.
+/// Returns the server URLs, including their decrypted passwords.
 fn server_of(keyring: &Keyring, serial: &Serial, token: &TokenV1) -> Result<Option<SecretText>, TokenFault> {
     let Some(shown) = given(&token.info, SERVER) else { return Ok(None) };
     if !is_sealed(shown) {
@@ -222,11 +219,7 @@ fn server_of(keyring: &Keyring, serial: &Serial, token: &TokenV1) -> Result<Opti
     Ok(Some(SecretText::new(String::from_utf8_lossy(&urls).into_owned())))
 }
 
-/// The token with the passwords of its servers sealed, if an older version stored them unsealed; `None` if there is
-/// nothing to seal.
-///
-/// # Errors
-/// If they cannot be sealed.
+/// Encrypts URL passwords that an older version stored in plaintext. Returns `None` if there are none.
 pub fn with_sealed_server(
     keyring: &Keyring,
     serial: &Serial,
@@ -242,7 +235,7 @@ pub fn with_sealed_server(
     Ok(Some(token))
 }
 
-/// Replaces passwords that are not sealed yet by stars.
+/// Masks passwords that are not encrypted yet.
 pub(crate) fn mask(info: &mut TokenInfo) {
     if let Some(shown) = given(info, SERVER).and_then(all_masked) {
         set(info, SERVER, Some(&shown));
@@ -258,8 +251,8 @@ fn at_path(server: &str, path: &str, settings: &Settings) -> Vec<RemoteServer> {
     all.collect()
 }
 
-/// The question whether an unassigned token belongs to this user: the other server gets the login and the whole
-/// submission (policy `autoassignment_forward`).
+/// Builds the query that checks whether an unassigned token belongs to this user, by forwarding the login and the
+/// entire input (policy `autoassignment_forward`).
 pub(crate) fn claim(
     (serial, token): (&Serial, &TokenV1),
     keyring: &Keyring,
@@ -280,7 +273,7 @@ pub(crate) fn claim(
     Some(Question::AskServer { servers, login })
 }
 
-/// Whether the other server has accepted.
+/// Returns true if the remote server accepted the login.
 pub(crate) fn is_accepted(answer: &Answer) -> bool {
     let Answer::Remote(RemoteReply::Http(body)) = answer else { return false };
     serde_json::from_str::<Value>(body).is_ok_and(|reply| says_yes(&reply))
@@ -304,7 +297,7 @@ fn servers(text: &str) -> impl Iterator<Item = &str> {
     text.split([' ', ',']).filter(|url| !url.is_empty())
 }
 
-/// Sets an entry, or removes it if there is no value, so that a second enrolment leaves nothing of the first.
+/// Sets or removes an entry, so that re-enrollment leaves no stale values.
 pub(super) fn set(info: &mut TokenInfo, key: &str, value: Option<&str>) {
     match value {
         Some(value) => info.insert(key.into(), InfoValue::Text(value.into())),
@@ -312,12 +305,12 @@ pub(super) fn set(info: &mut TokenInfo, key: &str, value: Option<&str>) {
     };
 }
 
-/// The other server's verdict. If it does not answer it has not refused, so nobody is blamed.
+/// Interprets the remote server's reply. An unreachable server does not count as a failed attempt.
 fn judge(attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
     let reply = match attempt.answer {
         Some(Answer::Remote(reply)) => reply,
         Some(Answer::Unavailable(_)) => {
-            return Err(TokenFault::Unusable("the server that checks its OTPs does not answer"));
+            return Err(TokenFault::Unusable("the remote OTP server did not respond"));
         }
         _ => return Ok(Verification::Refused(Memory::Keep)),
     };
@@ -342,7 +335,7 @@ fn judge(attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
     })
 }
 
-/// A challenge of the other server, which becomes one of ours.
+/// Wraps the remote server's challenge in a local one.
 fn asked(attempt: &Attempt<'_>, transaction: &str, message: &str) -> Verification {
     let reply = json!({ "transactionid": transaction, "message": message });
     let data = json!({ "serial": attempt.serial.as_str(), "remote_reply": reply }).to_string();
@@ -350,7 +343,7 @@ fn asked(attempt: &Attempt<'_>, transaction: &str, message: &str) -> Verificatio
     Verification::Asked(Posed { message, data, attributes: Vec::new() })
 }
 
-/// The other server's transaction being answered, if that server posed the challenge.
+/// Returns the remote transaction ID, if the remote server issued the challenge.
 pub(super) fn answered_transaction(attempt: &Attempt<'_>) -> Option<String> {
     let data: Value = serde_json::from_str(attempt.challenge?.data).ok()?;
     data.pointer("/remote_reply/transactionid").and_then(Value::as_str).map(str::to_owned)

@@ -28,14 +28,13 @@ use crate::token::init::Init;
 use crate::token_info;
 use crate::user::{Serial, TransactionId};
 
-/// The type.
 pub(super) struct Sms;
 
-/// Where the number is kept.
+/// Token info key for the phone number.
 pub(super) const PHONE: &str = "phone";
-/// Until when the OTP sent is valid, in seconds since 1970.
+/// Usage info key for the OTP's expiry in Unix seconds.
 const UNTIL: &str = "until";
-/// The hash for OTPs that are sent. LinOTP checks them with the token's hash, which then can never match.
+/// The hash for sent OTPs. LinOTP verifies them with the token's own hash, so any other hash never matches there.
 pub(super) const HASH: &str = "sha1";
 /// The length of a generated seed.
 const SEED_BYTES: usize = 20;
@@ -95,7 +94,7 @@ impl TokenRules for Sms {
         Ok(submitted(trigger, message, data))
     }
 
-    /// Sends the next SMS if a policy says so. The login stands whether or not this succeeds.
+    /// Sends the next OTP if a policy requests it. A failure does not affect the login.
     fn follow_up(
         &self,
         cx: &mut Context<'_>,
@@ -119,7 +118,7 @@ impl TokenRules for Sms {
     }
 }
 
-/// Sends the OTP of a counter, to which the token then moves; returns until when it is valid.
+/// Sends the OTP for `counter`, moves the token to that counter, and returns the OTP's expiry.
 fn submit(cx: &mut Context<'_>, trigger: &Trigger<'_>, counter: u64, when: When) -> Result<u64, Stop> {
     let otp = code(cx, trigger, counter)?;
     let sending = Sending { channel: Channel::Sms, trigger, otp, address: PHONE };
@@ -133,24 +132,23 @@ fn submit(cx: &mut Context<'_>, trigger: &Trigger<'_>, counter: u64, when: When)
     Ok(until)
 }
 
-/// The challenge for an OTP that was sent. Clients without `transactionid` answer by `state`.
+/// Builds the challenge for a sent OTP. Clients that do not support `transactionid` use `state`.
 pub(super) fn submitted(trigger: &Trigger<'_>, message: String, data: String) -> Posed {
     let state = Attribute::Text(trigger.transaction_id.to_string());
     Posed { message, data, attributes: vec![("state", state)] }
 }
 
-/// The OTP of a counter.
 pub(super) fn code(cx: &Context<'_>, trigger: &Trigger<'_>, counter: u64) -> Result<SecretText, Stop> {
     let hotp = hotp_of_token(cx.facts.keyring, trigger.serial, trigger.token, HASH)?;
     Ok(SecretText::from(hotp.code(counter).as_str()))
 }
 
-/// A parameter that is not blank.
+/// Trims a parameter, treating blank values as absent.
 pub(super) fn given(parameter: Option<&str>) -> Option<&str> {
     parameter.map(str::trim).filter(|text| !text.is_empty())
 }
 
-/// The given seed, or a new one. It never leaves the server, because nobody else needs it.
+/// Uses the given seed or generates one. The seed never leaves the server.
 pub(super) fn set_seed(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
     if request.seed.given.is_some() && request.seed.generate {
         return Err(Refusal::SeedGivenAndGenerated.into());

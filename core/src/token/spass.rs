@@ -10,7 +10,6 @@ use crate::record::TokenV1;
 use crate::seed;
 use crate::token::init::Init;
 
-/// The type.
 pub(super) struct Spass;
 
 /// A seed is generated and shown as for other types, because clients expect one; nothing uses it.

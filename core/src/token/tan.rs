@@ -1,6 +1,6 @@
-//! `tan`: recovery codes for the day the phone is gone. Ten at a time, each good once.
+//! `tan`: ten single-use recovery codes, for users who have lost their device.
 //!
-//! Like passwords, the codes themselves are not stored: their salted, keyed hashes are sealed in place of the seed.
+//! The codes themselves are not stored. Their salted, keyed hashes are encrypted in the seed field.
 
 use std::collections::BTreeSet;
 
@@ -19,16 +19,14 @@ use crate::secret::SecretText;
 use crate::token::init::{Init, Shown};
 use crate::token_info;
 
-/// The type.
 pub(super) struct Tan;
 
-/// How many codes there are.
 const COUNT: usize = 10;
-/// Digits of a code: ten codes of eight digits are guessed by one try in ten million.
+/// With ten eight-digit codes, a guess succeeds with a probability of one in ten million.
 const DIGITS: u32 = 8;
-/// From this number on users are told to get new ones.
+/// Users are warned when this many codes or fewer remain.
 const FEW: usize = 2;
-/// Our key: the numbers of the codes that are used up, one digit each.
+/// Tessera's usage info key for the indexes of used codes, one digit each.
 const USED: &str = "used_codes";
 
 impl TokenRules for Tan {
@@ -87,7 +85,7 @@ impl TokenRules for Tan {
 
     fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenFault> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        // The number of the code that was used last stands last.
+        // The most recently used index comes last.
         let number =
             token_info::text(&attempt.usage.info, USED).and_then(|used| used.chars().last()?.to_digit(10));
         let last =
@@ -96,7 +94,7 @@ impl TokenRules for Tan {
         Ok(attempt.keyring.verify_pin(&hash, attempt.otp)?)
     }
 
-    /// Nobody knows which codes were used since the backup, so all may have been.
+    /// Any code may have been used since the backup, so invalidate all of them.
     fn give_up(&self, _: &TokenV1, usage: &mut UsageV1, _: Spent<'_>) -> Result<(), TokenFault> {
         let all: String = (0..COUNT).map(|number| number.to_string()).collect();
         usage.info.insert(USED.into(), InfoValue::Text(all.into()));
@@ -117,7 +115,7 @@ impl TokenRules for Tan {
     }
 }
 
-/// The numbers of the codes that are used up.
+/// Returns the indexes of the used codes.
 fn used(usage: &UsageV1) -> BTreeSet<usize> {
     let digits = token_info::text(&usage.info, USED).unwrap_or_default().chars();
     digits.filter_map(|digit| digit.to_digit(10)).filter_map(|digit| usize::try_from(digit).ok()).collect()

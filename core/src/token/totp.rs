@@ -20,7 +20,6 @@ use crate::token::Foretold;
 use crate::token::init::Init;
 use crate::token_info::{self, InfoFault};
 
-/// The type.
 pub(super) struct Totp;
 
 /// How far apart, in steps, the two OTPs of an automatic resynchronisation may be.
@@ -84,7 +83,7 @@ impl TokenRules for Totp {
         Ok(found.map(|step| (step, clock.step)))
     }
 
-    /// The steps are those a login accepts: the shift is added in both (LinOTP subtracts it here).
+    /// Adds the time shift, as logins do. LinOTP subtracts it here.
     fn foretell(&self, attempt: &Attempt<'_>, count: u32) -> Result<Foretold, TokenFault> {
         let hotp = hotp_of(attempt, attempt.settings.totp_hash())?;
         let clock = Clock::of(attempt)?;
@@ -134,7 +133,7 @@ impl TokenRules for Totp {
         let old = stored_step(token).map_err(|fault| Refusal::Other(fault.to_string()))?.unwrap_or(30);
         let rescaled = u128::from(usage.next_counter) * u128::from(old) / u128::from(seconds);
         usage.next_counter = u64::try_from(rescaled).unwrap_or(u64::MAX);
-        // Counted in steps of the old length.
+        // The resync state was measured in the old step length.
         usage.auto_resync = None;
         token.info.insert("timeStep".into(), integer("timeStep", seconds)?);
         Ok(())
@@ -172,7 +171,7 @@ impl Clock {
         Ok(Self { now, step, current })
     }
 
-    /// A match at a step: from now on the device is presumed to be in it.
+    /// Accepts a match at `step` and updates the clock drift accordingly.
     fn accept(&self, step: u64, memory: Memory) -> Verification {
         match shift_of(step, self.now, self.step) {
             Some(shift) => {
@@ -182,7 +181,7 @@ impl Clock {
         }
     }
 
-    /// The shift that puts the device in the middle of a step now.
+    /// Returns the shift that places the device's current time in the middle of `step`.
     fn shift_to_middle_of(&self, step: u64) -> Option<i64> {
         let length = i128::from(self.step);
         let middle = i128::from(step).checked_mul(length)?.checked_add(length / 2)?;
@@ -190,7 +189,8 @@ impl Clock {
     }
 }
 
-/// An OTP outside the window: accepted if another one was seen shortly before it, however long ago.
+/// Handles an OTP outside the window. It is accepted if its step closely follows the remembered one, regardless of when
+/// that was submitted.
 fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verification {
     // The search is centred on the end of the window already searched.
     let centre = clock.current.saturating_add(attempt.token.count_window.into());
@@ -219,7 +219,7 @@ fn bad_step(seconds: u64) -> Refusal {
     }
 }
 
-/// The token's own time step in seconds, at least 1.
+/// Returns the token's own time step in seconds, at least 1.
 fn stored_step(token: &TokenV1) -> Result<Option<u64>, InfoFault> {
     match token_info::integer(&token.info, "timeStep")? {
         None => Ok(None),

@@ -1,5 +1,5 @@
-//! `u2f`: security keys of the generation before passkeys. New ones are better enrolled as `fido2`; this type is for keys that
-//! come from LinOTP. Browsers reach them by Web Authentication.
+//! `u2f`: legacy security keys migrated from LinOTP. Enroll new keys as `fido2` instead. Browsers access U2F keys
+//! through Web Authentication.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -27,21 +27,19 @@ use crate::token::init::{Init, Shown};
 use crate::token_info;
 use crate::user::RealmName;
 
-/// The type.
 pub(super) struct U2f;
 
-/// LinOTP's keys.
+/// LinOTP's token info keys.
 const PHASE: &str = "phase";
 const CHALLENGE: &str = "challenge";
 const APP_ID: &str = "appId";
 const HANDLE: &str = "keyHandle";
 const PUBLIC_KEY: &str = "publicKey";
 const COUNTER: &str = "counter";
-/// The version of the protocol.
 const VERSION: &str = "U2F_V2";
-/// LinOTP's number of OTP characters for a type without OTPs.
+/// The OTP length that LinOTP reports for this type, although it has no OTPs.
 const DIGITS: u32 = 32;
-/// A counter this near to its end may begin anew.
+/// A counter this close to its maximum may wrap around.
 const WRAP: u64 = 1000;
 
 impl TokenRules for U2f {
@@ -64,7 +62,7 @@ impl TokenRules for U2f {
             Some("registration1") => begin(cx, request, draft),
             Some("registration2") => finish(cx, request, draft),
             None => Err(Refusal::MissingParameter(PHASE).into()),
-            Some(_) => Err(invalid(PHASE, "it can be registration1 or registration2")),
+            Some(_) => Err(invalid(PHASE, "expected registration1 or registration2")),
         }
     }
 
@@ -85,14 +83,14 @@ impl TokenRules for U2f {
         let info = &trigger.token.info;
         let registered = token_info::text(info, HANDLE).zip(token_info::text(info, APP_ID));
         let Some((handle, app_id)) = registered else {
-            return Err(Refusal::Other("its key is not registered yet".to_owned()).into());
+            return Err(Refusal::Other("the security key is not registered yet".to_owned()).into());
         };
         let challenge = challenge_text(&cx.random.bytes());
         let settings = cx.view.configuration();
         let request = json!({
             "challenge": challenge, "version": VERSION, "keyHandle": handle, "appId": app_id,
         });
-        // What browsers understand; they translate it for the key.
+        // The same request as Web Authentication options.
         let by_browser = json!({
             "challenge": challenge.trim_end_matches('='),
             "timeout": validity_seconds(&settings.settings, trigger.token).saturating_mul(1000),
@@ -144,7 +142,7 @@ fn invalid(name: &str, problem: &str) -> Stop {
     Refusal::InvalidParameter { name: name.to_owned(), problem: problem.to_owned() }.into()
 }
 
-/// The counter of the last answer; logins keep it apart from that of the registration.
+/// Returns the counter from the last login, or from registration if there has been no login.
 fn counter_of(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenFault> {
     let counter = match token_info::integer(&usage.info, COUNTER)? {
         Some(counter) => Some(counter),
@@ -153,14 +151,14 @@ fn counter_of(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenFault> {
     Ok(counter.and_then(|counter| u64::try_from(counter).ok()).unwrap_or(0))
 }
 
-/// Where the keys of a realm may be used, if a policy says so. That of a token is its first one.
+/// Returns the origins that policies allow for a realm. For a token, pass its first realm.
 pub(crate) fn facets(cx: &mut Context<'_>, realm: Option<&RealmName>) -> Result<Vec<String>, Stop> {
     let Some(realm) = realm else { return Ok(Vec::new()) };
     let listed = value(cx, &U2F_VALID_FACETS, Who::realm(realm))?.unwrap_or_default();
     Ok(listed.split(';').map(str::trim).filter(|facet| !facet.is_empty()).map(str::to_owned).collect())
 }
 
-/// The application: the parameter, or what the policies of all realms say.
+/// Returns the application ID from the request, or from the policies, which must agree across the token's realms.
 fn app_id(cx: &mut Context<'_>, request: &Init, token: &TokenV1) -> Result<String, Stop> {
     if let Some(sent) = request.app_id.as_deref().map(str::trim).filter(|sent| !sent.is_empty()) {
         return Ok(sent.to_owned());
@@ -177,13 +175,13 @@ fn app_id(cx: &mut Context<'_>, request: &Init, token: &TokenV1) -> Result<Strin
             (_, None) => {}
         }
     }
-    let missing = || Refusal::Other("a policy of scope enrollment has to set u2f_app_id".to_owned());
+    let missing = || Refusal::Other("an enrollment policy must set u2f_app_id".to_owned());
     Ok(found.ok_or_else(missing)?.trim().to_owned())
 }
 
 fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
     if draft.token.info.contains_key(HANDLE) {
-        let text = format!("token {} has its key already: enrol another token", draft.serial);
+        let text = format!("token {} already has a key: enroll another token", draft.serial);
         return Err(Refusal::Other(text).into());
     }
     let app_id = app_id(cx, request, &draft.token)?;
@@ -197,7 +195,7 @@ fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), 
     Ok(())
 }
 
-/// What a U2F client returns: base64 in JSON, or the number of an error.
+/// A U2F client's response: base64-encoded fields or an error code.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 #[derive(Default)]
@@ -209,24 +207,24 @@ struct Sent {
     error_code: u32,
 }
 
-/// What LinOTP's clients may tell instead of an answer; 0 is none.
+/// Messages for U2F client error codes. 0 means success.
 const ERRORS: [&str; 6] = [
     "",
-    "another error",
-    "a bad request",
+    "unspecified client error",
+    "bad request",
     "not supported",
-    "the key is not suitable",
-    "nobody touched it in time",
+    "the key is not eligible",
+    "timeout waiting for the user to touch the key",
 ];
 
 impl Sent {
     fn read(text: &str) -> Result<Self, &'static str> {
         let sent: Self =
-            serde_json::from_str(text).map_err(|_| "expected what the key has returned, as JSON")?;
+            serde_json::from_str(text).map_err(|_| "expected the key's response as JSON")?;
         match usize::try_from(sent.error_code).ok().and_then(|code| ERRORS.get(code)) {
             Some(&"") => Ok(sent),
             Some(problem) => Err(problem),
-            None => Err("an unknown error"),
+            None => Err("unknown client error"),
         }
     }
 }
@@ -234,14 +232,14 @@ impl Sent {
 fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(), Stop> {
     let pin = request.pin.as_ref().map_or("", |pin| pin.expose());
     if !PinCheck::new(OtpPinMode::TokenPin, None).accepts(cx, &draft.serial, &draft.token, pin)? {
-        return Err(invalid("pin", "it is not that of the first step"));
+        return Err(invalid("pin", "does not match the PIN from the first step"));
     }
     let answer = request.seed.given.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
     let sent = Sent::read(answer.expose()).map_err(|problem| invalid("otpkey", problem))?;
     let info = &draft.token.info;
     let begun = token_info::text(info, CHALLENGE).zip(token_info::text(info, APP_ID));
     let Some((challenge, app_id)) = begun else {
-        let text = format!("no registration has begun for token {}", draft.serial);
+        let text = format!("no registration is pending for token {}", draft.serial);
         return Err(Refusal::Other(text).into());
     };
     let (challenge, app_id) = (challenge.to_owned(), app_id.to_owned());
@@ -262,7 +260,8 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut Draft) -> Result<(),
     Ok(())
 }
 
-/// The counter in an answer, or why it is refused. Text that is no answer at all concerns nobody.
+/// Verifies a response and returns its counter. Unparsable input gives the outer error, which does not count as a
+/// failed attempt.
 fn answer_of(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Result<u32, Fault>, TokenFault> {
     #[derive(Deserialize)]
     struct Asked {
@@ -271,13 +270,13 @@ fn answer_of(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Result<u32
         facets: Vec<String>,
     }
     let asked: Asked = serde_json::from_str(answered.data)
-        .map_err(|_| TokenFault::Unusable("the stored challenge is damaged"))?;
+        .map_err(|_| TokenFault::Unusable("the stored challenge is corrupt"))?;
     let info = &attempt.token.info;
     let app_id = token_info::text(info, APP_ID).unwrap_or_default();
     let handle = token_info::text(info, HANDLE).and_then(base64url::decode);
     let key = token_info::text(info, PUBLIC_KEY).and_then(base64url::decode);
     let (Some(handle), Some(key)) = (handle, key) else {
-        return Err(TokenFault::Unusable("its key is not registered yet"));
+        return Err(TokenFault::Unusable("the security key is not registered yet"));
     };
     let (client_data, sent_handle, message) = match Assertion::read(attempt.otp) {
         Some(answer) => {
@@ -298,15 +297,15 @@ fn answer_of(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Result<u32
     Ok(checked.and_then(|()| log_in(&key, app_id, &client_data, &message)))
 }
 
-/// A counter has to grow; at its end it begins anew. A lower one is that of a copy, unless the answer was only overtaken by another
-/// one.
+/// Checks that the counter has increased or wrapped around. A stale counter indicates a cloned key, unless responses
+/// arrived out of order.
 fn compare(attempt: &Attempt<'_>, answered: Answered<'_>, known: u64, counter: u32) -> Verification {
     let begins_anew = known >= u64::from(u32::MAX) + 1 - WRAP && u64::from(counter) <= WRAP;
     if u64::from(counter) <= known && !begins_anew {
         let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
         let is_copied = *moment(answered.posed_at) > *last;
-        let consequence = if is_copied { ": it was copied, and is disabled" } else { "" };
-        let reason = format!("the counter of its key is {counter} after {known}{consequence}");
+        let consequence = if is_copied { ": the key was cloned, so the token is disabled" } else { "" };
+        let reason = format!("the key's counter went from {known} to {counter}{consequence}");
         return Verification::Rejected { reason, is_copied };
     }
     let learned = vec![

@@ -1,6 +1,6 @@
 //! `voice`: an OTP read out in a call.
 //!
-//! Its counter is drawn at random for each call and stored in the challenge.
+//! Each call uses a random counter, which is stored in the challenge.
 
 use super::email::sent_counter;
 use super::hmac::hotp_of_token;
@@ -22,13 +22,11 @@ use crate::seed;
 use crate::settings::Settings;
 use crate::token::init::Init;
 
-/// The type.
 pub(super) struct Voice;
 
-/// The hash of its OTPs, and the length of its seed.
 const HASH: &str = "sha256";
 const SEED_BYTES: usize = 32;
-/// The counter of the OTP in the data of its challenge.
+/// Challenge data key for the OTP's counter.
 const COUNTER: &str = "counter";
 
 impl TokenRules for Voice {

@@ -1,4 +1,4 @@
-//! `yubico`: a Yubikey checked by Yubico's validation server, or by one's own.
+//! `yubico`: a Yubikey verified by Yubico's validation service or a self-hosted server.
 
 use data_encoding::BASE64;
 use hmac::{Hmac, Mac};
@@ -16,19 +16,17 @@ use crate::settings::Settings;
 use crate::token::init::Init;
 use crate::token_info;
 
-/// The type.
 pub(super) struct Yubico;
 
 /// LinOTP's key for the public identity.
 const TOKEN_ID: &str = "yubico.tokenid";
-/// Characters of a public identity.
 const ID_CHARS: usize = 12;
-/// Characters of an OTP with its identity, and without.
+/// OTP length with and without the public ID.
 const OTP_CHARS: u32 = 44;
 const CODE_CHARS: usize = 32;
-/// What a Yubikey types: the letters that have the same place on most keyboards.
+/// The modhex alphabet, whose letters have the same position on most keyboard layouts.
 const MODHEX: &str = "cbdefghijklnrtuv";
-/// The server unless `yubico.url` names others. Yubico had four more names for it, which now lead to the same service.
+/// The default for `yubico.url`. Yubico's four legacy host names now point to the same service.
 const URL: &str = "https://api.yubico.com/wsapi/2.0/verify";
 
 impl TokenRules for Yubico {
@@ -63,7 +61,7 @@ impl TokenRules for Yubico {
         Ok(Some(Question::ValidateYubico { urls, client_id, secret, otp }))
     }
 
-    /// A reply that says nothing about the OTP is a failure of the server, and nobody is blamed for it.
+    /// An inconclusive reply is a server failure and does not count as a failed attempt.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenFault> {
         let refused = Ok(Verification::Refused(Memory::Keep));
         match (attempt.answer, secret(attempt)?, own_otp(attempt)) {
@@ -72,12 +70,12 @@ impl TokenRules for Yubico {
                     Some(true) => Ok(Verification::Accepted(Proof::at(1))),
                     Some(false) => refused,
                     None => Err(TokenFault::Unusable(
-                        "the validation server does not say whether the OTP is right",
+                        "the validation server's reply was inconclusive",
                     )),
                 }
             }
             (Some(Answer::Unavailable(_)), ..) => {
-                Err(TokenFault::Unusable("no validation server of Yubico answers"))
+                Err(TokenFault::Unusable("no Yubico validation server responded"))
             }
             _ => refused,
         }
@@ -88,9 +86,9 @@ impl TokenRules for Yubico {
     }
 }
 
-/// The OTP in lower case, if it begins with the token's identity: a Yubikey types capitals while Caps Lock is on.
+/// Returns the OTP if it starts with the token's public ID, lowercased because Caps Lock affects Yubikeys.
 ///
-/// What no Yubikey types is a wrong OTP without asking; the server would not even sign its answer.
+/// Malformed OTPs are rejected locally, because the server would not sign its reply to them.
 fn own_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
     let id = token_info::text(&attempt.token.info, TOKEN_ID).filter(|id| id.len() >= ID_CHARS)?;
     let begin = attempt.otp.get(..id.len())?;
@@ -100,19 +98,19 @@ fn own_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
     (begin.eq_ignore_ascii_case(id) && is_complete && is_typed).then_some(otp)
 }
 
-/// The servers to ask. The OTP must not travel to Yubico in the clear, as it did with the oldest of them.
+/// Returns the validation URLs. Rejects Yubico's legacy HTTP URL, which would send the OTP in plaintext.
 fn urls(settings: &Settings) -> Result<Vec<String>, TokenFault> {
     let configured = settings.text("yubico.url").filter(|urls| !urls.trim().is_empty());
     let Some(configured) = configured else { return Ok(vec![URL.to_owned()]) };
     let urls: Vec<String> =
         configured.split(',').map(|url| url.trim().to_owned()).filter(|url| !url.is_empty()).collect();
     if urls.iter().any(|url| url.starts_with("http://") && url.contains("yubico.com")) {
-        return Err(TokenFault::Unusable("yubico.url: Yubico's servers are asked by https only"));
+        return Err(TokenFault::Unusable("yubico.url: Yubico's servers require https"));
     }
     Ok(urls)
 }
 
-/// The key shared with the server, in Base64; `None` if it is not configured. With an empty one anybody could sign.
+/// Returns the base64-encoded API key. An empty key counts as unset, because anyone could sign with it.
 fn secret(attempt: &Attempt<'_>) -> Result<Option<SecretText>, TokenFault> {
     let Some(text) = attempt.settings.opened("yubico.secret", attempt.keyring)? else { return Ok(None) };
     let text = SecretText::from(text.expose().trim());
@@ -124,11 +122,11 @@ fn key_of(secret: &SecretText) -> Option<Zeroizing<Vec<u8>>> {
     BASE64.decode(secret.expose().as_bytes()).map(Zeroizing::new).ok()
 }
 
-/// What a reply says about an OTP, if anything.
+/// Returns whether the server accepted the OTP, or `None` if the reply is inconclusive.
 ///
-/// The reply must answer this very question and be signed, and its status must not be about the server or the request
-/// (Yubico validation protocol 2.0). `REPLAYED_REQUEST` is such a status: another request with the same nonce got the
-/// answer. Yubico's own program omits OTP and nonce with `BAD_OTP`, and old versions with every status but `OK`.
+/// The reply must be signed and match this request, and its status must concern the OTP (Yubico validation protocol
+/// 2.0). `REPLAYED_REQUEST` does not: another request with the same nonce got the answer. Yubico's server omits OTP and
+/// nonce for `BAD_OTP`, and old versions omit them for every status except `OK`.
 #[must_use]
 pub fn verdict(body: &str, otp: &str, nonce: &str, secret: &SecretText) -> Option<bool> {
     let key = key_of(secret).filter(|key| !key.is_empty())?;
@@ -162,7 +160,7 @@ mod tests {
     const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
     const NONCE: &str = "askjdnkajsndjkasndkjsnad";
 
-    /// The signature is that of `printf 'nonce=…&otp=…&sl=25&status=OK&t=…' | openssl dgst -sha1 -hmac secret -binary |
+    /// The signature comes from `printf 'nonce=…&otp=…&sl=25&status=OK&t=…' | openssl dgst -sha1 -hmac secret -binary |
     /// base64`.
     fn reply(status: &str, signature: &str) -> String {
         format!(
@@ -176,8 +174,8 @@ mod tests {
         let says = |body: &str| verdict(body, OTP, NONCE, &key);
         assert_eq!(says(&reply("OK", SIGNED_OK)), Some(true));
         assert_eq!(says(&reply("REPLAYED_OTP", SIGNED_REPLAYED)), Some(false));
-        assert_eq!(says(&reply("OK", SIGNED_REPLAYED)), None, "changed on the way");
-        assert_eq!(says(&reply("REPLAYED_OTP", SIGNED_OK)), None, "changed on the way");
+        assert_eq!(says(&reply("OK", SIGNED_REPLAYED)), None, "tampered");
+        assert_eq!(says(&reply("REPLAYED_OTP", SIGNED_OK)), None, "tampered");
         assert_eq!(says(&reply("OK", "")), None);
         assert_eq!(says(&reply("OK", SIGNED_OK).replace("h=", "x=")), None);
         assert_eq!((says("status=OK"), says("")), (None, None));
@@ -189,7 +187,7 @@ mod tests {
         }
     }
 
-    /// As `sendResp(S_BAD_OTP, …)` of `ykval-verify.php` answers; signatures as above.
+    /// Mimics `sendResp(S_BAD_OTP, …)` in `ykval-verify.php`. Signatures are computed as above.
     #[test]
     fn a_no_need_not_say_what_it_is_about() {
         let key = SecretText::from("c2VjcmV0");
@@ -200,10 +198,10 @@ mod tests {
         };
         assert_eq!(says("BAD_OTP", "iJyGYI5YLUnEXRqqrZghnug6q4I=", ""), Some(false));
         assert_eq!(says("REPLAYED_OTP", "d6wpWKw9UayYIGJfR66qf8Qllcg=", ""), Some(false));
-        assert_eq!(says("OK", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "a yes does");
-        assert_eq!(says("BAD_OTP", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "changed on the way");
+        assert_eq!(says("OK", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "OK requires OTP and nonce");
+        assert_eq!(says("BAD_OTP", "WOUhvm3F/GTVZUg7yLFkSyxyxWc=", ""), None, "tampered");
         let another = "LGnreWOkM+y3jVKpvL9tvFBfF0w=";
-        assert_eq!(says("BAD_OTP", another, "nonce=another\r\n"), None, "the answer to another question");
+        assert_eq!(says("BAD_OTP", another, "nonce=another\r\n"), None, "reply to another request");
     }
 
     const SIGNED_OK: &str = "wAkSCXBszAsgFYZpZY+zhhviOz4=";

@@ -1,4 +1,4 @@
-//! `yubikey`: a Yubikey in AES mode, checked with its own key.
+//! `yubikey`: a Yubikey in AES mode, verified locally.
 //!
 //! A Yubikey slot in OATH-HOTP mode is an ordinary `hmac` token; its serials begin with `UBOM`.
 
@@ -19,7 +19,6 @@ use crate::seed;
 use crate::token::init::Init;
 use crate::token_info;
 
-/// The type.
 pub(super) struct Yubikey;
 
 /// LinOTP's key for the private identity, which the first accepted OTP reveals.
@@ -56,7 +55,7 @@ impl TokenRules for Yubikey {
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         if key.expose().len() != 2 * KEY_BYTES {
-            return Err(invalid("otpkey", "an AES key has 32 hexadecimal digits").into());
+            return Err(invalid("otpkey", "the AES key must have 32 hexadecimal digits").into());
         }
         // The key may have changed: forget what was learnt about the old one.
         draft.usage.info.remove(PRIVATE_ID);
@@ -107,7 +106,7 @@ impl TokenRules for Yubikey {
     }
 }
 
-/// The OTP, if it is one of this token's key and identity, whatever its counter.
+/// Decrypts an OTP and checks its public and private IDs, but not its counter.
 fn read(attempt: &Attempt<'_>, otp: &str) -> Result<Option<Token>, TokenFault> {
     let otp = otp.to_ascii_lowercase();
     let long_enough = usize::try_from(attempt.token.digits).is_ok_and(|chars| otp.len() >= chars);
@@ -132,13 +131,13 @@ fn read(attempt: &Attempt<'_>, otp: &str) -> Result<Option<Token>, TokenFault> {
     Ok(same_device.then_some(token))
 }
 
-/// The private identity: learnt by a login, or set by an administrator or an import.
+/// Returns the private ID, which is learned at login or set by an administrator or import.
 fn known_private_id<'a>(attempt: &Attempt<'a>) -> Option<&'a str> {
     let text = |info: &'a TokenInfo| token_info::text(info, PRIVATE_ID);
     text(&attempt.usage.info).or_else(|| text(&attempt.token.info))
 }
 
-/// The number of characters of an OTP. An empty identity is a known one: nothing precedes the OTP.
+/// Returns the OTP length. An empty `public_id` means that the key is known to send no prefix.
 fn chars(wanted: Option<u32>, public_id: Option<&str>) -> Result<u32, Refusal> {
     let Some(id) = public_id.filter(|id| !id.is_empty()) else {
         let default = if public_id.is_some() { BARE_CHARS } else { CHARS_DEFAULT };

@@ -1,11 +1,11 @@
-//! An ordered map for what a decision reads and writes: nearly always a few entries, now and then thousands.
+//! An ordered map for a decision's reads and writes, which usually number a few but occasionally thousands.
 
 use std::collections::BTreeMap;
 
-/// The most entries in the list.
+/// The size above which the map switches to a tree.
 const FEW: usize = 16;
 
-/// A sorted list while the entries are few, because a tree begins with kilobytes and is slow to take apart.
+/// Uses a sorted vector while small, because a `BTreeMap` allocates kilobytes up front and is slow to drop.
 pub(super) struct Few<K, V> {
     /// Empty once there is a tree.
     list: Vec<(K, V)>,
@@ -24,7 +24,7 @@ impl<K: Ord, V> Few<K, V> {
         }
     }
 
-    /// Puts a value under a key, in place of a former one.
+    /// Inserts or replaces a value.
     pub(super) fn insert(&mut self, key: K, value: V) {
         if self.tree.is_some() || self.list.len() == FEW {
             self.tree.get_or_insert_with(|| self.list.drain(..).collect()).insert(key, value);
@@ -37,12 +37,12 @@ impl<K: Ord, V> Few<K, V> {
         }
     }
 
-    /// The entries in the order of their keys.
+    /// Iterates in key order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         self.list.iter().map(|(key, value)| (key, value)).chain(self.tree.iter().flatten())
     }
 
-    /// The same as a list.
+    /// Returns the entries in key order.
     pub(super) fn into_list(self) -> Vec<(K, V)> {
         self.tree.map_or(self.list, Vec::from_iter)
     }
@@ -57,7 +57,7 @@ mod tests {
         for count in 0..4 * FEW {
             let (mut few, mut tree) = (Few::new(), BTreeMap::new());
             for step in 0..count {
-                // Out of order, and keys come again while they are few and later.
+                // Keys arrive out of order and repeat, both before and after the switch to a tree.
                 let key = step * step * 7 % 47 + step / 5;
                 for value in [step, step + 100] {
                     few.insert(key, value);

@@ -14,7 +14,6 @@ pub enum Format {
 }
 
 impl Format {
-    /// Whether a character may occur in a challenge.
     #[must_use]
     pub fn allows(self, c: char) -> bool {
         match self {
@@ -24,7 +23,7 @@ impl Format {
         }
     }
 
-    /// The characters used in generated challenges.
+    /// Returns the characters used in generated challenges.
     #[must_use]
     pub const fn alphabet(self) -> &'static str {
         match self {
@@ -35,38 +34,31 @@ impl Format {
     }
 }
 
-/// The text is not a suite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not an OCRA suite: {0}")]
+#[error("invalid OCRA suite: {0}")]
 pub struct BadSuite(pub &'static str);
 
-/// What a device computes, and from what.
+/// A parsed OCRA suite, which defines the hash function and its inputs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Suite {
     text: Box<str>,
-    /// The hash below HMAC.
     pub hash: HashAlgorithm,
-    /// Digits of a value; 0 stands for the whole number.
+    /// Response length in digits; 0 means the full number.
     pub digits: u32,
-    /// `C`: a counter goes in.
+    /// `C`: whether the input includes a counter.
     pub counter: bool,
-    /// The challenge's alphabet.
     pub format: Format,
-    /// The longest challenge, in characters.
+    /// Maximum challenge length in characters.
     pub question_max: usize,
-    /// `P`: the hash of the PIN that goes in.
+    /// `P`: the hash applied to the PIN, if the input includes one.
     pub pin: Option<HashAlgorithm>,
-    /// `S`: bytes of session information that go in.
+    /// `S`: length of the session information in bytes.
     pub session: Option<usize>,
-    /// `T`: a time step of so many seconds goes in.
+    /// `T`: length of the time step.
     pub step_seconds: Option<u64>,
 }
 
 impl Suite {
-    /// Reads a suite.
-    ///
-    /// # Errors
-    /// If it is malformed.
     pub fn parse(text: &str) -> Result<Self, BadSuite> {
         let mut parts = text.split(':');
         let (Some(version), Some(function), Some(inputs), None) =
@@ -75,7 +67,7 @@ impl Suite {
             return Err(BadSuite("expected three parts separated by ':'"));
         };
         if !version.eq_ignore_ascii_case("OCRA-1") {
-            return Err(BadSuite("only version OCRA-1 is known"));
+            return Err(BadSuite("only version OCRA-1 is supported"));
         }
         let (hash, digits) = parse_function(function)?;
         let mut suite = Self {
@@ -98,22 +90,22 @@ impl Suite {
         Ok(suite)
     }
 
-    /// The suite as it was written, which goes into each value.
+    /// Returns the original suite string, which is part of the data input.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// Whether a challenge fits: neither empty nor too long, and in its alphabet.
+    /// Checks the length and alphabet of a challenge.
     #[must_use]
     pub fn fits(&self, question: &str) -> bool {
         (1..=self.question_max).contains(&question.chars().count())
             && question.chars().all(|c| self.format.allows(c))
     }
 
-    /// Adds one of the inputs; each may be named only once.
+    /// Adds a data input, rejecting duplicates.
     fn add(&mut self, input: &str) -> Result<(), BadSuite> {
-        const TWICE: BadSuite = BadSuite("an input is named twice");
+        const TWICE: BadSuite = BadSuite("duplicate input");
         let mut rest = input.chars();
         let kind = rest.next().map(|c| c.to_ascii_uppercase());
         let rest = rest.as_str();
@@ -128,18 +120,18 @@ impl Suite {
             Some('P') => set(&mut self.pin, Some(parse_hash(rest)?)),
             Some('S') => set(&mut self.session, Some(parse_session(rest)?)),
             Some('T') => set(&mut self.step_seconds, Some(parse_step(rest)?)),
-            _ => return Err(BadSuite("inputs are C, Q, P, S and T")),
+            _ => return Err(BadSuite("an input must be C, Q, P, S or T")),
         }
         .ok_or(TWICE)
     }
 }
 
-/// Sets a place that still has its initial value.
+/// Sets `slot`, or returns `None` if it is already set.
 fn set<T: Default + PartialEq>(place: &mut T, value: T) -> Option<()> {
     (*place == T::default()).then(|| *place = value)
 }
 
-/// `HOTP-SHA256-8`.
+/// Parses a crypto function such as `HOTP-SHA256-8`.
 fn parse_function(text: &str) -> Result<(HashAlgorithm, u32), BadSuite> {
     let mut parts = text.split('-');
     let (Some(kind), Some(hash), Some(digits), None) =
@@ -148,11 +140,11 @@ fn parse_function(text: &str) -> Result<(HashAlgorithm, u32), BadSuite> {
         return Err(BadSuite("expected HOTP-<hash>-<digits> in the middle"));
     };
     if !kind.eq_ignore_ascii_case("HOTP") {
-        return Err(BadSuite("only functions based on HOTP are known"));
+        return Err(BadSuite("only HOTP functions are supported"));
     }
     let digits = match digits.parse() {
         Ok(digits @ (0 | 4..=10)) if text.is_ascii() => digits,
-        _ => return Err(BadSuite("the digits are 0 or between 4 and 10")),
+        _ => return Err(BadSuite("the number of digits must be 0 or between 4 and 10")),
     };
     Ok((parse_hash(hash)?, digits))
 }
@@ -162,41 +154,41 @@ fn parse_hash(text: &str) -> Result<HashAlgorithm, BadSuite> {
         "SHA1" => Ok(HashAlgorithm::Sha1),
         "SHA256" => Ok(HashAlgorithm::Sha256),
         "SHA512" => Ok(HashAlgorithm::Sha512),
-        _ => Err(BadSuite("the hash is SHA1, SHA256 or SHA512")),
+        _ => Err(BadSuite("the hash must be SHA1, SHA256 or SHA512")),
     }
 }
 
-/// `N08` behind the `Q`.
+/// Parses the part after `Q`, such as `N08`.
 fn parse_question(text: &str) -> Result<(Format, usize), BadSuite> {
     let mut rest = text.chars();
     let format = match rest.next().map(|c| c.to_ascii_uppercase()) {
         Some('A') => Format::Alphanumeric,
         Some('N') => Format::Numeric,
         Some('H') => Format::Hexadecimal,
-        _ => return Err(BadSuite("a challenge is QA, QN or QH")),
+        _ => return Err(BadSuite("the challenge format must be QA, QN or QH")),
     };
     match number(rest.as_str()) {
         Some(length @ 4..=64) if rest.as_str().len() == 2 => {
             Ok((format, usize::try_from(length).unwrap_or_default()))
         }
-        _ => Err(BadSuite("the length of a challenge is between 04 and 64")),
+        _ => Err(BadSuite("the challenge length must be between 04 and 64")),
     }
 }
 
-/// `064` behind the `S`.
+/// Parses the part after `S`, such as `064`.
 fn parse_session(text: &str) -> Result<usize, BadSuite> {
     match text {
         "064" => Ok(64),
         "128" => Ok(128),
         "256" => Ok(256),
         "512" => Ok(512),
-        _ => Err(BadSuite("session information is S064, S128, S256 or S512")),
+        _ => Err(BadSuite("session information must be S064, S128, S256 or S512")),
     }
 }
 
-/// `1M`, `20S`, `2H`, or several of them, behind the `T`; nothing means a minute.
+/// Parses the part after `T`, such as `20S` or `1H30M`. The default is one minute.
 fn parse_step(text: &str) -> Result<u64, BadSuite> {
-    const BAD: BadSuite = BadSuite("a time step is a number of H, M and S, for example T30S");
+    const BAD: BadSuite = BadSuite("the time step must be a number followed by H, M or S, for example T30S");
     if text.is_empty() {
         return Ok(60);
     }
@@ -218,7 +210,7 @@ fn parse_step(text: &str) -> Result<u64, BadSuite> {
     if seconds == 0 { Err(BAD) } else { Ok(seconds) }
 }
 
-/// Up to two digits.
+/// Parses a number of one or two digits.
 fn number(text: &str) -> Option<u64> {
     let plain = matches!(text.len(), 1 | 2) && text.bytes().all(|byte| byte.is_ascii_digit());
     plain.then(|| text.parse().ok()).flatten()

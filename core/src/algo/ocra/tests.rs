@@ -1,4 +1,4 @@
-//! All tables of RFC 6287 appendix C, and texts that are not suites.
+//! Test vectors from RFC 6287 appendix C, and invalid suites.
 
 use super::*;
 
@@ -8,7 +8,7 @@ fn suite(text: &str) -> Suite {
     Suite::parse(text).unwrap()
 }
 
-/// The value with the shortest of the RFC's keys that the hash calls for.
+/// Checks a response, using the RFC's test key for the suite's hash.
 #[track_caller]
 fn check(text: &str, input: Input<'_>, expected: &str) {
     let suite = suite(text);
@@ -23,7 +23,6 @@ fn check(text: &str, input: Input<'_>, expected: &str) {
     assert!(!is_code(&suite, &KEY64[..length], &input, &expected[1..]));
 }
 
-/// Questions made of one digit, repeated.
 fn repeated(digit: usize, length: usize) -> String {
     digit.to_string().repeat(length)
 }
@@ -90,8 +89,8 @@ fn plain_signatures_of_rfc_6287() {
     }
 }
 
-/// Expected values from Python's `hmac` over the data of RFC 6287 section 5.1: session padded with trailing zeros, hex
-/// digits as bytes, no truncation as the whole number.
+/// The expected values were computed with Python's `hmac`, following RFC 6287 section 5.1. The session is zero-padded,
+/// hex digits are decoded, and a length of 0 yields the full number.
 #[test]
 fn inputs_without_a_table_in_the_rfc() {
     let session = Input { question: "12345678", session: "session-1", ..Input::default() };

@@ -1,4 +1,4 @@
-//! The server's key pair, which signs and agrees on keys.
+//! The server's key pair for signing and key agreement.
 
 use curve25519_dalek::edwards::CompressedEdwardsY;
 use curve25519_dalek::montgomery::MontgomeryPoint;
@@ -23,10 +23,6 @@ impl std::fmt::Debug for ServerKey {
 }
 
 impl ServerKey {
-    /// The key pair of a seed.
-    ///
-    /// # Errors
-    /// None for seeds of the right length; the type is shared with other keys.
     pub fn new(seed: &[u8; 32]) -> Result<Self, Unfit> {
         let pair = Ed25519KeyPair::from_seed_unchecked(seed).map_err(|_| Unfit::Key)?;
         let public =
@@ -36,42 +32,41 @@ impl ServerKey {
         Ok(Self { pair, public, agreement: Zeroizing::new(half) })
     }
 
-    /// The public key.
     #[must_use]
     pub const fn public(&self) -> &[u8; 32] {
         &self.public
     }
 
-    /// An Ed25519 signature.
+    /// Signs `message` with Ed25519.
     #[must_use]
     pub fn sign(&self, message: &[u8]) -> Vec<u8> {
         self.pair.sign(message).as_ref().to_vec()
     }
 
-    /// The secret shared with the owner of an X25519 key.
+    /// Computes the shared secret for an X25519 public key.
     pub(super) fn shared_with(&self, public: &[u8; 32]) -> Result<Zeroizing<[u8; 32]>, Unfit> {
         agree(*self.agreement, public)
     }
 }
 
-/// X25519 (RFC 7748). A public key of low order would lead to a secret that everybody knows.
+/// Performs X25519 (RFC 7748). Rejects low-order public keys, which yield a predictable secret.
 pub(super) fn agree(secret: [u8; 32], public: &[u8; 32]) -> Result<Zeroizing<[u8; 32]>, Unfit> {
     let shared = Zeroizing::new(MontgomeryPoint(*public).mul_clamped(secret).to_bytes());
     if shared.iter().all(|byte| *byte == 0) { Err(Unfit::Key) } else { Ok(shared) }
 }
 
-/// The public X25519 key of random bytes.
+/// Derives the X25519 public key from a private key.
 pub(super) fn public_of(secret: [u8; 32]) -> [u8; 32] {
     MontgomeryPoint::mul_base_clamped(secret).to_bytes()
 }
 
-/// An Ed25519 key as one for X25519.
+/// Converts an Ed25519 public key to X25519.
 pub(super) fn for_agreement(public: &[u8; 32]) -> Result<[u8; 32], Unfit> {
     let point = CompressedEdwardsY(*public).decompress().ok_or(Unfit::Key)?;
     Ok(point.to_montgomery().to_bytes())
 }
 
-/// Whether the owner of an Ed25519 key has signed something.
+/// Verifies an Ed25519 signature.
 pub(super) fn has_signed(public: &[u8; 32], message: &[u8], signature: &[u8]) -> bool {
     UnparsedPublicKey::new(&ED25519, public).verify(message, signature).is_ok()
 }

@@ -1,4 +1,4 @@
-//! Pairing: the server shows a URL, the phone answers with its key.
+//! Pairing: the server displays a URL, and the phone responds with its public key.
 
 use aes::Aes128;
 use eax::aead::{Aead as _, KeyInit as _, Payload};
@@ -16,28 +16,24 @@ const HAS_URL: u32 = 0x04;
 const HAS_SMS: u32 = 0x08;
 const HAS_LENGTH: u32 = 0x10;
 
-/// What a phone needs to be paired.
+/// The contents of a pairing URL.
 #[derive(Clone, Copy, Debug)]
 pub struct Pairing<'a> {
-    /// The kind of token.
     pub kind: Kind,
     /// The number of the server's key pair.
     pub partition: u32,
-    /// The token.
     pub serial: &'a str,
-    /// Where the phone sends its answer.
+    /// URL that receives the phone's response.
     pub callback_url: Option<&'a str>,
-    /// Or the number that takes it by SMS.
+    /// Phone number that receives the response by SMS.
     pub callback_sms: Option<&'a str>,
-    /// Digits of the codes it shows, for `qr`.
+    /// OTP length, for `qr` tokens.
     pub digits: Option<u8>,
 }
 
 impl Pairing<'_> {
-    /// The URL, also for a QR code. With `is_signed` for phones that know the server's key already: then it has a signature instead.
-    ///
-    /// # Errors
-    /// If a text is too long.
+    /// Builds the pairing URL. With `is_signed`, the URL carries a signature instead of the server's public key, for
+    /// phones that already know the key.
     pub fn url(&self, scheme: &str, key: &ServerKey, is_signed: bool) -> Result<String, Unfit> {
         check(self.serial, SERIAL_MAX, "the serial number")?;
         check(self.callback_url.unwrap_or_default(), URL_MAX, "the callback URL")?;
@@ -66,34 +62,28 @@ impl Pairing<'_> {
     }
 }
 
-/// Version, partition and the phone's one-time key in front of the sealed part.
+/// Length of the unencrypted header: version, partition and the phone's ephemeral key.
 const OUTER: usize = 5 + 32;
 const ANSWER_VERSION: u8 = 1;
-/// The longest answer that is read, in bytes: two names, the address of a push service, and keys.
+/// Maximum response size in bytes; enough for two names, a push address and keys.
 const ANSWER_MAX: usize = 4096;
 const LOGIN_MAX: usize = 255;
 
-/// Who has paired a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Paired {
-    /// The kind of token.
     pub kind: Kind,
     /// The token's number on the phone.
     pub token_id: u32,
     /// The phone's key: X25519 for `qr`, Ed25519 for `push`.
     pub public_key: [u8; 32],
-    /// The token.
     pub serial: String,
-    /// What the phone calls its user.
+    /// The user name reported by the phone.
     pub login: String,
     /// The phone's address at its push service.
     pub address: String,
 }
 
-/// Which of the server's key pairs an answer is for.
-///
-/// # Errors
-/// If it is no answer of a phone.
+/// Returns the number of the server key pair that a response was encrypted for.
 pub fn partition_of(answer: &str) -> Result<u32, Unfit> {
     let bytes = read(answer)?;
     let number = bytes.get(1..5).and_then(|bytes| bytes.first_chunk::<4>()).ok_or(Unfit::Layout)?;
@@ -107,10 +97,7 @@ fn read(answer: &str) -> Result<Vec<u8>, Unfit> {
 }
 
 impl Paired {
-    /// Opens a phone's answer.
-    ///
-    /// # Errors
-    /// If it is not for this key, or not what a phone sends.
+    /// Decrypts and parses a pairing response.
     pub fn open(answer: &str, key: &ServerKey) -> Result<Self, Unfit> {
         let bytes = read(answer)?;
         let (head, rest) = bytes.split_first_chunk::<5>().ok_or(Unfit::Layout)?;
@@ -123,10 +110,7 @@ impl Paired {
         Self::parse(&opened.map_err(|_| Unfit::Sealed)?)
     }
 
-    /// Reads an answer that is open.
-    ///
-    /// # Errors
-    /// If it is not what a phone sends.
+    /// Parses a decrypted pairing response.
     pub fn parse(inner: &[u8]) -> Result<Self, Unfit> {
         let (kind, rest) = inner.split_first().ok_or(Unfit::Layout)?;
         let kind = [Kind::Qr, Kind::Push].into_iter().find(|known| known.number() == *kind);
@@ -151,7 +135,7 @@ impl Paired {
         if serial.is_empty() || serial.len() > SERIAL_MAX || login.len() > LOGIN_MAX {
             return Err(Unfit::Layout);
         }
-        // Behind the texts of a push token there is nothing but the end of the last one.
+        // For push tokens, no data may follow the last string's terminator.
         if kind == Kind::Push && texts.collect::<Vec<_>>() != [Some("")] {
             return Err(Unfit::Layout);
         }

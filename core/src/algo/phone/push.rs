@@ -1,4 +1,4 @@
-//! What a `push` token is asked: a message that reaches the phone by a push service, and the signature it answers with.
+//! Challenges for `push` tokens: the message sent through a push service and the phone's signed response.
 
 use aes::Aes128;
 use ctr::Ctr128BE;
@@ -13,40 +13,32 @@ const VERSION: u8 = 2;
 const LOGIN_MAX: usize = 127;
 const HOST_MAX: usize = 255;
 
-/// What a phone shall decide about.
+/// The action that the user is asked to approve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Request<'a> {
-    /// Any message.
+    /// An arbitrary message.
     Sign(&'a str),
     /// The serial number: the first request after pairing.
     Pairing(&'a str),
-    /// A login at a host.
     Login {
-        /// The login.
         login: &'a str,
-        /// The host.
         host: &'a str,
     },
 }
 
-/// A request on its way to a phone.
 #[derive(Clone, Copy, Debug)]
 pub struct Ask<'a> {
-    /// What it is about.
     pub request: Request<'a>,
-    /// The transaction as phones know it.
+    /// The transaction ID in the app's numeric form.
     pub transaction: u64,
     /// The current time in seconds.
     pub now: u64,
-    /// Where the phone sends its decision.
+    /// URL that receives the user's decision.
     pub callback_url: &'a str,
 }
 
 impl Ask<'_> {
-    /// The URL for the phone, and what its decision has to sign. `random` has to be fresh.
-    ///
-    /// # Errors
-    /// If a text is too long, or the phone's key is none.
+    /// Returns the URL for the phone and the data that the phone must sign. `random` must never be reused.
     pub fn url(
         &self,
         scheme: &str,
@@ -89,16 +81,14 @@ impl Ask<'_> {
     }
 }
 
-/// What somebody decided on the phone.
+/// The user's choice on the phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// It is them.
     Accept,
-    /// It is not.
     Deny,
 }
 
-/// Whether the phone has signed this decision about a request.
+/// Verifies the phone's signature on `decision`.
 #[must_use]
 pub fn has_decided(public_key: &[u8; 32], signed: &[u8], decision: Decision, signature: &[u8]) -> bool {
     let word: &[u8] = match decision {

@@ -1,4 +1,4 @@
-//! What a `qr` token is asked: a QR code with a message that only the phone can read, and the code it answers with.
+//! Challenges for `qr` tokens: a QR code that only the paired phone can decrypt, and the expected response.
 
 use aes::Aes128;
 use eax::aead::{Aead as _, KeyInit as _, Payload};
@@ -13,56 +13,50 @@ use crate::secret::hmac_sha256;
 const VERSION: u8 = 1;
 const HAS_URL: u8 = 0x02;
 const HAS_SMS: u8 = 0x04;
-/// The server signs, and the phone shall remember the callback URL. Only while pairing.
+/// Set only during pairing: the challenge is signed, and the phone must store the callback URL.
 const IS_SIGNED: u8 = 0x08 | 0x10;
 
-/// What is shown on the phone.
+/// The content displayed on the phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content<'a> {
-    /// Any message.
+    /// An arbitrary message.
     Free(&'a str),
-    /// The serial number: the first question after pairing.
+    /// The serial number: the first challenge after pairing.
     Pairing(&'a str),
     /// A login at a server, `login@server`.
     Login(&'a str),
 }
 
-/// A question for a phone.
 #[derive(Clone, Copy, Debug)]
 pub struct Question<'a> {
-    /// What it says.
     pub content: Content<'a>,
-    /// The transaction as phones know it.
+    /// The transaction ID in the app's numeric form.
     pub transaction: u64,
-    /// Where the phone sends its answer.
+    /// URL that receives the phone's response.
     pub callback_url: Option<&'a str>,
-    /// Or the number that takes it by SMS.
+    /// Phone number that receives the response by SMS.
     pub callback_sms: Option<&'a str>,
 }
 
-/// The phone's side of a token.
 #[derive(Clone, Copy, Debug)]
 pub struct Phone<'a> {
-    /// The token's number there.
+    /// The token's ID on the phone.
     pub token_id: u32,
-    /// Its X25519 key.
+    /// The phone's X25519 key.
     pub public_key: &'a [u8; 32],
 }
 
-/// A question as it is shown, and the answer that is expected.
+/// An encrypted challenge and its expected response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Questioned {
-    /// For the QR code.
+    /// The content of the QR code.
     pub url: String,
-    /// What the phone sends, and makes its code from.
+    /// The expected response, from which the phone also derives the TAN.
     pub answer: [u8; 32],
 }
 
 impl Question<'_> {
-    /// Words the question. `random` has to be fresh.
-    ///
-    /// # Errors
-    /// If a text is too long, or the phone's key is weak.
+    /// Encrypts the challenge for `phone`. `random` must never be reused.
     pub fn ask(
         &self,
         scheme: &str,
@@ -112,7 +106,7 @@ impl Question<'_> {
     }
 }
 
-/// The code that a phone shows for an answer, for people to type.
+/// Derives the TAN that the phone displays for manual entry.
 #[must_use]
 pub fn tan(answer: &[u8; 32], digits: u32) -> String {
     let [.., last] = answer;

@@ -1,5 +1,7 @@
-//! A whole run with fixed keys and random numbers. The expected texts were computed with libsodium and another implementation of
-//! EAX. Notation: `bytes(0x20)` are 32 consecutive values.
+//! End-to-end tests with fixed keys and random values.
+//!
+//! The expected strings were computed with libsodium and an independent EAX implementation. `bytes(0x20)` returns 32
+//! consecutive byte values starting at 0x20.
 
 use super::question::{Content, Phone};
 use super::*;
@@ -118,7 +120,7 @@ fn answers_for_others_are_refused() {
     let mut changed = base64url::decode(PUSH_ANSWER).unwrap();
     changed[60] ^= 1;
     assert_eq!(Paired::open(&base64url::encode(&changed), &server()), Err(Unfit::Sealed));
-    // A key of low order: everybody knows the secret.
+    // A low-order key yields a predictable secret.
     let mut weak = base64url::decode(QR_ANSWER).unwrap();
     weak[5..37].fill(0);
     assert_eq!(Paired::open(&base64url::encode(&weak), &server()), Err(Unfit::Key));
@@ -136,7 +138,7 @@ fn texts_that_phones_cannot_take_are_refused() {
     assert_eq!(transaction_number("1.2"), None);
 }
 
-/// Whatever a phone seals is read without a panic, and what is read is what it meant.
+/// Checks that no encrypted payload makes the parser panic or return an invalid serial.
 mod property {
     use aes::Aes128;
     use eax::aead::{Aead as _, KeyInit as _, Payload};
@@ -147,7 +149,7 @@ mod property {
     use super::*;
     use crate::algo::phone::keys::public_of;
 
-    /// As a phone does it, after the description of the format.
+    /// Encrypts a pairing response as a phone would, following the format description.
     fn sealed(inner: &[u8]) -> String {
         let point = public_of(bytes(0x40));
         let derived = Sha256::digest(*server().shared_with(&point).unwrap());

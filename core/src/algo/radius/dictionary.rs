@@ -1,39 +1,34 @@
-//! Attributes of RADIUS: those of the protocol itself, and those that policies may put into an Access-Accept.
+//! RADIUS attributes used by the protocol itself, and those that policies can add to an Access-Accept.
 
 use std::net::Ipv4Addr;
 
 use super::VALUE_MAX;
 
-/// Who logs in.
 pub const USER_NAME: u8 = 1;
-/// What they have typed.
 pub const USER_PASSWORD: u8 = 2;
-/// A text for them.
 pub const REPLY_MESSAGE: u8 = 18;
 /// Ties an answer to its challenge.
 pub const STATE: u8 = 24;
 const VENDOR_SPECIFIC: u8 = 26;
-/// Where the user is, mostly an address.
+/// The user's location, usually an IP address.
 pub const CALLING_STATION_ID: u8 = 31;
-/// What a client calls itself.
 pub const NAS_IDENTIFIER: u8 = 32;
-/// What a proxy wants back.
+/// Opaque data that must be echoed back to a proxy.
 pub const PROXY_STATE: u8 = 33;
-/// A part of an EAP packet.
 pub const EAP_MESSAGE: u8 = 79;
 /// An HMAC over the packet.
 pub const MESSAGE_AUTHENTICATOR: u8 = 80;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Form {
-    /// Text, of which a reply may have several.
+    /// Text that may occur more than once in a reply.
     Texts,
     Text,
     Number,
     Address,
 }
 
-/// Name, vendor, type and form, as in the dictionaries of FreeRADIUS.
+/// Name, vendor, attribute number and value type, as in the FreeRADIUS dictionaries.
 const KNOWN: [(&str, u32, u8, Form); 26] = [
     ("User-Name", 0, USER_NAME, Form::Text),
     ("Service-Type", 0, 6, Form::Number),
@@ -63,17 +58,18 @@ const KNOWN: [(&str, u32, u8, Form); 26] = [
     ("PaloAlto-User-Group", 25461, 5, Form::Texts),
 ];
 
-/// An attribute that an Access-Accept may have.
+/// An attribute that can be added to an Access-Accept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReplyAttribute {
-    /// 0 for those of the RFCs.
+    /// 0 for standard attributes.
     vendor: u32,
     kind: u8,
     form: Form,
 }
 
 impl ReplyAttribute {
-    /// By its name in any case, or as `26.vendor.type`, which is a text unless `:integer` or `:ipaddr` follows.
+    /// Looks up an attribute by case-insensitive name, or parses `26.vendor.type`. The latter is a string unless
+    /// followed by `:integer` or `:ipaddr`.
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         if let Some(&(_, vendor, kind, form)) =
@@ -95,25 +91,21 @@ impl ReplyAttribute {
         })
     }
 
-    /// The names that are known.
     pub fn names() -> impl Iterator<Item = &'static str> {
         KNOWN.iter().map(|(name, ..)| *name)
     }
 
-    /// Whether a reply may have it more than once.
+    /// Returns true if the attribute may occur more than once in a reply.
     #[must_use]
     pub fn repeats(self) -> bool {
         self.form == Form::Texts
     }
 
-    /// Type and value as they are sent.
-    ///
-    /// # Errors
-    /// What the text should have been.
+    /// Returns the attribute number and encoded value. The error describes the expected input.
     pub fn encode(self, text: &str) -> Result<(u8, Vec<u8>), &'static str> {
-        const SHORTER: &str = "a shorter text";
+        const SHORTER: &str = "a shorter string";
         let value = match self.form {
-            Form::Texts | Form::Text if text.is_empty() => return Err("a text"),
+            Form::Texts | Form::Text if text.is_empty() => return Err("a non-empty string"),
             Form::Texts | Form::Text => text.as_bytes().to_vec(),
             Form::Number => text.parse::<u32>().map_err(|_| "a number")?.to_be_bytes().into(),
             Form::Address => text.parse::<Ipv4Addr>().map_err(|_| "an IPv4 address")?.octets().into(),

@@ -1,5 +1,5 @@
-//! Texts that privacyIDEA's server and a phone signed with fixed keys, worthless outside of tests: their primes are
-//! 3·2^1022 + k·2^1000 + c.
+//! Signatures made by privacyIDEA's server and a phone. The fixed keys are insecure: their primes are 3·2^1022 +
+//! k·2^1000 + c.
 
 use sha2::{Digest as _, Sha256};
 
@@ -51,7 +51,7 @@ fn what_a_phone_has_signed_is_verified() {
     assert!(
         !phone.has_signed(&accept, POLL) && !phone.has_signed(&accept, "") && !phone.has_signed("", ACCEPT)
     );
-    // The signatures of which only hashes are known.
+    // For these signatures, only the hashes are known.
     let secret = key(PHONE_SECRET);
     for (text, expected) in [
         (

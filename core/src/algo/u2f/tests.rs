@@ -1,4 +1,4 @@
-//! The examples of "FIDO U2F Raw Message Formats", and an answer by way of Web Authentication that Chromium made.
+//! Examples from "FIDO U2F Raw Message Formats", and a Web Authentication assertion made by Chromium.
 
 use data_encoding::HEXLOWER;
 use proptest::prelude::*;
@@ -76,13 +76,13 @@ fn origins_are_the_application_or_those_of_a_policy() {
 }
 
 proptest! {
-    /// Bytes of strangers neither end the server nor are believed.
+    /// Corrupted input must not cause a panic or be accepted.
     #[test]
     fn changed_bytes_never_pass(place in 0_usize..2000, bits in 1_u8.., noise in proptest::collection::vec(any::<u8>(), 0..200)) {
         let (mut message, client) = (hex(REGISTER), REGISTER_CLIENT.as_bytes());
         let length = message.len();
         message[place % length] ^= bits;
-        // Nobody vouches for the certificate, so only its key and what is signed count.
+        // The certificate is not validated, so only its key and the signed data matter.
         if let Ok(registered) = register(&message, "http://example.com", client) {
             let whole = hex(REGISTER);
             prop_assert_eq!(register(&whole, "http://example.com", client), Ok(registered));

@@ -1,44 +1,38 @@
-//! As much of CBOR (RFC 8949) as authenticators write: definite lengths, integers of 64 bits, a limited depth.
+//! A parser for the subset of CBOR (RFC 8949) that authenticators use: definite lengths, 64-bit integers and limited
+//! nesting.
 
-/// How deep arrays and maps may lie in each other. Attestation statements need four.
+/// Maximum nesting depth. Attestation statements need four levels.
 const DEPTH_MAX: u8 = 8;
 
-/// The bytes are no CBOR, or of a kind that no authenticator writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the data is no CBOR of an authenticator")]
+#[error("malformed or unsupported CBOR")]
 pub struct Malformed;
 
-/// A value. Of arrays and maps only the number of members; they follow.
+/// A data item. Arrays and maps carry only their length; their elements follow as separate items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Item<'a> {
-    /// An integer, also a negative one.
     Integer(i64),
-    /// Bytes.
     Bytes(&'a [u8]),
-    /// A text.
     Text(&'a str),
     /// An array with this many members.
     Array(u64),
     /// A map with this many pairs.
     Map(u64),
-    /// `true`, `false`, `null`, a number with a fraction.
+    /// A boolean, null or float.
     Simple,
 }
 
-/// Reads values one after the other.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Reader<'a> {
     rest: &'a [u8],
 }
 
 impl<'a> Reader<'a> {
-    /// Begins to read.
     #[must_use]
     pub(super) const fn new(bytes: &'a [u8]) -> Self {
         Self { rest: bytes }
     }
 
-    /// What was not read yet.
     #[must_use]
     pub(super) const fn rest(&self) -> &'a [u8] {
         self.rest
@@ -51,7 +45,7 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// The major type and the number that every value begins with.
+    /// Reads an item's major type and argument.
     fn head(&mut self) -> Result<(u8, u64), Malformed> {
         let first = *self.take(1)?.first().ok_or(Malformed)?;
         let (major, short) = (first >> 5, first & 0x1f);
@@ -64,10 +58,6 @@ impl<'a> Reader<'a> {
         Ok((major, number))
     }
 
-    /// The next value.
-    ///
-    /// # Errors
-    /// If there is none.
     pub(super) fn item(&mut self) -> Result<Item<'a>, Malformed> {
         let (major, number) = self.head()?;
         let integer = || i64::try_from(number).map_err(|_| Malformed);
@@ -79,15 +69,12 @@ impl<'a> Reader<'a> {
             4 => Item::Array(number),
             5 => Item::Map(number),
             7 => Item::Simple,
-            // Tags say what a value means; authenticators use none.
+            // Authenticators do not use tags.
             _ => return Err(Malformed),
         })
     }
 
-    /// Passes over the next value with all that is in it.
-    ///
-    /// # Errors
-    /// If it is not complete, or too deep.
+    /// Skips the next item, including nested items.
     pub(super) fn skip(&mut self) -> Result<(), Malformed> {
         self.skip_at(DEPTH_MAX)
     }
@@ -99,17 +86,14 @@ impl<'a> Reader<'a> {
             Item::Integer(_) | Item::Bytes(_) | Item::Text(_) | Item::Simple => return Ok(()),
         };
         let depth = depth.checked_sub(1).ok_or(Malformed)?;
-        // Each member takes a byte at least, so a great number ends with the data.
+        // Each element takes at least one byte, so the input length bounds this loop.
         for _ in 0..members {
             self.skip_at(depth)?;
         }
         Ok(())
     }
 
-    /// The number of pairs of the map that comes next.
-    ///
-    /// # Errors
-    /// If something else comes.
+    /// Reads a map header and returns the number of pairs.
     pub(super) fn map(&mut self) -> Result<u64, Malformed> {
         match self.item()? {
             Item::Map(pairs) => Ok(pairs),
@@ -154,7 +138,7 @@ mod tests {
 
     #[test]
     fn what_no_authenticator_writes_is_refused() {
-        // Too large, indefinite, tagged, cut off, with more members than bytes.
+        // Too large, indefinite length, tagged, truncated, more elements than bytes, empty.
         for text in
             ["1bffffffffffffffff", "9f018202039f0405ffff", "c074323031", "4401", "9bffffffffffffffff01", ""]
         {

@@ -7,7 +7,7 @@ use ring::signature::{
 use super::Fault;
 use super::cbor::{Item, Malformed, Reader};
 
-/// What a credential signs with.
+/// A credential's signature algorithm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Algorithm {
     /// ECDSA with P-256 and SHA-256.
@@ -19,10 +19,10 @@ pub enum Algorithm {
 }
 
 impl Algorithm {
-    /// In the order in which they are wished.
+    /// All algorithms, in order of preference.
     pub const ALL: [Self; 3] = [Self::Es256, Self::EdDsa, Self::Rs256];
 
-    /// Its number in the registry of COSE.
+    /// Returns the COSE algorithm identifier.
     #[must_use]
     pub const fn number(self) -> i64 {
         match self {
@@ -33,15 +33,13 @@ impl Algorithm {
     }
 }
 
-/// A public key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Key<'a> {
     algorithm: Algorithm,
-    /// `-2`: the first coordinate, the key of Ed25519, or the exponent; `-1` for the modulus.
+    /// The x and y coordinates for ECDSA, the key and an empty slice for Ed25519, or the modulus and exponent for RSA.
     parts: [&'a [u8]; 2],
 }
 
-/// The members of the map that keys have.
 #[derive(Default)]
 struct Members<'a> {
     kind: Option<i64>,
@@ -63,7 +61,7 @@ impl<'a> Members<'a> {
                 (Item::Integer(-1), Item::Bytes(modulus)) => members.modulus = Some(modulus),
                 (Item::Integer(-2), Item::Bytes(first)) => members.first = Some(first),
                 (Item::Integer(-3), Item::Bytes(second)) => members.second = Some(second),
-                // Keys have no members within members.
+                // Keys contain no nested structures.
                 (_, Item::Array(_) | Item::Map(_)) | (Item::Array(_) | Item::Map(_), _) => {
                     return Err(Malformed);
                 }
@@ -75,10 +73,6 @@ impl<'a> Members<'a> {
 }
 
 impl<'a> Key<'a> {
-    /// Reads a key.
-    ///
-    /// # Errors
-    /// If it is none, or for an algorithm that is not offered.
     pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, Fault> {
         let Members { kind, algorithm, curve, modulus, first, second } = Members::read(reader)?;
         let (algorithm, parts) = match (kind, algorithm, curve) {
@@ -91,13 +85,11 @@ impl<'a> Key<'a> {
         Ok(Self { algorithm, parts: [one, other] })
     }
 
-    /// What it signs with.
     #[must_use]
     pub(super) const fn algorithm(&self) -> Algorithm {
         self.algorithm
     }
 
-    /// Whether the signature is that of this key.
     #[must_use]
     pub(super) fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
         let [one, other] = self.parts;

@@ -1,16 +1,16 @@
-//! Origins: the page, or the program, that has asked an authenticator.
+//! Checks for the origin of a request, which identifies the page or program that called the authenticator.
 
-/// The longest name of a computer, in bytes.
+/// Maximum length in bytes.
 const COMPUTER_NAME_MAX: usize = 255;
 
-/// Whether a web origin belongs to a domain or to one below it. Only `localhost` may do without TLS.
+/// Returns true if `origin` belongs to `domain` or a subdomain. TLS is required except for `localhost`.
 #[must_use]
 pub fn is_within(origin: &str, domain: &str) -> bool {
     !domain.is_empty() && secure_host(origin).is_some_and(|host| is_below(host, domain))
 }
 
-/// The origin of a URL as browsers write it: lower case, without path and default port. `None` if browsers offer no passkeys
-/// there.
+/// Returns a URL's origin as browsers serialize it: lowercase, without path or default port. Returns `None` if browsers
+/// do not offer passkeys on that origin.
 #[must_use]
 pub fn of_url(url: &str) -> Option<String> {
     let (scheme, rest) = url.trim().split_once("://")?;
@@ -20,11 +20,11 @@ pub fn of_url(url: &str) -> Option<String> {
     secure_host(origin).map(|_| origin.to_owned())
 }
 
-/// Whether an origin is a bare name. The credential provider for Windows has no browser, and signs the name of the computer or
-/// the relying party's id.
+/// Returns true if `origin` is a bare host name. The Windows credential provider has no browser and signs the computer
+/// name or the relying party ID instead.
 ///
-/// No web page can produce such an origin: browsers always write a scheme, or else `null`. A program that reaches the
-/// authenticator itself could write any origin anyway.
+/// A web page cannot produce such an origin, because browsers always send a scheme or `null`. A program with direct
+/// access to the authenticator could claim any origin anyway.
 pub(super) fn is_computer_name(origin: &str) -> bool {
     (1..=COMPUTER_NAME_MAX).contains(&origin.len())
         && !origin.eq_ignore_ascii_case("null")

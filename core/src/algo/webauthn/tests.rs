@@ -8,7 +8,7 @@ use super::*;
 struct Ceremony {
     algorithm: Algorithm,
     id: &'static str,
-    /// The byte that the challenge repeats.
+    /// The challenge consists of 32 copies of this byte.
     challenge: u8,
     create: &'static str,
     object: &'static str,
@@ -78,7 +78,7 @@ const fn asked(challenge: &[u8]) -> Expected<'_> {
     Expected { rp_id: RP_ID, origins: &[], allows_subdomains: true, challenge, is_verification_needed: true }
 }
 
-/// The public key and the report of the registration.
+/// Registers the credential and returns its public key and status.
 fn registered(ceremony: &Ceremony) -> (Vec<u8>, Report) {
     let object = bytes(ceremony.object);
     let challenge = [ceremony.challenge; 32];
@@ -102,7 +102,7 @@ fn what_a_browser_makes_is_accepted() {
     }
 }
 
-/// Everything that a thief or a wrong site would have to change.
+/// Covers each field that an attacker or a phishing site would have to change.
 #[test]
 fn anything_else_is_refused() {
     for ceremony in &CEREMONIES {
@@ -140,7 +140,7 @@ fn anything_else_is_refused() {
         assert_eq!(
             login(others, &elsewhere, &data),
             Fault::Signature,
-            "the origin is allowed, and signed as well"
+            "the origin is allowed, but the signature covers it"
         );
     }
 }
@@ -163,7 +163,7 @@ fn only_the_domain_and_those_below_it_are_covered() {
 }
 
 proptest! {
-    /// Bytes of strangers neither end the server nor are believed.
+    /// Corrupted input must not cause a panic or be accepted.
     #[test]
     fn changed_bytes_never_pass(place in 0_usize..2000, bits in 1_u8.., which in 0_usize..3, cut in 0_usize..2000) {
         let ceremony = &CEREMONIES[which];

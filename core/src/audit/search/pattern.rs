@@ -14,16 +14,16 @@ enum Token {
     Many,
 }
 
-/// Text with wild cards, compared without regard to the case of ASCII letters.
+/// A wildcard pattern that ignores ASCII case.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pattern {
     tokens: Vec<Token>,
-    /// The text, if there is no wild card.
+    /// The literal string, if the pattern has no wildcards.
     exact: Option<Box<str>>,
 }
 
 impl Pattern {
-    /// An SQL pattern: `%` is any text, `_` any character.
+    /// Parses an SQL `LIKE` pattern: `%` matches any string and `_` any character.
     #[must_use]
     pub fn like(text: &str) -> Self {
         Self::new(text, |byte| match byte {
@@ -33,7 +33,7 @@ impl Pattern {
         })
     }
 
-    /// A pattern in which `*` is any text.
+    /// Parses a pattern in which `*` matches any string.
     #[must_use]
     pub fn glob(text: &str) -> Self {
         Self::new(text, |byte| match byte {
@@ -42,7 +42,7 @@ impl Pattern {
         })
     }
 
-    /// Exactly this text.
+    /// Creates a pattern without wildcards.
     #[must_use]
     pub fn exactly(text: &str) -> Self {
         Self::new(text, |byte| Token::Byte(byte.to_ascii_lowercase()))
@@ -54,20 +54,20 @@ impl Pattern {
         Self { tokens, exact: plain.then(|| text.into()) }
     }
 
-    /// The text, if nothing else matches.
+    /// Returns the literal string if the pattern has no wildcards.
     #[must_use]
     pub fn exact(&self) -> Option<&str> {
         self.exact.as_deref()
     }
 
-    /// How many bytes a text must begin with, if that alone decides.
+    /// Returns the prefix length in bytes if the pattern is a plain prefix match.
     pub(super) fn prefix(&self) -> Option<usize> {
         let (last, before) = self.tokens.split_last()?;
         let plain = before.iter().all(|token| matches!(token, Token::Byte(_)));
         (*last == Token::Many && plain).then_some(before.len())
     }
 
-    /// The longest part without a wild card.
+    /// Returns the longest run without wildcards.
     fn longest_part(&self) -> Vec<u8> {
         let parts = self.tokens.split(|token| !matches!(token, Token::Byte(_)));
         let longest = parts.max_by_key(|part| part.len()).unwrap_or_default();
@@ -75,7 +75,7 @@ impl Pattern {
         longest.iter().filter_map(byte).collect()
     }
 
-    /// Marks the matching ones of many texts; see [`Condition::select`]. Their ASCII letters are in lower case.
+    /// Marks the strings that match; see [`Condition::select`]. `texts` must be ASCII-lowercased.
     fn select(&self, texts: &str, ends: &[u32], selected: &mut [bool]) {
         let part = self.longest_part();
         let finder = Finder::new(&part);
@@ -98,7 +98,6 @@ impl Pattern {
         }
     }
 
-    /// Whether a text matches.
     #[must_use]
     pub fn matches(&self, text: &str) -> bool {
         if let Some(exact) = &self.exact {
@@ -106,7 +105,7 @@ impl Pattern {
         }
         let text = text.as_bytes();
         let (mut token, mut at) = (0, 0);
-        // Where to resume if the text after the last `Many` does not fit: one character further.
+        // Backtracking point: if the rest does not match, the last `Many` consumes one more character.
         let mut again = None;
         loop {
             let byte = text.get(at);
@@ -143,7 +142,7 @@ impl Pattern {
     }
 }
 
-/// The position after the character at `at`.
+/// Returns the position after the character at `at`.
 fn next_character(text: &[u8], at: usize) -> usize {
     let continued = |byte: &&u8| **byte & 0xc0 == 0x80;
     at + 1 + text.iter().skip(at + 1).take_while(continued).count()
@@ -152,22 +151,18 @@ fn next_character(text: &[u8], at: usize) -> usize {
 /// A column that has to match one of several patterns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
-    /// The column.
     pub column: Column,
-    /// The patterns.
     pub any_of: Vec<Pattern>,
 }
 
 impl Condition {
-    /// Whether a text matches.
     #[must_use]
     pub fn matches(&self, text: &str) -> bool {
         self.any_of.iter().any(|pattern| pattern.matches(text))
     }
-    /// Which of many concatenated texts match; `ends` says where each of them ends.
+    /// Returns a match flag for each of the concatenated strings. `ends` holds their end offsets.
     ///
-    /// Searches all of them at once for the longest part of a pattern without wild cards, and checks only texts that
-    /// contain it.
+    /// Scans the whole buffer for each pattern's longest literal, then checks only the strings that contain it.
     #[must_use]
     pub fn select(&self, texts: &str, ends: &[u32]) -> Vec<bool> {
         let texts = texts.to_ascii_lowercase();
@@ -218,7 +213,7 @@ mod tests {
     }
 
     proptest! {
-        /// Few letters, so that parts are found often, even across the border of two texts.
+        /// A small alphabet makes matches frequent, including across string boundaries.
         #[test]
         fn many_texts_are_selected_as_one_by_one(
             texts in proptest::collection::vec("[aAb\u{e4}]{0,6}", 0..20),

@@ -25,7 +25,7 @@ const PLAIN: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
   </KeyPackage>
 </KeyContainer>"#;
 
-/// Figures 6 and 7 differ in how the key is known.
+/// Builds figure 6 or 7, which differ in how the key is obtained.
 fn encrypted(key: &str, mac_key: &str, secret: &str, mac: &str) -> String {
     format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>
@@ -138,7 +138,7 @@ fn secrets_encrypted_with_a_password_are_read() {
     assert!(problem(&other, &qwerty).contains("not pbkdf2"));
 }
 
-/// Made with `hashlib.pbkdf2_hmac("sha256", …)` of Python and `openssl enc -aes-256-cbc`.
+/// Generated with Python's `hashlib.pbkdf2_hmac("sha256", …)` and `openssl enc -aes-256-cbc`.
 #[test]
 fn longer_keys_and_other_hashes_are_read() {
     let prf = "<PRF Algorithm=\"http://www.w3.org/2001/04/xmldsig-more#hmac-sha256\"/>";
@@ -170,7 +170,7 @@ fn a_key_without_parameters_has_six_digits() {
     assert_eq!(shown(&parsed), [format!("3 hmac 987654321 {SEED} len=6 count=42 desc=imported")]);
 }
 
-/// The MAC keys and the key derived from the password, which no row shows.
+/// Checks the intermediate keys, which do not appear in the parsed rows.
 #[test]
 fn derived_keys_and_mac_keys_are_right() {
     let hex = |text: &str| HEXLOWER.decode(text.as_bytes()).unwrap();
@@ -223,7 +223,7 @@ fn what_is_not_supported_is_named() {
         (changed("xmlenc#aes128-cbc", "xmlenc#tripledes-cbc"), "not encrypted with AES"),
         (changed("Su+NvtQf", "AAAAAAAA"), "does not fit"),
         (changed("<pskc:ValueMAC>Su+NvtQfmvfJzF6bmQiJqoLRExc=</pskc:ValueMAC>", ""), "does not fit"),
-        (changed("pskc:totp", "pskc:securid"), "'securid' is not known"),
+        (changed("pskc:totp", "pskc:securid"), "'securid' is not supported"),
         (changed("Length=\"8\"", "Length=\"x\""), "is not a number"),
         (changed("pskc:MACMethod", "pskc:Other"), "no MACMethod"),
         (changed("pskc:EncryptionKey", "pskc:Other"), "no EncryptionKey"),

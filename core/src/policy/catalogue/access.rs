@@ -1,4 +1,4 @@
-//! The small scopes: access to the configuration, the audit trail and the reports, and scopes with few features.
+//! Scopes with only a few actions, such as access to the configuration, the audit log and reports.
 
 use super::actions;
 use crate::policy::catalogue::Action;
@@ -11,12 +11,12 @@ type Text = Box<str>;
 actions! { SYSTEM in System;
     /// Administrators may read the configuration, policies included.
     READ: bool = "read";
-    /// Administrators may change the configuration, policies included; reading needs a right of its own.
+    /// Administrators may change the configuration, including policies. Reading requires a separate right.
     WRITE: bool = "write";
 }
 
 actions! { AUDIT in Audit;
-    /// Administrators may search and download the audit trail.
+    /// Administrators may search and download the audit log.
     VIEW: bool = "view";
 }
 
@@ -28,24 +28,24 @@ actions! { TOOLS in Tools;
 }
 
 actions! { MONITORING in Monitoring;
-    /// Administrators may see numbers about the configuration.
+    /// Administrators may see configuration statistics.
     CONFIG: bool = "config";
     /// Administrators may see the licence.
     LICENSE: bool = "license";
     /// Administrators may see whether the encryption works.
     STORAGE_ENCRYPTION: bool = "storageEncryption";
-    /// Administrators may see numbers of tokens.
+    /// Administrators may see token counts.
     TOKENS: bool = "tokens";
-    /// Administrators may see numbers of users.
+    /// Administrators may see user counts.
     USERINFO: bool = "userinfo";
-    /// Administrators may see numbers of users with active tokens.
+    /// Administrators may see the number of users with active tokens.
     ACTIVE_USERS: bool = "activeUsers";
 }
 
 actions! { REPORTING_ACCESS in ReportingAccess;
-    /// Administrators may ask for the highest number of tokens.
+    /// Administrators may query the peak token count.
     MAXIMUM: bool = "maximum";
-    /// Administrators may ask for numbers over a period.
+    /// Administrators may query token counts over a period.
     PERIOD: bool = "period";
     /// Administrators may list the reports.
     SHOW: bool = "show";
@@ -60,40 +60,39 @@ actions! { REPORTING in Reporting;
     TOKEN_TOTAL: bool = "token_total";
     /// The number of users with tokens is recorded whenever it changes.
     TOKEN_USER_TOTAL: bool = "token_user_total";
-    /// The number of tokens in a state is recorded whenever it changes: active, inactive, assigned, unassigned, or two of
-    /// them joined by '&'. May be given several times.
+    /// Records the number of tokens in a state whenever it changes: active, inactive, assigned, unassigned, or two of
+    /// these joined by '&'. May be repeated.
     TOKEN_STATUS: Text = "token_status";
 }
 
 actions! { GET_TOKEN in GetToken;
-    /// The most values of a daily-password token that may be fetched at once.
+    /// Maximum number of OTPs that can be fetched at once from a daily-password token.
     MAX_COUNT_DPW: i64 = "max_count_dpw";
-    /// The most values of a HOTP token that may be fetched at once.
+    /// Maximum number of OTPs that can be fetched at once from an HOTP token.
     MAX_COUNT_HOTP: i64 = "max_count_hotp";
-    /// The most values of a TOTP token that may be fetched at once.
+    /// Maximum number of OTPs that can be fetched at once from a TOTP token.
     MAX_COUNT_TOTP: i64 = "max_count_totp";
 }
 
 actions! { NOTIFICATION in Notification;
-    /// Who tells a user about a token enrolled automatically: `email::<provider>`. The token gets a random PIN.
+    /// The provider that notifies users of an automatically enrolled token: `email::<provider>`. The token gets a
+    /// random PIN.
     AUTOENROLLMENT: Text = "autoenrollment";
-    /// Who tells a user about a new token: `email::<provider>`.
+    /// The provider that notifies users of a new token: `email::<provider>`.
     ENROLLMENT: Text = "enrollment";
-    /// Who tells a user about a new PIN: `email::<provider>`.
+    /// The provider that notifies users of a new PIN: `email::<provider>`.
     SET_PIN: Text = "setPin";
 }
 
-/// A right to the configuration.
+/// A permission to access the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SystemRight {
-    /// To read it.
     Read,
-    /// To change it.
     Write,
 }
 
 impl SystemRight {
-    /// The action that grants it.
+    /// Returns the policy action that grants this right.
     #[must_use]
     pub const fn action(self) -> &'static Action<bool> {
         match self {

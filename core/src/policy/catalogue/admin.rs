@@ -10,13 +10,13 @@ actions! { DEFINITIONS in Admin;
     DISABLE: bool = "disable";
     /// Administrators may remove tokens.
     REMOVE: bool = "remove";
-    /// Administrators may set fail counters to zero.
+    /// Administrators may reset fail counters.
     RESET: bool = "reset";
     /// Administrators may resynchronise tokens.
     RESYNC: bool = "resync";
-    /// Administrators may assign tokens; both the token and the user have to be in the realms.
+    /// Administrators may assign tokens. Both the token and the user must be in the policy's realms.
     ASSIGN: bool = "assign";
-    /// Administrators may take tokens from their owners.
+    /// Administrators may unassign tokens.
     UNASSIGN: bool = "unassign";
     /// Administrators may replace lost tokens.
     LOST_TOKEN: bool = "losttoken";
@@ -24,15 +24,15 @@ actions! { DEFINITIONS in Admin;
     COPY_TOKEN_PIN: bool = "copytokenpin";
     /// Administrators may copy the owner of a token to another one.
     COPY_TOKEN_USER: bool = "copytokenuser";
-    /// Administrators may break the pairing of a token with its app.
+    /// Administrators may unpair a token from its app.
     UNPAIR: bool = "unpair";
-    /// Administrators may ask when a TOTP token showed an OTP.
+    /// Administrators may look up when a TOTP token generated an OTP.
     TOTP_LOOKUP: bool = "totp_lookup";
-    /// Administrators may ask for the owner of a token.
+    /// Administrators may look up the owner of a token.
     TOKEN_OWNER: bool = "tokenowner";
-    /// Administrators may ask for the challenges of tokens.
+    /// Administrators may view a token's challenges.
     CHECK_STATUS: bool = "checkstatus";
-    /// Administrators may challenge the tokens of a user, who then needs no PIN; for the service accounts of plug-ins.
+    /// Administrators may trigger challenges for a user without the PIN. Intended for the service accounts of plug-ins.
     TRIGGER_CHALLENGE: bool = "triggerchallenge";
     /// Administrators may change the properties of tokens: description, phone number, windows, OTP length, validity,
     /// counters and their limits.
@@ -43,30 +43,30 @@ actions! { DEFINITIONS in Admin;
     SET_MOTP_PIN: bool = "setMOTPPIN";
     /// Administrators may set the device PIN of OCRA2 tokens.
     SET_OCRA_PIN: bool = "setOCRAPIN";
-    /// Administrators may set the realms of tokens; all of them, old and new, have to be in the realms.
+    /// Administrators may set a token's realms. The policy must cover both the old and the new realms.
     MANAGE_TOKEN: bool = "manageToken";
     /// Administrators may import token files into a realm.
     IMPORT: bool = "import";
-    /// Administrators may find a token by an OTP it shows.
+    /// Administrators may look up a token by OTP.
     GET_SERIAL: bool = "getserial";
     /// Administrators may list the users of a realm.
     USERLIST: bool = "userlist";
     /// Administrators may fetch OTP values of tokens.
     GETOTP: bool = "getotp";
-    /// Administrators may list tokens; every other action of a realm includes it.
+    /// Administrators may list tokens. Any other action in the realm implies this one.
     SHOW: bool = "show";
 }
 
-family! { INIT in Admin, "init": bool, "Administrators may enrol tokens of type ", ".";
+family! { INIT in Admin, "init": bool, "Administrators may enroll tokens of type ", ".";
     "DPW" "EMAIL" "FIDO2" "FORWARD" "HMAC" "MOTP" "OCRA2" "PUSH" "PW" "QR" "RADIUS" "REMOTE" "SMS" "SPASS" "TOTP"
     "U2F" "VOICE" "YUBICO" "YUBIKEY"
 }
 
-/// `init<TYPE>` of a token type, given in any case.
+/// Returns the `init<TYPE>` action name for a token type.
 #[must_use]
 pub fn init(token_type: &str) -> String {
     format!("init{}", token_type.to_uppercase())
 }
 
-/// A former name of `initHMAC`; not one of the definitions, still valid in policies.
+/// A legacy alias of `initHMAC`. It is not listed but still accepted in policies.
 pub const INIT_ETNG: &str = "initETNG";

@@ -11,41 +11,43 @@ use crate::policy::value::Words;
 type Text = Box<str>;
 
 actions! { DEFINITIONS in Authentication;
-    /// What stands in front of the OTP: the token's PIN (0, `token_pin`), the password of the user store (1, password),
+    /// Selects what users enter before the OTP: the token PIN (0, `token_pin`), their resolver password (1, password),
     /// nothing (2, `only_otp`), or anything (3, `ignore_pin`).
     OTPPIN: OtpPinMode = "otppin",
         OneOf(&["0", "1", "2", "3", "token_pin", "password", "only_otp", "ignore_pin"]);
-    /// Users without any token log in with the password of the user store.
+    /// Users without a token log in with their resolver password.
     PASSTHRU: bool = "passthru";
-    /// Users without any token are let in whatever they send.
+    /// Users without a token are accepted without any credential check.
     PASS_ON_NO_TOKEN: bool = "passOnNoToken";
-    /// Administrators who own a token need its OTP besides their password to sign in; the realm is that of administrators.
+    /// Administrators who own a token must enter an OTP as well as their password. Set this for the administrator
+    /// realm.
     MFA_LOGIN: bool = "mfa_login";
-    /// Token types, separated by blanks, that open a challenge when only the PIN is sent; '*' stands for all.
+    /// Space-separated token types that issue a challenge when only the PIN is sent; '*' means all types.
     CHALLENGE_RESPONSE: Text = "challenge_response";
-    /// Servers, separated by blanks, that decide instead of this one: `radius://host:port/?secret=...`, http:// or https://
-    /// URLs. The secret is stored encrypted and shown as encsecret.
+    /// Space-separated servers to forward logins to: `radius://host:port/?secret=...`, http:// or https:// URLs. The
+    /// secret is stored encrypted and shown as encsecret.
     FORWARD_SERVER: Text = "forward_server";
-    /// Only requests of users without any token are forwarded.
+    /// Logins are forwarded only for users without a token.
     FORWARD_ON_NO_TOKEN: bool = "forward_on_no_token";
-    /// The URL an OCRA2 app sends its answer to; further URLs as `qrtanurl.<id>`.
+    /// The URL that receives responses from OCRA2 apps. Add more URLs as `qrtanurl.<id>`.
     QRTANURL: Text = "qrtanurl";
-    /// The URL an OCRA2 app sends the confirmation of its roll-out to; further URLs as `qrtanurl_init.<id>`.
+    /// The URL that receives rollout confirmations from OCRA2 apps. Add more URLs as `qrtanurl_init.<id>`.
     QRTANURL_INIT: Text = "qrtanurl_init";
-    /// Token types, separated by blanks, for which data for offline use is handed out.
+    /// Space-separated token types for which clients receive offline authentication data.
     SUPPORT_OFFLINE: Words = "support_offline", Parts(&["qr", "u2f", "forward", "fido2", "hmac"]);
-    /// For how long, and how many more times, the very same PIN and OTP from the same client stand for the login they had:
-    /// 10s/2. A day at most.
+    /// How long and how many times a client may reuse the PIN and OTP of a successful login, such as 10s/2. The maximum
+    /// is one day.
     AUTH_CACHE: AuthCache = "auth_cache";
-    /// After how long a token that failed too often is unlocked by itself: seconds, or a duration such as 15m; 0 for never.
+    /// How long a token stays locked after too many failures: seconds, or a duration such as 15m. 0 disables automatic
+    /// unlocking.
     ///
-    /// Each further lock in a row lasts twice as long as the one before, up to a day.
+    /// The duration doubles with each consecutive lock, up to one day.
     LOCK_ENDS: LockEnds = "lock_ends";
     /// A token that has reached its usage limit or the end of its validity is disabled at the next attempt.
     DISABLE_ON_AUTHENTICATION_EXCEED: bool = "disable_on_authentication_exceed";
     /// A token that has reached its usage limit or the end of its validity is deleted at the next attempt.
     DELETE_ON_AUTHENTICATION_EXCEED: bool = "delete_on_authentication_exceed";
-    /// Forward tokens leave the fail counter of their target alone.
+    /// Forward tokens do not change their target's fail counter.
     NO_FAILCOUNTER_FORWARDING: bool = "forwardtoken:no_failcounter_forwarding";
     /// Whether FIDO2 authenticators verify their user at login: required, preferred or discouraged.
     FIDO2_USER_VERIFICATION: Words = "fido2_user_verification_requirement",
@@ -53,7 +55,7 @@ actions! { DEFINITIONS in Authentication;
 }
 
 actions! { MESSAGES in Authentication;
-    /// After a successful login with an SMS token the next OTP is sent at once.
+    /// After a successful login with an SMS token the next OTP is sent immediately.
     AUTOSMS: bool = "autosms";
     /// A check by serial may trigger an SMS without the PIN, by the parameter 'challenge'.
     TRIGGER_SMS: bool = "trigger_sms";
@@ -61,9 +63,9 @@ actions! { MESSAGES in Authentication;
     SMSTEXT: Text = "smstext";
     /// The request may not replace the text of an SMS.
     ENFORCE_SMSTEXT: bool = "enforce_smstext";
-    /// SMS providers, separated by blanks, in the order in which they are tried.
+    /// Space-separated SMS providers, tried in order.
     SMS_PROVIDER: Text = "sms_provider";
-    /// An SMS goes to the number in the user store instead of the one in the token.
+    /// Send SMS to the user's number in the resolver instead of the number stored in the token.
     SMS_DYNAMIC_MOBILE_NUMBER: bool = "sms_dynamic_mobile_number";
     /// The e-mail provider.
     EMAIL_PROVIDER: Text = "email_provider";
@@ -71,40 +73,41 @@ actions! { MESSAGES in Authentication;
     EMAILTEXT: Text = "emailtext";
     /// Subject of an e-mail, with the placeholders of emailtext.
     EMAILSUBJECT: Text = "emailsubject";
-    /// An e-mail goes to the address in the user store instead of the one in the token.
+    /// Send e-mail to the user's address in the resolver instead of the address stored in the token.
     DYNAMIC_EMAIL_ADDRESS: bool = "dynamic_email_address";
     /// The voice provider.
     VOICE_PROVIDER: Text = "voice_provider";
-    /// What a call says, with the placeholder `{otp}`.
+    /// Text of a voice call, with the placeholder `{otp}`.
     VOICE_MESSAGE: Text = "voice_message";
     /// The language of a call.
     VOICE_LANGUAGE: Text = "voice_language";
-    /// A call goes to the number in the user store instead of the one in the token.
+    /// Call the user's number in the resolver instead of the number stored in the token.
     VOICE_DYNAMIC_MOBILE_NUMBER: bool = "voice_dynamic_mobile_number";
     /// The push provider.
     PUSH_PROVIDER: Text = "push_provider";
 }
 
 actions! { APPS in Authentication;
-    /// The URL a QR token's app sends its pairing to; this or the number is needed to enrol one.
+    /// The URL that receives pairing responses for QR tokens. Enrollment requires this or the SMS number.
     QRTOKEN_PAIRING_URL: Text = "qrtoken_pairing_callback_url";
-    /// The number a QR token's app sends its pairing to by SMS.
+    /// The SMS number that receives pairing responses for QR tokens.
     QRTOKEN_PAIRING_SMS: Text = "qrtoken_pairing_callback_sms";
-    /// The URL a QR token's app sends its answer to; this or the number is needed to enrol one and to challenge it.
+    /// The URL that receives challenge responses for QR tokens. Enrollment and challenges require this or the SMS
+    /// number.
     QRTOKEN_CHALLENGE_URL: Text = "qrtoken_challenge_callback_url";
-    /// The number a QR token's app sends its answer to by SMS.
+    /// The SMS number that receives challenge responses for QR tokens.
     QRTOKEN_CHALLENGE_SMS: Text = "qrtoken_challenge_callback_sms";
-    /// Id of a certificate for pairing; stored for older clients, without effect.
+    /// ID of a pairing certificate. Accepted for older clients, but has no effect.
     QRTOKEN_PAIRING_CERT: Text = "qrtoken_pairing_cert";
-    /// The URL a push token's app sends its pairing to; needed to enrol one.
+    /// The URL that receives pairing responses for push tokens. Required for enrollment.
     PUSHTOKEN_PAIRING_URL: Text = "pushtoken_pairing_callback_url";
-    /// The URL a push token's app sends its answer to; needed to challenge it.
+    /// The URL that receives challenge responses for push tokens. Required for challenges.
     PUSHTOKEN_CHALLENGE_URL: Text = "pushtoken_challenge_callback_url";
-    /// How a login is confirmed with the privacyIDEA Authenticator: by the right one of three buttons (presence), by a tap
-    /// (plain), or by a code from the phone (code), which suits VPNs.
+    /// How users confirm a login in the privacyIDEA Authenticator: by picking one of three buttons (presence), with a
+    /// single tap (plain), or by typing a code from the phone (code), which suits VPNs.
     PUSH_CONFIRMATION: Words = "push_confirmation", OneOf(&["presence", "plain", "code"]);
-    /// For how many seconds a login waits for the phone, for clients that cannot ask again.
+    /// How many seconds a login waits for confirmation, for clients that cannot poll.
     PUSH_WAIT: i64 = "push_wait", Within(0, 60);
-    /// A push token is disabled when its owner says that it was somebody else who tried to log in.
+    /// A push token is disabled when its owner reports a login attempt as fraudulent.
     PUSH_ALARM: bool = "push_alarm";
 }

@@ -1,4 +1,4 @@
-//! Scope `authorization`: whether an authenticated user is let in, and what the client is told.
+//! Scope `authorization`: whether an authenticated user is granted access, and which details the client receives.
 
 use super::actions;
 use crate::policy::radius::RadiusReply;
@@ -7,20 +7,20 @@ use crate::policy::scope::Scope::Authorization;
 type Text = Box<str>;
 
 actions! { DEFINITIONS in Authorization;
-    /// As soon as one policy has this action, only users for whom one matches may log in.
+    /// Once any policy has this action, only users who match such a policy may log in.
     AUTHORIZE: bool = "authorize";
-    /// Token types, separated by blanks, with which users may log in; '*' stands for all.
+    /// Space-separated token types that users may log in with; '*' means all types.
     TOKENTYPE: Text = "tokentype";
-    /// An expression that has to be found in the serial of the token a user logs in with.
+    /// A regular expression that must match within the serial of the token used to log in.
     SERIAL: Text = "serial";
-    /// The realm a user is looked for in, instead of the one in the request.
+    /// Overrides the realm in which the user is looked up.
     SETREALM: Text = "setrealm";
-    /// A successful login answers who the user is, and with which token.
+    /// The reply to a successful login includes details of the user and token.
     DETAIL_ON_SUCCESS: bool = "detail_on_success";
-    /// A failed login answers why it failed.
+    /// The reply to a failed login includes the reason.
     DETAIL_ON_FAIL: bool = "detail_on_fail";
     /// Attributes of an Access-Accept, separated by semicolons: `Session-Timeout=3600; Class={groups}`.
     RADIUS_REPLY: RadiusReply = "radius_reply";
-    /// AAGUIDs, separated by blanks, of FIDO2 authenticators that may be used to log in.
+    /// Space-separated AAGUIDs of FIDO2 authenticators that may be used to log in.
     FIDO2_ALLOWED_AUTHENTICATORS: Text = "fido2_allowed_authenticators";
 }

@@ -21,7 +21,7 @@ pub struct ClientCondition {
 )]
 pub struct InvalidClient(Box<str>);
 
-/// Reads an address, or a network whose size is the length of its prefix or a mask.
+/// Parses an address, or a network with a prefix length or netmask.
 fn network(text: &str) -> Option<IpNet> {
     let (address, size) = match text.split_once('/') {
         Some((address, size)) => (address.trim().parse().ok()?, size.trim()),
@@ -37,9 +37,6 @@ fn network(text: &str) -> Option<IpNet> {
 
 impl ClientCondition {
     /// Parses the column; an empty one matches nothing.
-    ///
-    /// # Errors
-    /// [`InvalidClient`].
     pub fn parse(text: &str) -> Result<Self, InvalidClient> {
         let mut condition = Self::default();
         for entry in entries(text, ',') {
@@ -56,8 +53,7 @@ impl ClientCondition {
         Ok(condition)
     }
 
-    /// How the condition matches an address. A `*` in the list matches before anything is excluded, and no network is
-    /// closer than another.
+    /// Matches a client address. A `*` takes priority over exclusions, and all networks are equally specific.
     #[must_use]
     pub fn class(&self, client: IpAddr) -> Option<Class> {
         if self.everywhere {
@@ -117,7 +113,6 @@ mod tests {
         check("::1", "::1", exact);
     }
 
-    /// What has no meaning is refused.
     #[test]
     fn what_is_no_network_is_refused() {
         for text in [

@@ -1,19 +1,19 @@
-//! Expressions in user conditions.
+//! Patterns in user conditions.
 //!
-//! `*` stands for any sequence; everything else is a regular expression for a linear-time engine: no look-around, no
-//! back-references. In practice most conditions are plain names or names with `*` and need no engine.
+//! `*` matches any sequence. The rest is regex syntax for a linear-time engine, so look-around and backreferences are
+//! unsupported. Plain names and simple wildcards, which are the common case, bypass the regex engine.
 
 use regex::{Regex, RegexBuilder};
 use regex_syntax::ParserBuilder;
 use regex_syntax::hir::Hir;
 use regex_syntax::hir::literal::{ExtractKind, Extractor};
 
-/// The most memory one expression may take, so that a policy set cannot fill a node.
+/// Memory limit per regex, so that policies cannot exhaust a node's memory.
 const EXPRESSION_BYTES_MAX: usize = 256 * 1024;
 
 /// An expression that does not compile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("'{expression}' is not a usable regular expression: {problem}")]
+#[error("'{expression}' is not a valid regular expression: {problem}")]
 pub struct InvalidPattern {
     expression: Box<str>,
     problem: Box<str>,
@@ -22,7 +22,7 @@ pub struct InvalidPattern {
 /// A pattern that the whole text has to match.
 #[derive(Clone, Debug)]
 pub struct Pattern {
-    /// The text itself always matches, whatever its characters mean in an expression.
+    /// The pattern always matches its own text, even if that contains regex metacharacters.
     literal: Box<str>,
     form: Form,
 }
@@ -30,7 +30,7 @@ pub struct Pattern {
 #[derive(Clone, Debug)]
 enum Form {
     Literal,
-    /// The texts between the `*`.
+    /// The literal parts between wildcards.
     Pieces(Vec<Box<str>>),
     Expression {
         expression: Regex,
@@ -38,10 +38,9 @@ enum Form {
     },
 }
 
-/// What every text that matches an expression begins and ends with: one of these, or anything if there are none.
+/// The possible prefixes and suffixes of a regex's matches. An empty list allows anything.
 ///
-/// Comparing a few bytes rules out most users even if every policy has an expression; the engine takes ten times as
-/// long to reach the same result.
+/// This prefilter rules out most users about ten times faster than the regex engine.
 #[derive(Clone, Debug)]
 struct Ends {
     first: Vec<Box<[u8]>>,
@@ -68,10 +67,7 @@ impl Ends {
 }
 
 impl Pattern {
-    /// Compiles a pattern; `folded` patterns and the texts they are compared with are in lower case.
-    ///
-    /// # Errors
-    /// [`InvalidPattern`].
+    /// Compiles a pattern. With `ignore_case`, callers must lowercase the text that they match.
     pub fn parse(text: &str, folded: bool) -> Result<Self, InvalidPattern> {
         let literal: Box<str> = if folded { text.to_lowercase().into() } else { text.into() };
         let form = if text.contains(['.', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\']) {
@@ -88,13 +84,12 @@ impl Pattern {
         Ok(Self { literal, form })
     }
 
-    /// Whether only one text matches.
     #[must_use]
     pub const fn is_literal(&self) -> bool {
         matches!(self.form, Form::Literal)
     }
 
-    /// Whether a few comparisons show that a text does not match. `false` proves nothing.
+    /// Returns true if a cheap check shows that `text` cannot match. False is inconclusive.
     #[must_use]
     pub fn rules_out(&self, text: &str) -> bool {
         *self.literal != *text
@@ -105,7 +100,7 @@ impl Pattern {
             }
     }
 
-    /// Whether the whole text matches.
+    /// Returns true if the whole text matches.
     #[must_use]
     pub fn matches(&self, text: &str) -> bool {
         if *self.literal == *text {
@@ -119,28 +114,21 @@ impl Pattern {
     }
 }
 
-/// An expression that may match anywhere in a text.
+/// An unanchored regex.
 #[derive(Clone, Debug)]
 pub struct Search(Regex);
 
 impl Search {
-    /// Compiles the expression; `*` has the meaning it has in expressions.
-    ///
-    /// # Errors
-    /// [`InvalidPattern`].
+    /// Compiles the regex. Here, `*` has its usual regex meaning.
     pub fn parse(text: &str) -> Result<Self, InvalidPattern> {
         compile(text, false, text).map(Self)
     }
 
-    /// As [`Self::parse`], for texts whose case does not matter.
-    ///
-    /// # Errors
-    /// [`InvalidPattern`].
+    /// Like [`Self::parse`], but case-insensitive.
     pub fn parse_folded(text: &str) -> Result<Self, InvalidPattern> {
         compile(text, true, text).map(Self)
     }
 
-    /// Whether the expression is found.
     #[must_use]
     pub fn is_in(&self, text: &str) -> bool {
         self.0.is_match(text)
@@ -160,13 +148,13 @@ fn invalid(expression: &str, error: &impl std::fmt::Display) -> InvalidPattern {
     InvalidPattern { expression: expression.into(), problem: last_line(&error.to_string()) }
 }
 
-/// The engine draws a picture of the expression; the last line says what is wrong.
+/// Extracts the cause from a multi-line regex error.
 fn last_line(message: &str) -> Box<str> {
     let line = message.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("it does not compile");
     line.trim().trim_start_matches("error: ").into()
 }
 
-/// `*` becomes `.*`, an existing `.*` stays.
+/// Replaces `*` with `.*`, leaving any existing `.*` unchanged.
 fn expand_stars(text: &str) -> String {
     let mut expanded = String::with_capacity(text.len() + 4);
     for c in text.chars() {
@@ -178,8 +166,7 @@ fn expand_stars(text: &str) -> String {
     expanded
 }
 
-/// Whether a text consists of the pieces in order with anything between them, beginning with the first and ending with
-/// the last.
+/// Returns true if `text` starts with the first piece, ends with the last, and contains the others in order.
 fn contains_in_order(pieces: &[Box<str>], text: &str) -> bool {
     let [first, middle @ .., last] = pieces else { return false };
     let Some(mut rest) = text.strip_prefix(&**first).and_then(|rest| rest.strip_suffix(&**last)) else {
@@ -242,7 +229,6 @@ mod tests {
         assert!(Search::parse("*").is_err());
     }
 
-    /// The comparisons that save the engine work always agree with it.
     #[test]
     fn only_what_does_not_match_is_ruled_out() {
         let texts = [

@@ -2,18 +2,18 @@
 
 use super::{Class, entries, negation};
 
-/// Realm names, compared literally and without regard to case.
+/// Realm names, compared literally and case-insensitively.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RealmCondition {
     everywhere: bool,
-    /// Folded names; `true` for those that are excluded.
+    /// Lowercase names, with `true` for exclusions.
     names: Vec<(bool, Box<str>)>,
-    /// All entries as they are written, folded, signs included.
+    /// Lowercase entries, including any negation sign.
     written: Vec<Box<str>>,
 }
 
 impl RealmCondition {
-    /// Parses the column. No text is invalid, but an empty one matches nothing.
+    /// Parses the column, which never fails. An empty column matches nothing.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         let mut condition = Self::default();
@@ -27,7 +27,7 @@ impl RealmCondition {
         condition
     }
 
-    /// How the condition matches a realm, given in lower case. A `*` in the list matches before exclusions apply.
+    /// Matches a lowercase realm name. A `*` takes priority over exclusions.
     #[must_use]
     pub fn class(&self, realm: &str) -> Option<Class> {
         if self.everywhere {
@@ -46,7 +46,7 @@ impl RealmCondition {
         class
     }
 
-    /// The literal entries: an administrator's realms are the union of these lists.
+    /// Returns the literal entries. An administrator's realms are the union of these across policies.
     pub fn written(&self) -> impl Iterator<Item = &str> {
         self.written.iter().map(|entry| &**entry)
     }

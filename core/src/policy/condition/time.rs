@@ -1,7 +1,7 @@
 //! The time column: cron-like windows on the wall clock.
 //!
-//! This module reads the stored form, identically on every node. [`written`] first checks what an administrator writes
-//! and converts it to this form.
+//! This module parses the stored form, which all nodes interpret identically. [`normalize()`] validates user input and
+//! converts it to that form.
 
 mod written;
 
@@ -10,7 +10,7 @@ use crate::zone::Moment;
 
 pub use written::{misread, written};
 
-/// Windows, tried in order.
+/// Time windows, evaluated in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimeCondition(Vec<Entry>);
 
@@ -19,27 +19,24 @@ pub struct TimeCondition(Vec<Entry>);
 pub enum InvalidTime {
     /// An entry does not have six fields.
     #[error(
-        "'{0}' does not have the six fields minute, hour, day of month, month, day of week (0 is Sunday) and year"
+        "'{0}' must have six fields: minute, hour, day of month, month, day of week (0 is Sunday) and year"
     )]
     Fields(Box<str>),
-    /// A field is none of the known forms.
-    #[error("'{0}' is none of '*', numbers with commas, a range a-b, or a step */n")]
+    #[error("'{0}' must be '*', comma-separated numbers, a range a-b, or a step */n")]
     Field(Box<str>),
-    /// A number that no clock or calendar shows.
-    #[error("there is no {unit} {value}: {rule}")]
+    /// A value is out of range.
+    #[error("invalid {unit} {value}: {rule}")]
     Value {
-        /// What is counted.
         unit: &'static str,
-        /// The number.
         value: Box<str>,
-        /// Which numbers there are.
+        /// Describes the valid range.
         rule: &'static str,
     },
     /// A range of years that ends before it begins.
-    #[error("the years {0} end before they begin")]
+    #[error("the year range {0} ends before it begins")]
     Years(Box<str>),
     /// Each field is valid, but no day matches them all.
-    #[error("'{0}' never comes: no day has this date and day of the week")]
+    #[error("'{0}' never matches: no date satisfies all of its fields")]
     Never(Box<str>),
 }
 
@@ -52,7 +49,7 @@ enum Entry {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Field {
     Any,
-    /// Numbers and inclusive ranges; a range whose end lies before its beginning contains nothing.
+    /// Numbers and inclusive ranges. A reversed range is empty.
     Ranges(Vec<(u64, u64)>),
     /// Every value divisible by this.
     Step(u64),
@@ -100,7 +97,7 @@ impl Entry {
         if text == "*" {
             return Ok(Self::Always);
         }
-        // Unlike in the other columns, a blank may follow the sign.
+        // Unlike in the other columns, a space may follow the sign.
         let (negated, window) = match text.strip_prefix(['-', '!']) {
             Some(rest) => (true, rest),
             None => (false, text),
@@ -115,14 +112,10 @@ impl Entry {
 }
 
 impl TimeCondition {
-    /// Parses the column.
-    ///
-    /// # Errors
-    /// [`InvalidTime`].
     pub fn parse(text: &str) -> Result<Self, InvalidTime> {
         let mut windows: Vec<Entry> =
             entries(text, ';').map(Entry::parse).collect::<Result<_, InvalidTime>>()?;
-        // Nearly every policy holds at any time; if there is no other entry this is equivalent and faster.
+        // Fast path: most policies apply at all times.
         if let [Entry::Window { negated: false, fields }] = windows.as_slice()
             && fields.iter().all(|field| *field == Field::Any)
         {
@@ -131,7 +124,7 @@ impl TimeCondition {
         Ok(Self(windows))
     }
 
-    /// Whether the condition holds at a moment. An entry `*` decides at once, an excluded window as soon as it matches.
+    /// Returns true if the condition matches at `time`. The first `*` entry or matching exclusion ends the evaluation.
     #[must_use]
     pub fn holds(&self, moment: Moment) -> bool {
         let Moment { minute, hour, day, month, weekday, year } = moment;

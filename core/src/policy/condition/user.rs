@@ -1,8 +1,7 @@
 //! The user column.
 //!
-//! Users may have several values of an attribute, above all groups: `==` and `~=` hold if any of them fits, `!=` if
-//! none does. Stores that ignore the case of logins ignore that of other values as well, and so do conditions on their
-//! users.
+//! Attributes such as groups can have several values. `==` and `~=` match if any value does, and `!=` matches if none
+//! is equal. If a resolver treats logins as case-insensitive, its attribute values are compared case-insensitively too.
 
 use super::pattern::{InvalidPattern, Pattern, Search};
 use super::{Class, negation};
@@ -27,21 +26,20 @@ pub enum InvalidUser {
     #[error("'{0}' is not a resolver condition such as 'resolver:' or 'login.resolver:'")]
     Resolver(Box<str>),
     /// An attribute condition has no attribute.
-    #[error("'{0}' names no attribute behind the '#'")]
+    #[error("'{0}' has no attribute name after the '#'")]
     NoAttribute(Box<str>),
     /// An attribute condition has several operators.
     #[error("'{0}' has more than one of the operators ==, != and ~=")]
     Operators(Box<str>),
 }
 
-/// Whom a user column can match, as far as its text alone says it.
+/// The set of users that a condition can match, as far as is known without querying a resolver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
-    /// Everybody.
     Everybody,
-    /// The owners of this many logins; in another user store somebody else may have the same.
+    /// This many explicit logins. The same login may exist in several resolvers.
     Logins(usize),
-    /// Only the user stores know.
+    /// Cannot be determined without querying the resolvers.
     Some,
 }
 
@@ -53,7 +51,7 @@ struct Entry {
     form: Form,
 }
 
-/// The form of a condition, decided by the characters it contains.
+/// The type of a condition, inferred from its syntax.
 #[derive(Clone, Debug)]
 enum Form {
     Selector(Selector),
@@ -66,7 +64,7 @@ enum Selector {
     Domain {
         login: LoginPart,
         realm: Pattern,
-        /// All of it: logins such as `eve@example.com` look like a login with a realm.
+        /// The full string, because a login such as `eve@example.com` looks like `login@realm`.
         whole: Name,
     },
     Resolver {
@@ -80,7 +78,7 @@ enum LoginPart {
     Anybody,
     Like {
         written: Pattern,
-        /// For users of stores that ignore case; `None` if this makes the expression too large.
+        /// For case-insensitive resolvers. `None` if that version of the regex exceeds the size limit.
         folded: Option<Box<Pattern>>,
     },
 }
@@ -94,7 +92,7 @@ enum Test {
     Contains(Search, Search),
 }
 
-/// A value as written, and as case-insensitive stores compare it.
+/// A value in its original and case-folded forms.
 #[derive(Clone, Debug)]
 struct Value {
     exact: Box<str>,
@@ -114,8 +112,7 @@ impl Value {
     }
 }
 
-/// A value in lower case. If it is the name of a directory entry, the blanks between its parts are removed: they mean
-/// nothing.
+/// Lowercases a value. For a distinguished name, also removes insignificant spaces between its components.
 fn folded(value: &str) -> String {
     if !value.contains('=') {
         return value.to_lowercase();
@@ -124,7 +121,7 @@ fn folded(value: &str) -> String {
         Some((kind, name)) => format!("{}={}", kind.trim(), name.trim()),
         None => part.to_owned(),
     });
-    // A comma inside a part can be written in two ways.
+    // An escaped comma has two notations.
     parts.collect::<Vec<_>>().join(",").to_lowercase().replace("\\2c", "\\,")
 }
 
@@ -159,7 +156,7 @@ impl LoginPart {
 }
 
 impl Selector {
-    /// As [`UserCondition::rules_out`].
+    /// See [`UserCondition::rules_out`].
     fn rules_out(&self, who: &Identity<'_>) -> bool {
         match self {
             Self::Login(login) | Self::Resolver { login, .. } => login.rules_out(who),
@@ -169,7 +166,7 @@ impl Selector {
 
     fn parse(text: &str) -> Result<Self, InvalidUser> {
         if let Some((login, realm)) = text.rsplit_once('@') {
-            // `*` after the `@` used to be an invalid expression; it now means what it looks like.
+            // A `*` after the `@` used to be invalid and now matches any realm.
             let realm = Pattern::parse(realm, true)?;
             return Ok(Self::Domain { login: LoginPart::parse(login)?, realm, whole: Name::new(text) });
         }
@@ -279,10 +276,7 @@ impl Test {
 }
 
 impl UserCondition {
-    /// Parses the column; an empty one matches nobody.
-    ///
-    /// # Errors
-    /// [`InvalidUser`].
+    /// Parses the column; an empty one matches no user.
     pub fn parse(text: &str) -> Result<Self, InvalidUser> {
         let text = &*composed(text);
         let parse = |entry: &str| -> Result<Entry, InvalidUser> {
@@ -292,7 +286,7 @@ impl UserCondition {
         Ok(Self { entries: conditions(text).into_iter().map(parse).collect::<Result<_, InvalidUser>>()? })
     }
 
-    /// The attributes that are looked at.
+    /// Returns the attributes that the condition uses.
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().filter_map(|entry| match &entry.form {
             Form::Attribute { attribute, .. } => Some(&**attribute),
@@ -300,7 +294,6 @@ impl UserCondition {
         })
     }
 
-    /// Whom it can match.
     #[must_use]
     pub fn extent(&self) -> Extent {
         let is_login = |entry: &&Entry| match &entry.form {
@@ -317,16 +310,15 @@ impl UserCondition {
         if !excludes && wanted.into_iter().any(is_everybody) { Extent::Everybody } else { Extent::Some }
     }
 
-    /// Whether a few comparisons show that a user does not match. `false` proves nothing.
+    /// Returns true if a cheap check shows that the user cannot match. False is inconclusive.
     #[must_use]
     pub fn rules_out(&self, who: &Identity<'_>) -> bool {
         self.entries.iter().all(|entry| entry.negated || entry.form.rules_out(who))
     }
 
-    /// How the condition matches a user. An excluded user is rejected at once, whatever else matches.
+    /// Matches a user. An exclusion overrides all other entries.
     ///
-    /// # Errors
-    /// To ask a user store. If it does not answer, the condition is false.
+    /// May stop to query a resolver. If the resolver does not respond, the entry does not match.
     pub fn class(&self, who: &Identity<'_>, directory: &mut dyn Directory) -> Result<Option<Class>, Stop> {
         let mut best = None;
         for entry in &self.entries {
@@ -346,10 +338,10 @@ impl UserCondition {
     }
 }
 
-/// The conditions of a list.
+/// Splits a list into conditions.
 ///
-/// Commas separate conditions, but also the parts of a name such as `cn=vpn,ou=groups,dc=example`: after a value with
-/// `=`, whatever looks like another part belongs to it, since no login does.
+/// Commas also occur in distinguished names such as `cn=vpn,ou=groups,dc=example`. After a value that contains `=`,
+/// anything that looks like a DN component continues that value, since logins never have that form.
 fn conditions(list: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let (mut rest, mut end, mut piece) = (list, 0, "");
@@ -371,7 +363,7 @@ fn conditions(list: &str) -> Vec<&str> {
     found
 }
 
-/// Whether a condition compares an attribute with something like `cn=vpn`.
+/// Returns true if a condition compares an attribute with something like `cn=vpn`.
 fn is_about_name(condition: &str) -> bool {
     let test = condition.split_once('#').map_or("", |(_, test)| test);
     ["==", "!=", "~="]
@@ -380,7 +372,7 @@ fn is_about_name(condition: &str) -> bool {
         .is_some_and(|(_, value)| value.contains('='))
 }
 
-/// Whether a text looks like `ou=groups`.
+/// Returns true if `text` looks like `ou=groups`.
 fn is_part_of_name(text: &str) -> bool {
     text.split_once('=').is_some_and(|(kind, _)| {
         let kind = kind.trim();
@@ -390,7 +382,7 @@ fn is_part_of_name(text: &str) -> bool {
 }
 
 impl Entry {
-    /// The class of a condition that matches.
+    /// Returns the specificity of an entry that is known to match.
     fn class(&self, who: &Identity<'_>) -> Class {
         if who.is_named_by(&self.name) {
             return Class::Exact;

@@ -134,10 +134,10 @@ fn values_come_from_the_first_policy_that_has_the_key() {
     let found = set.value(&OTPPIN, &hans, &mut People::nobody()).unwrap().unwrap();
     assert_eq!((found.value, found.policy.as_str()), (OtpPinMode::OnlyOtp, "B"));
     assert_eq!(found.contradicted_by, Some(PolicyName::from("C")));
-    assert_eq!(value(&set, &SMSTEXT, &hans), None, "a star has no value");
+    assert_eq!(value(&set, &SMSTEXT, &hans), None, "a wildcard supplies no value");
     assert_eq!(value(&set, &AUTOSMS, &hans), Some(false));
     let star = set.is_set(Scope::Authentication, "autosms", &hans, &mut People::nobody()).unwrap();
-    assert!(star, "a star sets what only has to be present");
+    assert!(star, "a wildcard enables flag actions");
     let eva = subject(identity("eva", "r1", "res1"), "10.1.1.1");
     assert_eq!(value(&set, &OTPPIN, &eva), Some(OtpPinMode::IgnorePin));
     let set =
@@ -171,7 +171,6 @@ fn a_broken_policy_is_never_passed_over() {
 }
 
 proptest! {
-    /// The order in which policies are written does not matter, nor do inactive ones, and nothing panics.
     #[test]
     fn what_applies_does_not_depend_on_order_or_inactive_policies(
         rows in prop::collection::vec(("[ABCDE]", "[-!]?(\\*|hans|h\\*|eva|r1:|@r1|#mobile)(, ?(\\*|hans|!eva))?",

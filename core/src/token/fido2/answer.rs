@@ -1,13 +1,13 @@
-//! What browsers return, as JSON: `PublicKeyCredential.toJSON()`, and how LinOTP's self-service writes it.
+//! Parsers for browser responses, in the `PublicKeyCredential.toJSON()` format or LinOTP's self-service variant.
 
 use serde::Deserialize;
 
 use crate::base64url;
 
-/// The longest answer that is read, in bytes; a certificate in it takes some thousand.
+/// Maximum response size in bytes. A certificate takes a few kilobytes.
 const LENGTH_MAX: usize = 128 * 1024;
 
-/// Members that both kinds of answers have. `rawId` says the same as `id`.
+/// The fields common to attestations and assertions. `rawId` duplicates `id`.
 #[derive(Deserialize)]
 struct Sent<R> {
     id: String,
@@ -38,12 +38,11 @@ pub(super) struct Attestation {
     pub(super) object: Vec<u8>,
     /// How browsers reach the authenticator.
     pub(super) transports: Vec<String>,
-    /// Whether the authenticator finds the credential without its id, if the browser knows.
+    /// Whether the credential is discoverable, if the browser reports it.
     pub(super) is_resident: Option<bool>,
 }
 
 impl Attestation {
-    /// Reads one; `None` if it is none.
     pub(super) fn read(text: &str) -> Option<Self> {
         #[derive(Deserialize)]
         struct Response {
@@ -66,7 +65,6 @@ impl Attestation {
     }
 }
 
-/// The names that browsers know.
 const TRANSPORTS: [&str; 6] = ["usb", "nfc", "ble", "smart-card", "hybrid", "internal"];
 
 /// The answer to a challenge.
@@ -76,12 +74,11 @@ pub(crate) struct Assertion {
     pub(crate) client_data: Vec<u8>,
     pub(crate) authenticator_data: Vec<u8>,
     pub(crate) signature: Vec<u8>,
-    /// Whom the credential is for, if the authenticator tells.
+    /// The user ID, if the authenticator returns one.
     pub(crate) user_handle: Option<Vec<u8>>,
 }
 
 impl Assertion {
-    /// Reads one; `None` if it is none.
     pub(crate) fn read(text: &str) -> Option<Self> {
         #[derive(Deserialize)]
         struct Response {

@@ -1,4 +1,4 @@
-//! Logging in: the challenge for the browser, and its answer.
+//! Passkey login: issuing challenges and verifying assertions.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -22,10 +22,10 @@ use crate::token::challenge::{Attribute, validity_seconds};
 use crate::token::{Answered, Attempt, Learned, Posed, Proof, TokenFault, Verification};
 use crate::token_info;
 
-/// The user verification of a passkey that is the only factor.
+/// The user verification requirement when a passkey is the only factor.
 pub(crate) const FIRST_FACTOR: &str = "required";
 
-/// What was asked for, as it is stored: what the answer is compared with must not depend on a later policy.
+/// The stored challenge and its requirements, so that later policy changes do not affect verification.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Question {
     pub(crate) challenge: String,
@@ -34,16 +34,15 @@ pub(crate) struct Question {
     pub(crate) allowed_algorithms: Vec<i64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) origins: Vec<String>,
-    /// Whether sites below the domain are refused unless they are among `origins`.
+    /// Whether subdomains are rejected unless listed in `origins`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) refuses_subdomains: bool,
 }
 
 impl Question {
-    /// The question for a login with a token. Every kind of login gets its question here, so that the policies apply to all.
+    /// Builds a login challenge. All login paths use this function, so that policies always apply.
     ///
-    /// # Errors
-    /// A refusal if the token has no passkey, or one of a model that may not be used.
+    /// Fails if the token has no passkey or its authenticator model is not allowed.
     pub(crate) fn for_login(
         cx: &mut Context<'_>,
         (token, who): (&TokenV1, Who<'_>),
@@ -75,7 +74,7 @@ impl Question {
         self.user_verification == FIRST_FACTOR
     }
 
-    /// As the data of a challenge; LinOTP nests one JSON text in another.
+    /// Serializes the challenge data. As in LinOTP, one JSON document is nested in another as a string.
     pub(crate) fn to_data(&self, request: &serde_json::Value) -> String {
         json!({ "challenge": self.to_text(), "signrequest": request }).to_string()
     }
@@ -87,11 +86,11 @@ impl Question {
         }
         let data: Option<Data> = serde_json::from_str(data).ok();
         let question = data.and_then(|Data { challenge }| Self::read(&challenge));
-        question.ok_or(TokenFault::Unusable("the stored challenge is damaged"))
+        question.ok_or(TokenFault::Unusable("the stored challenge is corrupt"))
     }
 }
 
-/// Whether a model is in a list, which allows all if it is empty.
+/// Returns true if `model` is listed or the list is empty.
 pub(super) fn is_allowed(models: &[Box<str>], model: &str) -> bool {
     models.is_empty() || models.iter().any(|allowed| allowed.eq_ignore_ascii_case(model))
 }
@@ -112,7 +111,6 @@ fn require_model(cx: &mut Context<'_>, stored: &Stored, who: Who<'_>) -> Result<
     Err(Refusal::Other(format!("authenticators of model {} may not be used", stored.aaguid)).into())
 }
 
-/// Words a challenge.
 pub(super) fn pose(cx: &mut Context<'_>, trigger: &Trigger<'_>, message: String) -> Result<Posed, Stop> {
     let stored = stored_of(trigger.token)?;
     let owner = match trigger.auth.user {
@@ -121,7 +119,7 @@ pub(super) fn pose(cx: &mut Context<'_>, trigger: &Trigger<'_>, message: String)
     };
     let who = owner.as_ref().map_or_else(Who::default, Who::user);
     let wished = value(cx, &FIDO2_USER_VERIFICATION, who)?.and_then(|Words(words)| words.into_iter().next());
-    // The same for all passkeys of a transaction, so that a browser can be asked for any of them at once.
+    // All passkeys in a transaction share one challenge, so that a single browser prompt can offer any of them.
     let root = transaction_root(trigger.transaction_id);
     let challenge =
         base64url::encode(&hmac_sha256(cx.facts.entropy, &[b"passkeys ", root.as_str().as_bytes()]));
@@ -157,7 +155,7 @@ pub(super) fn verify(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Ve
         _ => true,
     };
     if Some(&answer.id) != base64url::decode(&stored.credential_id).as_ref() || !is_own_handle {
-        return rejected("another passkey has answered");
+        return rejected("the response is from a different passkey");
     }
     let challenge = base64url::decode(&question.challenge).unwrap_or_default();
     let origins: Vec<&str> = question.origins.iter().map(String::as_str).collect();
@@ -175,15 +173,17 @@ pub(super) fn verify(attempt: &Attempt<'_>, answered: Answered<'_>) -> Result<Ve
     }
 }
 
-/// An authenticator that counts has to go on counting. A lower counter is that of a copy, unless the answer was only overtaken by
-/// another one, or the authenticator has stopped counting, as password managers do.
+/// Checks that the signature counter increases.
+///
+/// A stale counter indicates a cloned authenticator, unless responses arrived out of order or the authenticator has
+/// stopped counting, as password managers do.
 fn compare_counters(attempt: &Attempt<'_>, answered: Answered<'_>, report: Report) -> Verification {
     let (known, counter) = (counter(attempt.usage), u64::from(report.counter));
     if known > 0 && counter <= known {
         let last = token_info::text(&attempt.usage.info, LAST_AT).unwrap_or_default();
         let is_copied = counter > 0 && *moment(answered.posed_at) > *last;
-        let consequence = if is_copied { ": it was copied, and is disabled" } else { "" };
-        let reason = format!("the counter of its passkey is {counter} after {known}{consequence}");
+        let consequence = if is_copied { ": the passkey was cloned, so the token is disabled" } else { "" };
+        let reason = format!("the passkey's counter went from {known} to {counter}{consequence}");
         return Verification::Rejected { reason, is_copied };
     }
     let flag = |is_set: bool| InfoValue::Json(is_set.to_string().into());

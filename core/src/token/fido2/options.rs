@@ -1,14 +1,14 @@
-//! What browsers are asked for: the options of `navigator.credentials`, as JSON.
+//! The JSON options passed to `navigator.credentials`.
 
 use serde::Serialize;
 
 use super::credential::Stored;
 use crate::algo::webauthn::Algorithm;
 
-/// The only kind of credentials there is.
+/// The only credential type that the standard defines.
 const PUBLIC_KEY: &str = "public-key";
 
-/// A credential that the browser shall use, or shall not make again.
+/// A credential to allow at login or to exclude at registration.
 #[derive(Serialize)]
 pub(super) struct Known {
     #[serde(rename = "type")]
@@ -24,14 +24,12 @@ impl From<Stored> for Known {
     }
 }
 
-/// Who asks.
 #[derive(Serialize)]
 pub(super) struct RelyingParty<'a> {
     pub(super) name: &'a str,
     pub(super) id: &'a str,
 }
 
-/// Whom the credential is for.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Person<'a> {
@@ -40,7 +38,6 @@ pub(super) struct Person<'a> {
     pub(super) display_name: &'a str,
 }
 
-/// An algorithm.
 #[derive(Serialize)]
 pub(super) struct Parameter {
     #[serde(rename = "type")]
@@ -48,12 +45,11 @@ pub(super) struct Parameter {
     alg: i64,
 }
 
-/// The algorithms that are verified, the most wished first.
+/// Returns the supported algorithms in order of preference.
 pub(super) fn parameters() -> [Parameter; 3] {
     Algorithm::ALL.map(|known| Parameter { kind: PUBLIC_KEY, alg: known.number() })
 }
 
-/// Which authenticators fit.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Selection<'a> {
@@ -65,7 +61,7 @@ pub(super) struct Selection<'a> {
 }
 
 impl<'a> Selection<'a> {
-    /// The authenticators for these requirements; `kinds` are the ones that browsers offer first.
+    /// Builds the selection criteria. `kinds` are the authenticator types that browsers offer first.
     pub(super) fn new(kinds: &[Box<str>], resident_key: &'a str, user_verification: &'a str) -> Self {
         let devices = kinds.iter().filter(|kind| &***kind == "client-device").count();
         let authenticator_attachment = match devices {
@@ -79,14 +75,14 @@ impl<'a> Selection<'a> {
     }
 }
 
-/// What browsers shall tell besides.
+/// The client extensions to request.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Extensions {
     pub(super) cred_props: bool,
 }
 
-/// `navigator.credentials.create`.
+/// Options for `navigator.credentials.create`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Creation<'a> {
@@ -104,7 +100,7 @@ pub(super) struct Creation<'a> {
     pub(super) hints: &'a [Box<str>],
 }
 
-/// `navigator.credentials.get`.
+/// Options for `navigator.credentials.get`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Request<'a> {

@@ -1,7 +1,7 @@
 //! The web origins at which a passkey may be registered and used.
 //!
-//! Browsers let every site below a passkey's domain ask for it, so a script on any such site could have a challenge signed and
-//! pass the answer on. With `security.passkey_origins` only the sites that the operator names are accepted.
+//! Browsers let any subdomain use a passkey, so a script on one could get a challenge signed and relay the response.
+//! With `security.passkey_origins`, only the configured origins are accepted.
 
 use super::credential::Stored;
 use crate::algo::webauthn::origin;
@@ -10,14 +10,14 @@ use crate::decide::policies::{Who, united};
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 
-/// The accepted origins, besides `https://` and the domain itself.
+/// The origins accepted in addition to `https://<rp_id>`.
 pub(super) struct Origins {
     pub(super) named: Vec<String>,
     pub(super) allows_subdomains: bool,
 }
 
 impl Origins {
-    /// While the operator has named no site within the domain, any of them may register a passkey.
+    /// Any subdomain may register a passkey unless an origin within the domain is configured.
     pub(super) fn for_registration(cx: &mut Context<'_>, who: Who<'_>, rp_id: &str) -> Result<Self, Stop> {
         let written = united(cx, &FIDO2_ORIGINS, who)?.into_iter();
         let mut named: Vec<String> =
@@ -31,7 +31,7 @@ impl Origins {
         Ok(Self { named, allows_subdomains })
     }
 
-    /// While the operator has named no site within the domain, a passkey works at the one where it was registered.
+    /// If no origin within the domain is configured, a passkey works at the origin where it was registered.
     pub(super) fn for_login(cx: &mut Context<'_>, who: Who<'_>, stored: &Stored) -> Result<Self, Stop> {
         let mut origins = Self::for_registration(cx, who, &stored.rp_id)?;
         if origins.allows_subdomains && cx.view.configuration().settings.restricts_passkey_origins() {

@@ -1,4 +1,4 @@
-//! Setting up: the browser is told what to ask for, and brings the new credential.
+//! Two-step passkey registration.
 
 use std::net::IpAddr;
 
@@ -27,14 +27,13 @@ use crate::token::challenge::validity_seconds;
 use crate::token::init::Shown;
 use crate::token_info;
 
-/// LinOTP's key: what the browser was asked for.
+/// LinOTP's token info key for the pending challenge.
 const ASKED: &str = "registration_challenge";
-/// The parameter with the answer.
 const ANSWER: &str = "attestationResponse";
-/// Bytes of a challenge, and of the name an authenticator knows somebody by.
+/// Length of challenges and user handles.
 const RANDOM_BYTES: usize = 32;
 
-/// The domain in a policy, also if somebody wrote a whole URL.
+/// Extracts the domain from a policy value, which may be a full URL.
 pub(crate) fn domain_of(written: &str) -> String {
     let written = written.trim();
     let place = written.split_once("://").map_or(written, |(_, place)| place);
@@ -42,7 +41,7 @@ pub(crate) fn domain_of(written: &str) -> String {
     host.trim_end_matches('.').to_lowercase()
 }
 
-/// The only word of a policy, or else the usual one.
+/// Returns the first word of a policy value, or `fallback`.
 fn word(
     cx: &mut Context<'_>,
     action: &Action<Words>,
@@ -53,12 +52,12 @@ fn word(
     Ok(written.map_or_else(|| usual.to_owned(), String::from))
 }
 
-/// The owner: browsers show who a passkey is for.
+/// Returns the token's owner, which is required because browsers display the user's name.
 fn owner_of(cx: &mut Context<'_>, draft: &Draft) -> Result<KnownUser, Stop> {
     known_owner(cx, &draft.token)?.ok_or_else(|| Refusal::MissingParameter("user").into())
 }
 
-/// What policies say about new passkeys of a user.
+/// The policy settings for a user's new passkeys.
 struct Wishes {
     rp_id: String,
     rp_name: String,
@@ -77,12 +76,12 @@ impl Wishes {
             return Err(Refusal::NoRelyingParty.into());
         }
         if rp_id.parse::<IpAddr>().is_ok() {
-            let text = format!("fido2_rp_id is the address {rp_id}: browsers make passkeys for names only");
+            let text = format!("fido2_rp_id is the IP address {rp_id}, but passkeys require a domain name");
             return Err(Refusal::Other(text).into());
         }
         let rp_name = value(cx, &FIDO2_RP_NAME, who)?.filter(|name| !name.trim().is_empty());
         let Words(kinds) = value(cx, &FIDO2_AUTHENTICATOR_TYPES, who)?.unwrap_or_default();
-        // Some browsers ask their users one more question if they are to tell the model.
+        // Requesting attestation causes an extra prompt in some browsers.
         let is_limited = !united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, who)?.is_empty();
         Ok(Self {
             rp_id,
@@ -96,10 +95,10 @@ impl Wishes {
     }
 }
 
-/// The first step. It can be repeated until the second succeeds.
+/// Starts registration. May be repeated until `finish` succeeds.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop> {
     if draft.token.info.contains_key(CREDENTIAL) {
-        let text = format!("token {} has its passkey already: enrol another token", draft.serial);
+        let text = format!("token {} already has a passkey: enroll another token", draft.serial);
         return Err(Refusal::Other(text).into());
     }
     let owner = owner_of(cx, draft)?;
@@ -142,15 +141,16 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop>
     Ok(())
 }
 
-/// What an authenticator shows beside the login: the name in the user store, unless a policy names the token.
+/// Returns the display name: the user's full name, unless a policy sets the token label.
 fn full_name(owner: &KnownUser, account: &str) -> String {
     let attribute = |name: &str| owner.entry.attributes.get(name).map_or("", |text| text.trim());
     let full = format!("{} {}", attribute("givenname"), attribute("surname"));
     if account != owner.login || full.trim().is_empty() { account.to_owned() } else { full.trim().to_owned() }
 }
 
-/// Whom the owner's authenticators take him to be, and which credentials he has for the domain: an authenticator must neither
-/// replace one by another, nor confuse users of two realms with the same login.
+/// Returns the owner's user handle and existing credentials for the domain.
+///
+/// These stop an authenticator from overwriting a credential or confusing users who share a login across realms.
 fn credentials_of(cx: &mut Context<'_>, owner: &KnownUser, rp_id: &str) -> (Option<String>, Vec<Known>) {
     let (mut handle, mut known) = (None, Vec::new());
     for key in cx.view.index(&IndexKey::TokensOfOwner(owner.owner.clone())) {
@@ -166,20 +166,20 @@ fn credentials_of(cx: &mut Context<'_>, owner: &KnownUser, rp_id: &str) -> (Opti
     (handle, known)
 }
 
-/// The second step.
+/// Verifies the browser's response and stores the credential.
 pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> Result<(), Stop> {
     let refuse = |problem: String| Stop::from(Refusal::InvalidParameter { name: ANSWER.to_owned(), problem });
     let asked = token_info::text(&draft.token.info, ASKED).and_then(Question::read);
     let asked = asked.ok_or_else(|| {
-        let text = format!("no registration of a passkey has begun for token {}", draft.serial);
+        let text = format!("no passkey registration is pending for token {}", draft.serial);
         Stop::from(Refusal::Other(text))
     })?;
     let rp_id = token_info::text(&draft.token.info, RP_ID).unwrap_or_default().to_owned();
     let answer = Attestation::read(answer)
-        .ok_or_else(|| refuse("expected what the browser has returned, as JSON".to_owned()))?;
+        .ok_or_else(|| refuse("expected the browser's response as JSON".to_owned()))?;
     let challenge = base64url::decode(&asked.challenge).unwrap_or_default();
     let owner = owner_of(cx, draft)?;
-    // Not those of the first step, which may be days old: the operator may have named the sites since.
+    // Reload the origins: the first step may be days old, and the configuration may have changed.
     let Origins { named, allows_subdomains } = Origins::for_registration(cx, Who::user(&owner), &rp_id)?;
     let origins: Vec<&str> = named.iter().map(String::as_str).collect();
     let expected = Expected {
@@ -192,7 +192,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> R
     let made = expected.registration(&answer.client_data, &answer.object);
     let made = made.map_err(|fault| refuse(fault.to_string()))?;
     if made.id != answer.id {
-        return Err(refuse("it names another passkey than the one in it".to_owned()));
+        return Err(refuse("the credential ID does not match the attestation".to_owned()));
     }
     let model = model_name(&made.model);
     if !is_allowed(&united(cx, &FIDO2_ALLOWED_AUTHENTICATORS, Who::user(&owner))?, &model) {
@@ -200,7 +200,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> R
     }
     let id = base64url::encode(made.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {
-        return Err(Refusal::Other("another token has this passkey already".to_owned()).into());
+        return Err(Refusal::Other("this passkey is already registered to another token".to_owned()).into());
     }
     let info = &mut draft.token.info;
     let is_required = token_info::text(info, "resident_key_requirement") == Some("required");
@@ -233,7 +233,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut Draft, answer: &str) -> R
     Ok(())
 }
 
-/// The model of an authenticator as its maker publishes it: a UUID.
+/// Formats an AAGUID as a UUID.
 fn model_name(model: &[u8; 16]) -> String {
     let hex = data_encoding::HEXLOWER.encode(model);
     let parts = [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| hex.get(part).unwrap_or_default());

@@ -1,5 +1,4 @@
-//! Where the app of an OCRA2 token sends its results: `qrtanurl` for answers to challenges, `qrtanurl_init` for the
-//! roll-out.
+//! Callback URLs for OCRA2 apps: `qrtanurl` for challenge responses and `qrtanurl_init` for the rollout.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +12,11 @@ use crate::record::TokenV1;
 use crate::secret::SecretText;
 use crate::user::Serial;
 
-/// What a request says about the call-back.
 #[derive(Clone, Debug, Default)]
 pub struct CallbackWish {
     /// `no_callback` was present: there is no callback.
     pub suppressed: bool,
-    /// `callback.id`: which of several.
+    /// `callback.id`: selects one of several configured URLs.
     pub id: Option<String>,
     /// `callback.user`, for the placeholder `<user>`.
     pub user: Option<String>,
@@ -27,7 +25,6 @@ pub struct CallbackWish {
 }
 
 impl CallbackWish {
-    /// What the parameters of a request say.
     #[must_use]
     pub fn of(options: &BTreeMap<String, String>) -> Self {
         let option = |name: &str| options.get(name).filter(|text| !text.is_empty());
@@ -40,10 +37,7 @@ impl CallbackWish {
     }
 }
 
-/// The URL for a token; `None` if no policy has one.
-///
-/// # Errors
-/// To ask a user store; a refusal if the token's realms have different URLs.
+/// Returns the token's callback URL, if a policy sets one. Fails if the token's realms have different URLs.
 pub(crate) fn url(
     cx: &mut Context<'_>,
     action: &Action<Box<str>>,

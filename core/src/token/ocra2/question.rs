@@ -1,4 +1,4 @@
-//! Making a challenge from what the client wants answered.
+//! Builds an OCRA challenge from the client's input.
 
 use crate::algo::ocra::{Format, Suite, digest_hex, hex_to_decimal};
 use crate::decision::Refusal;
@@ -7,10 +7,7 @@ use crate::facts::Random;
 /// How many zeros separate the client's part from the random part.
 const ZEROS: usize = 4;
 
-/// A challenge for a suite. An empty input produces a random one.
-///
-/// # Errors
-/// If the kind of challenge is unknown.
+/// Builds a challenge for `suite`. Empty input yields a random challenge.
 pub(super) fn make(
     random: &mut Random,
     suite: &Suite,
@@ -37,7 +34,7 @@ pub(super) fn make(
     Ok(challenge)
 }
 
-/// A challenge takes only those characters of a text that every device can show.
+/// Returns true for characters that every device can display.
 const fn fits(format: Format, c: char) -> bool {
     match format {
         Format::Alphanumeric => c.is_ascii_alphanumeric(),
@@ -46,7 +43,7 @@ const fn fits(format: Format, c: char) -> bool {
     }
 }
 
-/// The digest of the input, as far as it fits.
+/// Returns the input's digest, truncated to the challenge length.
 fn hashed(suite: &Suite, input: &str) -> String {
     let length = suite.question_max;
     let hex = digest_hex(suite, input);
@@ -91,7 +88,7 @@ mod tests {
         assert_eq!(made("QN08", Some("random"), "12345678").len(), 8);
     }
 
-    /// `printf 'Transfer 10 EUR' | sha1sum` is 361d…; the decimal by `python3 -c 'print(int(hex, 16))'`.
+    /// The expected values come from `printf 'Transfer 10 EUR' | sha1sum` and `python3 -c 'print(int(hex, 16))'`.
     #[test]
     fn hashed_input_is_cut() {
         assert_eq!(made("QA40", Some("hash"), "Transfer 10 EUR"), SHA1);

@@ -1,5 +1,5 @@
-//! The two-phase roll-out of an app: first a shared secret, then a key derived from it and an activation code sent
-//! another way, and finally the answer to a challenge.
+//! The OCRA2 app rollout. The app gets a shared secret, derives its key from that and an out-of-band activation code,
+//! and then proves the key by answering a challenge.
 
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use zeroize::Zeroizing;
@@ -24,38 +24,38 @@ use crate::token::{Draft, Posed};
 use crate::token_info;
 use crate::user::Serial;
 
-/// LinOTP's key: the progress of the roll-out.
+/// LinOTP's token info key for the rollout phase.
 const ROLLOUT: &str = "rollout";
-/// LinOTP's key: the secret of the first phase, sealed.
+/// LinOTP's token info key for the encrypted shared secret.
 pub(crate) const SHARED_SECRET: &str = "sharedSecret";
-/// LinOTP's key: the nonce of the second phase.
+/// LinOTP's token info key for the activation nonce.
 const NONCE: &str = "nonce";
 
 const NONCE_BYTES: usize = 64;
 /// The last part of the nonce is the salt of the key derivation.
 const SALT_BYTES: usize = 8;
 const ITERATIONS: u32 = 10_000;
-/// Whatever the suite's hash: the apps expect this length.
+/// The apps expect this length regardless of the suite's hash.
 const KEY_BYTES: usize = 32;
 
-/// The phase that was done last; `None` after the roll-out.
+/// Returns the last completed phase, or `None` once the rollout is finished.
 pub(super) fn phase(info: &TokenInfo) -> Option<&str> {
     token_info::text(info, ROLLOUT)
 }
 
-/// Whether only the first phase is done: no answer is accepted then.
+/// Returns true if the token has not been activated yet, so that no response is accepted.
 pub(super) fn is_unfinished(info: &TokenInfo) -> bool {
     token_info::text(info, ROLLOUT) == Some("1")
 }
 
-/// Removes what the roll-out left behind.
+/// Removes the rollout state.
 pub(super) fn forget(info: &mut TokenInfo) {
     for key in [ROLLOUT, SHARED_SECRET, NONCE] {
         info.remove(key);
     }
 }
 
-/// Phase 2: a right answer completes the roll-out.
+/// Phase 2: a correct response completes the roll-out.
 pub(super) fn finish(token: &TokenV1) -> Option<TokenV1> {
     if !token.info.contains_key(ROLLOUT) {
         return None;
@@ -76,7 +76,7 @@ pub(super) fn fall_back(token: &TokenV1, settings: &Settings, wrong_answers: u32
     Some(token)
 }
 
-/// The token that an activation without a serial is meant for: the user's only one that is being rolled out.
+/// Finds the user's only token in rollout, for an activation without a serial.
 pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop> {
     let Some(user) = identify(cx, &request.user)?.known()? else {
         return Err(Refusal::MissingParameter("serial").into());
@@ -94,7 +94,7 @@ pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop>
     match <[Serial; 1]>::try_from(found) {
         Ok([serial]) => Ok(serial),
         Err(found) if found.is_empty() => {
-            Err(Refusal::Other(format!("user {} has no ocra2 token in its roll-out", user.login)).into())
+            Err(Refusal::Other(format!("user {} has no ocra2 token with a pending rollout", user.login)).into())
         }
         Err(_) => Err(Refusal::AmbiguousSerial(user.login).into()),
     }
@@ -140,7 +140,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Phase 1: the key is derived, the token enabled, and a challenge posed to prove that the app has the key too.
+/// Phase 1: the key is derived, the token enabled, and a challenge issued to prove that the app has the key too.
 pub(super) fn activate(
     cx: &mut Context<'_>,
     request: &Init,
@@ -202,8 +202,8 @@ fn derive_key(secret: &[u8], activation: &[u8], nonce: &[u8; NONCE_BYTES]) -> Ze
     pbkdf2::with_sha256(&password, salt, ITERATIONS, KEY_BYTES)
 }
 
-/// The bytes of an activation code: base32, followed by two hex digits that are the XOR of all bytes. People type it,
-/// so `O` and `0` are told apart by their position.
+/// Decodes an activation code: base32 followed by a two-digit hex XOR checksum. Users type it by hand, so `O` and `0`
+/// are corrected according to position.
 fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
     let bad = |problem| question::invalid("activationcode", problem);
     let typed: Zeroizing<String> =
@@ -218,17 +218,17 @@ fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
     let bytes = BASE32_NOPAD.decode(text.as_bytes()).map(Zeroizing::new).map_err(|_| bad("not base32"))?;
     let sum = bytes.iter().fold(0, |sum, byte| sum ^ byte);
     if bytes.is_empty() || u8::from_str_radix(&check.replace('O', "0"), 16) != Ok(sum) {
-        return Err(bad("the check digits at its end do not fit, it was mistyped"));
+        return Err(bad("the checksum does not match; check the code for typos"));
     }
     Ok(bytes)
 }
 
-/// The secret of phase 0, which must have begun and not be over.
+/// Decrypts the shared secret from phase 0. Fails unless a rollout is in progress.
 fn shared_secret(cx: &Context<'_>, draft: &Draft) -> Result<Zeroizing<Vec<u8>>, Stop> {
     let refuse = |problem: &str| Stop::from(Refusal::Other(format!("token {}: {problem}", draft.serial)));
     let stored = token_info::text(&draft.token.info, SHARED_SECRET)
-        .ok_or_else(|| refuse("the roll-out was not begun, or is over"))?;
-    let sealed = Sealed::from_text(stored).ok_or_else(|| refuse("the shared secret is damaged"))?;
+        .ok_or_else(|| refuse("no rollout is in progress"))?;
+    let sealed = Sealed::from_text(stored).ok_or_else(|| refuse("the shared secret is corrupt"))?;
     let text = cx.facts.keyring.open(Purpose::Seed, &shared_secret_place(draft.serial.as_str()), &sealed)?;
     seed::key_bytes(&text).map_err(|problem| refuse(&problem.to_string()))
 }
@@ -237,7 +237,7 @@ fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
     info.insert(key.into(), InfoValue::Text(value.into()));
 }
 
-/// What the shared secret is sealed for.
+/// Returns the associated data for the encrypted shared secret.
 pub(crate) fn shared_secret_place(serial: &str) -> String {
     format!("{serial}/{SHARED_SECRET}")
 }
@@ -258,7 +258,7 @@ mod tests {
         let expected = "bd4df6f5d28366bc59d7bcb91936f41201dbef6768e3754cd02775df6f177064";
         assert_eq!(HEXLOWER.encode(&key), expected);
 
-        // With that key.
+        // Check a signature and a response made with the derived key.
         let suite = Suite::parse("OCRA-1:HOTP-SHA256-8:C-QA64").unwrap();
         let url = "lseqr://req?tr=12345678901234567&ch=abcdefg&me=abcdefg";
         assert_eq!(

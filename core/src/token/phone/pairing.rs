@@ -1,8 +1,8 @@
-//! The server's keys for LinOTP's app, and who may pair.
+//! Server keys and pairing authorization for LinOTP's app.
 //!
-//! The protocol has no pairing secret: a phone seals its key to the server's public key and names a serial. But the pairing URL
-//! also names a key pair by its number, the partition. Each pairing gets a partition of its own, so its public key is known
-//! only to those who have seen that URL, and serves as the secret.
+//! The protocol has no pairing secret: a phone encrypts its key to the server's public key and names a serial. However,
+//! the pairing URL selects a server key pair by number, called the partition. Each pairing gets its own partition, so
+//! the public key is known only from that URL and acts as the secret.
 
 use data_encoding::BASE64;
 use zeroize::Zeroizing;
@@ -23,10 +23,10 @@ use crate::token_info;
 /// LinOTP's key for the partition.
 const PARTITION_KEY: &str = "partition";
 
-/// Our key: until when a phone can be paired, in seconds. Tokens of earlier versions have no such limit.
+/// Tessera's token info key for the pairing deadline in Unix seconds. Tokens from earlier versions have no deadline.
 pub(crate) const PAIRING_UNTIL: &str = "pairing_until";
 
-/// The first private partition, and their number. All of them fit into a signed 32-bit integer.
+/// Both the first private partition and the number of private partitions, so that all fit into an `i32`.
 const PRIVATE: u32 = 1 << 30;
 
 /// Name of the cluster secret from which the keys of private partitions are derived.
@@ -57,21 +57,21 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     Ok(partition)
 }
 
-/// Closes a token that loses its phone until it is enrolled again, if its key is shared: by now its serial is no secret either.
+/// Blocks pairing until re-enrollment if the unpaired token uses a shared key, since its serial is no longer secret.
 pub(super) fn reset(token: &mut TokenV1) {
     if partition_of(token) < PRIVATE {
         token.info.insert(PAIRING_UNTIL.into(), InfoValue::Integer(0));
     }
 }
 
-/// Returns true if the token waits for a phone that has read the URL with this partition, or has its phone already.
+/// Returns true if the partition matches and the token is either within its pairing deadline or already paired.
 pub(crate) fn accepts(token: &TokenV1, partition: u32, now: UnixMillis) -> bool {
     let is_in_time = match token_info::integer(&token.info, PAIRING_UNTIL) {
         Ok(None) => true,
         Ok(Some(until)) => u64::try_from(until).is_ok_and(|until| now.seconds() <= until),
         Err(_) => false,
     };
-    // A phone that works may report its new address at any time.
+    // A paired phone may report its new address at any time.
     partition == partition_of(token)
         && (is_in_time || token.token_type.rules().unfinished(&token.info).is_none())
 }
@@ -85,27 +85,24 @@ fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>
     ServerKey::new(&seed).map(Some).map_err(unfit)
 }
 
-/// The number of the key pair that a token was paired with.
+/// Returns the number of the key pair that a token was paired with.
 pub(in crate::token) fn partition_of(token: &TokenV1) -> u32 {
     let number = token_info::integer(&token.info, PARTITION_KEY).ok().flatten();
     number.and_then(|number| u32::try_from(number).ok()).unwrap_or(0)
 }
 
-/// The server's key pair. That of a shared partition is in LinOTP's entry of the configuration, so it can be taken over.
-///
-/// # Errors
-/// If it is not usable.
+/// Returns a partition's key pair, if it exists. Shared partitions use LinOTP's setting, so that keys can be migrated.
 pub(crate) fn known_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
     let name = secret_name(partition);
     let stored = cx.view.configuration().settings.opened(&name, cx.facts.keyring)?;
     let Some(stored) = stored else { return derived_key(cx, partition) };
     let bytes = BASE64.decode(stored.expose().trim().as_bytes()).map(Zeroizing::new);
-    // LinOTP keeps seed and public key behind each other.
+    // LinOTP stores the seed followed by the public key.
     let seed = bytes.as_ref().ok().and_then(|bytes| bytes.first_chunk::<32>());
     let key = seed.and_then(|seed| ServerKey::new(seed).ok());
     match key {
         Some(key) => Ok(Some(key)),
-        None => Err(Refusal::Other(format!("{name} is no key: 64 bytes in base64 are expected")).into()),
+        None => Err(Refusal::Other(format!("{name} is not a valid key: expected 64 bytes in base64")).into()),
     }
 }
 
@@ -113,7 +110,7 @@ fn secret_name(partition: u32) -> String {
     format!("SecretKey.Partition.{partition}")
 }
 
-/// The same; made at its first use.
+/// Returns a partition's key pair, generating it on first use.
 pub(in crate::token) fn server_key(cx: &mut Context<'_>, partition: u32) -> Result<ServerKey, Stop> {
     if let Some(key) = known_key(cx, partition)? {
         return Ok(key);

@@ -1,4 +1,4 @@
-//! The free privacyIDEA Authenticator: it asks the server for open requests, so it needs no push service.
+//! Support for the privacyIDEA Authenticator, which polls for pending requests and needs no push service.
 
 use std::collections::BTreeMap;
 
@@ -26,10 +26,10 @@ use crate::token::{Attempt, Draft, Heard, TokenFault};
 use crate::token_info;
 use crate::user::Serial;
 
-/// Our keys.
+/// Tessera's token info keys.
 const PUBLIC_KEY: &str = "phone_public_key";
 const URL: &str = "callback_url";
-/// The hash of the secret by which a phone may send its key, and until when, in seconds.
+/// Keys for the hash of the enrollment credential and its expiry in Unix seconds.
 const CREDENTIAL: &str = "enrollment_credential";
 const CREDENTIAL_UNTIL: &str = "enrollment_until";
 
@@ -37,22 +37,22 @@ const CREDENTIAL_UNTIL: &str = "enrollment_until";
 const PAIRING_MINUTES: u64 = 10;
 /// Name of the cluster secret with the key that signs requests.
 const SIGNING_KEY: &str = "push-signing-key";
-/// Buttons to choose from.
+/// Number of buttons in presence mode.
 const BUTTONS: usize = 3;
 
-/// What the app shows.
+/// The prompt that the app displays.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Question {
     pub(super) nonce: String,
     title: String,
     question: String,
-    /// The buttons, and which one is right.
+    /// The button labels. `right` is the correct one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     buttons: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) right: Option<String>,
-    /// Whether the phone shows a code that is typed where somebody logs in, and whether it does so by now.
+    /// Whether the user must type a code from the phone. The code is displayed once `is_accepted` is set.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_code: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -64,7 +64,7 @@ impl Question {
         self.has_code
     }
 
-    /// The code on the phone: two digits, which tie phone and login together. The proof is the signature.
+    /// Returns the two-digit code that ties the phone to the login. The signature provides the actual proof.
     fn code(&self, keyring: &Keyring) -> Result<String, TokenFault> {
         let [first, second, ..] = keyring.fingerprint(format!("code {}", self.nonce).as_bytes())?;
         Ok(format!("{:02}", u16::from_be_bytes([first, second]) % 100))
@@ -86,7 +86,7 @@ fn hash(credential: &str) -> String {
     HEXLOWER.encode(&Sha256::digest(credential))
 }
 
-/// The URL as the app writes it again after reading it: it signs that text.
+/// Normalizes a URL the way the app does, because signatures cover the normalized form.
 fn plain(url: &str) -> Result<String, Stop> {
     let refuse = |problem: &str| {
         let text = format!("policy action {}: {problem}", PUSHTOKEN_PAIRING_URL.name);
@@ -104,16 +104,16 @@ fn plain(url: &str) -> Result<String, Stop> {
     let host = host.strip_suffix(port).unwrap_or(&host);
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-._~/:[]".contains(letter);
     if host.is_empty() || !host.chars().chain(path.chars()).all(is_plain) {
-        return Err(refuse("the app needs a URL of plain letters, digits, - . _ and ~"));
+        return Err(refuse("the URL may contain only ASCII letters, digits, - . _ and ~"));
     }
     Ok(format!("{scheme}://{host}{path}"))
 }
 
-/// Shows what a phone is paired by. A phone that is there already goes on working until the new one has sent its key.
+/// Starts pairing and adds the pairing URL to the reply. An existing phone keeps working until the new one registers.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop> {
     let callback = Callback::of(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
     let url = plain(&callback.url.unwrap_or_default())?;
-    // Made now, so that the phone need not wait for it.
+    // Generate the key now, so that the phone does not have to wait for it.
     signing_key(cx)?;
     let credential = HEXLOWER.encode(&cx.random.bytes::<20>());
     let encoded = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
@@ -148,10 +148,10 @@ pub(super) fn forget(info: &mut TokenInfo) {
     }
 }
 
-/// The key that signs requests; made at its first use. Every phone remembers its public half.
+/// Returns the request signing key, generating it on first use. Every phone stores its public key.
 fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
     let unusable =
-        || Stop::from(Refusal::Other("the key that signs requests to phones is damaged".to_owned()));
+        || Stop::from(Refusal::Other("the push signing key is corrupt".to_owned()));
     if let Some(stored) = cluster_secret(cx, SIGNING_KEY)? {
         return SigningKey::read(&stored).ok_or_else(unusable);
     }
@@ -166,7 +166,7 @@ fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
     Ok(key)
 }
 
-/// A phone that sends its key.
+/// A phone's request to register its public key.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Enrolling<'a> {
     pub(crate) credential: &'a str,
@@ -174,7 +174,7 @@ pub(crate) struct Enrolling<'a> {
 }
 
 impl Enrolling<'_> {
-    /// The token with the phone's key, and the server's public key; `None` if the phone may not send one.
+    /// Returns the paired token and the server's public key, or `None` if the credential is wrong or expired.
     pub(crate) fn pair(
         &self,
         cx: &mut Context<'_>,
@@ -203,21 +203,21 @@ impl Enrolling<'_> {
     }
 }
 
-/// A token whose phone has this app.
+/// A token paired with the privacyIDEA Authenticator.
 pub(crate) struct Phone<'a> {
     pub(crate) serial: &'a Serial,
     pub(crate) token: &'a TokenV1,
 }
 
 impl Phone<'_> {
-    /// Whether the phone has signed a text.
+    /// Verifies the phone's signature on `text`.
     pub(crate) fn has_signed(&self, text: &str, signature: &str) -> bool {
         let is_free = self.token.token_type == TokenType::Push && super::is_free(&self.token.info);
         let key = token_info::text(&self.token.info, PUBLIC_KEY).filter(|_| is_free);
         key.is_some_and(|key| PhoneKey::stored(key).has_signed(text, signature))
     }
 
-    /// The code that the phone shows after accepting; `None` if it shows none.
+    /// Returns the code that the phone displays after approval, if the challenge uses one.
     pub(crate) fn code(keyring: &Keyring, asked: &Asked) -> Result<Option<String>, TokenFault> {
         match &asked.question {
             Some(question) if question.has_code => question.code(keyring).map(Some),
@@ -227,12 +227,12 @@ impl Phone<'_> {
 }
 
 impl Asked {
-    /// The nonce by which the app knows the request.
+    /// Returns the nonce that identifies the request to the app.
     pub(crate) fn nonce(&self) -> &str {
         self.question.as_ref().map_or("", |question| &question.nonce)
     }
 
-    /// The data once the phone shows its code.
+    /// Marks the code as displayed and returns the updated challenge data.
     pub(crate) fn with_code(mut self) -> String {
         if let Some(question) = &mut self.question {
             question.is_accepted = true;
@@ -241,7 +241,7 @@ impl Asked {
     }
 }
 
-/// Whether the time in a request is near enough, so that nobody can send an old one again.
+/// Returns true if the request's timestamp is within `seconds` of now, which limits replays.
 pub(crate) fn may_poll(now: UnixMillis, timestamp: &str, seconds: u64) -> bool {
     let read = |text: &str| text.parse::<jiff::Timestamp>().ok();
     let sent = read(timestamp).or_else(|| read(&format!("{timestamp}Z")));
@@ -249,18 +249,18 @@ pub(crate) fn may_poll(now: UnixMillis, timestamp: &str, seconds: u64) -> bool {
     sent.is_some_and(|sent| sent.abs_diff(now.seconds()) <= seconds)
 }
 
-/// What follows the prompt.
+/// Suffixes appended to the prompt.
 const WITH_CODE: &str = ", and enter the code that it shows";
 const WITH_BUTTON: &str = ": press ";
 
-/// What the message of a push challenge asks for, for pages that have words of their own: the button to press, if any, and
-/// whether a code has to be typed.
+/// Extracts the button to press and whether a code is required from a push challenge's message, for pages that use
+/// their own wording.
 #[must_use]
 pub fn push_wish(message: &str) -> (&str, bool) {
     (message.rsplit_once(WITH_BUTTON).map_or("", |(_, button)| button), message.ends_with(WITH_CODE))
 }
 
-/// Words a request, and what the client shows.
+/// Builds the message for the client and the prompt for the phone.
 pub(super) fn ask(
     cx: &mut Context<'_>,
     trigger: &Trigger<'_>,
@@ -303,7 +303,7 @@ pub(super) fn ask(
     Ok((message, question))
 }
 
-/// Whether the phone has signed its decision.
+/// Verifies the signature on the phone's response.
 pub(super) fn has_signed(attempt: &Attempt<'_>, question: &Question, word: &Word) -> bool {
     let (nonce, serial) = (&question.nonce, attempt.serial);
     let (text, signature) = match (&word.accept, &word.reject) {
@@ -320,7 +320,7 @@ pub(super) fn has_signed(attempt: &Attempt<'_>, question: &Question, word: &Word
     Phone { serial, token: attempt.token }.has_signed(&text, signature)
 }
 
-/// A request as the app gets it: every member is a text.
+/// Builds the signed entry that the app receives when polling. All values are strings.
 pub(crate) fn listed(
     cx: &mut Context<'_>,
     phone: &Phone<'_>,

@@ -1,4 +1,4 @@
-//! LinOTP's own app, reached by the push service of its maker.
+//! Support for LinOTP's app, which is reached through its vendor's push service.
 
 use data_encoding::BASE64;
 
@@ -22,16 +22,16 @@ use crate::token::phone::{
 };
 use crate::token_info;
 
-/// LinOTP's keys.
+/// LinOTP's token info keys.
 const PUBLIC_KEY: &str = "user_dsa_public_key";
 const LOGIN: &str = "user_login";
 /// The phone's address at the push service.
 const ADDRESS: &str = "gda";
 
-/// Shows what a phone is paired by.
+/// Starts pairing and adds the pairing URL to the reply.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop> {
     let callback = Callback::of(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
-    // A phone that is paired already knows the server by its key.
+    // An already paired phone has pinned the server's key, so keep the partition.
     let partition = match state(&draft.token.info) {
         "" | UNPAIRED => pairing::begin(cx, &mut draft.token)?,
         _ => partition_of(&draft.token),
@@ -58,7 +58,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut Draft) -> Result<(), Stop>
     Ok(())
 }
 
-/// Stores the key of a phone. A phone that is paired already may only tell its new address.
+/// Stores a phone's key. An already paired phone may only update its address.
 pub(super) fn pair(token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
     let refuse = |text: &str| Err(Refusal::Other(text.to_owned()).into());
     let mut token = token.clone();
@@ -67,13 +67,13 @@ pub(super) fn pair(token: &TokenV1, paired: &Paired) -> Result<TokenV1, Stop> {
     match state(&token.info) {
         UNPAIRED => {}
         ACTIVE if token_info::text(&token.info, PUBLIC_KEY) != Some(&key) => {
-            return refuse("the token has another phone already: unpair it first");
+            return refuse("the token is already paired with another phone: unpair it first");
         }
         KEY_RECEIVED | ASKED if known_address.is_some_and(|known| known != paired.address) => {
             return refuse("another phone is being paired with the token");
         }
         ACTIVE | KEY_RECEIVED | ASKED => {}
-        _ => return refuse("the token waits for no phone"),
+        _ => return refuse("the token is not awaiting pairing"),
     }
     set_text(&mut token.info, ADDRESS, &paired.address);
     if state(&token.info) != ACTIVE {
@@ -106,7 +106,7 @@ pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, text: &str) -> Re
     };
     let callback = Callback::of(cx, trigger.token, &PUSHTOKEN_CHALLENGE_URL, None)?;
     let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
-    // The app signs the text, so that of a client's transaction stays as it is.
+    // The app signs the text, so client-supplied transaction text must not be changed.
     let is_clients = trigger.auth.entry.is_login() && client_text(trigger).is_some();
     let mut shown = if is_clients { text.to_owned() } else { with_caller(text, trigger) };
     shown.truncate(shown.floor_char_boundary(MESSAGE_MAX));
@@ -134,7 +134,7 @@ pub(super) fn ask(cx: &mut Context<'_>, trigger: &Trigger<'_>, text: &str) -> Re
     Ok(BASE64.encode(&signed))
 }
 
-/// Whether the phone has signed its decision.
+/// Verifies the signature on the phone's response.
 pub(super) fn has_signed(token: &TokenV1, asked: &Asked, word: &Word) -> bool {
     let (decision, signature) = match (&word.accept, &word.reject) {
         (Some(signature), None) => (Decision::Accept, signature),

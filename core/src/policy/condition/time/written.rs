@@ -1,50 +1,46 @@
-//! Time columns as administrators write them.
+//! Validation and normalization of time conditions.
 //!
-//! Windows can mean more than the stored form can say: `22-6` spans midnight, 7 is Sunday, `0-30/5` is every fifth
-//! minute of the first half hour. Nodes of every version read the stored form alike, so all of this is expanded before
-//! a policy is stored: `22-23,0-6`. What can never be true is refused, because a policy that silently never holds looks
-//! like one that works.
+//! The input syntax is richer than the stored form: `22-6` spans midnight, 7 means Sunday, and `0-30/5` is a stepped
+//! range. These are expanded before storing (`22-23,0-6`), so that nodes of all versions interpret them identically.
+//! Windows that can never match are rejected, because the policy would silently have no effect.
 
 use super::super::entries;
 use super::{Entry, Field, InvalidTime, number};
 use crate::time::{DateTime, YEAR_MAX};
 use crate::zone::Moment;
 
-/// What a field counts.
+/// A field's name and valid range.
 struct Unit {
     name: &'static str,
     least: u64,
     most: u64,
-    /// The valid numbers, shown to those who write another one.
+    /// Describes the valid range in error messages.
     rule: &'static str,
 }
 
 const WEEKDAY: usize = 4;
 const YEAR: usize = 5;
-/// Sunday by its other number.
+/// The alternative number for Sunday.
 const SUNDAY: u64 = 7;
 
 const UNITS: [Unit; 6] = [
-    Unit { name: "minute", least: 0, most: 59, rule: "they are 0 to 59" },
-    Unit { name: "hour", least: 0, most: 23, rule: "they are 0 to 23, and 22-6 goes over midnight" },
-    Unit { name: "day of the month", least: 1, most: 31, rule: "they are 1 to 31" },
-    Unit { name: "month", least: 1, most: 12, rule: "they are 1 to 12" },
+    Unit { name: "minute", least: 0, most: 59, rule: "must be 0 to 59" },
+    Unit { name: "hour", least: 0, most: 23, rule: "must be 0 to 23, and 22-6 spans midnight" },
+    Unit { name: "day of the month", least: 1, most: 31, rule: "must be 1 to 31" },
+    Unit { name: "month", least: 1, most: 12, rule: "must be 1 to 12" },
     Unit {
         name: "day of the week",
         least: 0,
         most: 6,
-        rule: "they are 0 (Sunday) to 6, and 7 is Sunday as well",
+        rule: "must be 0 (Sunday) to 6, and 7 is Sunday as well",
     },
-    Unit { name: "year", least: 1970, most: YEAR_MAX, rule: "it has four digits, such as 2026" },
+    Unit { name: "year", least: 1970, most: YEAR_MAX, rule: "must have four digits, such as 2026" },
 ];
 
-/// Years in which every date falls on every day of the week, wherever they begin.
+/// Within any span of this many years, every date falls on every day of the week.
 const CALENDARS: usize = 40;
 
-/// Checks a time column and expands it into its stored form. A text that needs no change stays exactly as it is.
-///
-/// # Errors
-/// [`InvalidTime`], also for a window that can never be true.
+/// Validates a time column and converts it to the stored form. Input that needs no expansion is returned unchanged.
 pub fn written(text: &str) -> Result<String, InvalidTime> {
     let mut changed = false;
     let mut windows = Vec::new();
@@ -56,17 +52,17 @@ pub fn written(text: &str) -> Result<String, InvalidTime> {
     Ok(if changed { windows.join("; ") } else { text.to_owned() })
 }
 
-/// What is wrong with a stored column that this version would not store like this: a part of it never holds.
+/// Returns a warning if part of a column stored by an older version can never match.
 #[must_use]
 pub fn misread(stored: &str) -> Option<String> {
     match written(stored) {
         Ok(text) if text == stored => None,
-        Ok(text) => Some(format!("a part of it never holds; set the policy again and it means '{text}'")),
-        Err(problem) => Some(format!("a part of it never holds: {problem}")),
+        Ok(text) => Some(format!("part of it never matches; save the policy again to convert it to '{text}'")),
+        Err(problem) => Some(format!("part of it never matches: {problem}")),
     }
 }
 
-/// One window, expanded; `None` if it needs no change.
+/// Returns `None` if the window needs no change.
 fn window(entry: &str) -> Result<Option<String>, InvalidTime> {
     let Entry::Window { .. } = Entry::parse(entry)? else { return Ok(None) };
     let (sign, fields) = match entry.strip_prefix(['-', '!']) {
@@ -86,7 +82,6 @@ fn window(entry: &str) -> Result<Option<String>, InvalidTime> {
     Ok(is_changed.then_some(stored))
 }
 
-/// One field, expanded.
 fn field(position: usize, unit: &Unit, text: &str) -> Result<String, InvalidTime> {
     if text == "*" {
         return Ok(text.to_owned());
@@ -115,7 +110,7 @@ impl Unit {
         InvalidTime::Value { unit: self.name, value: value.to_string().into(), rule: self.rule }
     }
 
-    /// The number as it is stored.
+    /// Checks a value's range and maps weekday 7 to 0.
     fn legal(&self, position: usize, value: u64) -> Result<u64, InvalidTime> {
         match value {
             SUNDAY if position == WEEKDAY => Ok(0),
@@ -125,13 +120,13 @@ impl Unit {
     }
 }
 
-/// A range. One that ends before it begins wraps around the end of the day, week, month or year.
+/// Expands a range. A reversed range wraps around the end of the day, week, month or year.
 fn range(position: usize, unit: &Unit, text: &str, from: u64, to: u64) -> Result<String, InvalidTime> {
     let Unit { least, most, .. } = *unit;
     if position == WEEKDAY && (from, to) == (least, SUNDAY) {
         return Ok(span(least, most));
     }
-    // Many write `0-24` for all hours, and it has always meant that.
+    // `0-24` is commonly used for all hours and has always worked.
     let is_one_too_long = from.saturating_add(1) >= least && to <= most + 1 && from <= most && to >= least;
     if from <= to && is_one_too_long && position != WEEKDAY && position != YEAR {
         return Ok(text.to_owned());
@@ -157,7 +152,7 @@ fn stepped(position: usize, unit: &Unit, range: &str, step: &str) -> Result<Stri
     let step = number(step).and_then(|step| usize::try_from(step).ok()).filter(|step| *step > 0);
     let (step, first, last) =
         (step.ok_or_else(wrong)?, unit.legal(position, value(from)?)?, unit.legal(position, value(to)?)?);
-    // Thousands of years, expanded, would be a long text that nobody needs.
+    // A stepped year range could expand to thousands of values.
     if position == YEAR {
         return Err(wrong());
     }
@@ -169,7 +164,7 @@ fn stepped(position: usize, unit: &Unit, range: &str, step: &str) -> Result<Stri
     Ok(values.iter().map(u64::to_string).collect::<Vec<_>>().join(","))
 }
 
-/// Whether any day has this date and day of the week.
+/// Returns true if any date satisfies the window.
 fn can_come(window: &str) -> Result<bool, InvalidTime> {
     let Entry::Window { fields: [_, _, day, month, weekday, year], .. } = Entry::parse(window)? else {
         return Ok(true);
@@ -212,7 +207,7 @@ mod tests {
             ("* * * * * *; ! * 22-6 * * * *", "* * * * * *; -* 22-23,0-6 * * * *"),
         ] {
             assert_eq!(written(text).as_deref(), Ok(stored), "{text}");
-            assert_eq!(written(stored).as_deref(), Ok(stored), "{text}: what is stored stays");
+            assert_eq!(written(stored).as_deref(), Ok(stored), "{text}: normalization should be idempotent");
         }
     }
 
@@ -238,26 +233,26 @@ mod tests {
     #[test]
     fn what_can_never_be_true_is_refused_with_the_reason() {
         for (text, reason) in [
-            ("* 25 * * * *", "there is no hour 25: they are 0 to 23"),
-            ("* 24 * * * *", "there is no hour 24"),
-            ("* 8-71 * * * *", "there is no hour 71"),
-            ("75 * * * * *", "there is no minute 75: they are 0 to 59"),
-            ("* * 0 * * *", "there is no day of the month 0: they are 1 to 31"),
-            ("* * 32 * * *", "there is no day of the month 32"),
-            ("* * * 13 * *", "there is no month 13: they are 1 to 12"),
-            ("* * * * 8 *", "there is no day of the week 8"),
-            ("* * * * * 26", "there is no year 26: it has four digits"),
-            ("* * * * * 2030-2026", "the years 2030-2026 end before they begin"),
-            ("* * */32 * * *", "there is no day of the month */32"),
-            ("* * 30 2 * *", "'* * 30 2 * *' never comes"),
-            ("* * 29 2 * 2026", "never comes"),
+            ("* 25 * * * *", "invalid hour 25: must be 0 to 23"),
+            ("* 24 * * * *", "invalid hour 24"),
+            ("* 8-71 * * * *", "invalid hour 71"),
+            ("75 * * * * *", "invalid minute 75: must be 0 to 59"),
+            ("* * 0 * * *", "invalid day of the month 0: must be 1 to 31"),
+            ("* * 32 * * *", "invalid day of the month 32"),
+            ("* * * 13 * *", "invalid month 13: must be 1 to 12"),
+            ("* * * * 8 *", "invalid day of the week 8"),
+            ("* * * * * 26", "invalid year 26: must have four digits"),
+            ("* * * * * 2030-2026", "the year range 2030-2026 ends before it begins"),
+            ("* * */32 * * *", "invalid day of the month */32"),
+            ("* * 30 2 * *", "'* * 30 2 * *' never matches"),
+            ("* * 29 2 * 2026", "never matches"),
             // It was a Wednesday.
-            ("* * 14 12 1 2016", "never comes"),
-            ("* * * * * *; -* 25 * * * *", "there is no hour 25"),
-            ("* 8-17,25 * * * *", "there is no hour 25"),
-            ("* * * * * 2000-3000/2", "'2000-3000/2' is none of"),
-            ("0-30/0 * * * * *", "'0-30/0' is none of"),
-            ("* mon * * * *", "'mon' is none of"),
+            ("* * 14 12 1 2016", "never matches"),
+            ("* * * * * *; -* 25 * * * *", "invalid hour 25"),
+            ("* 8-17,25 * * * *", "invalid hour 25"),
+            ("* * * * * 2000-3000/2", "'2000-3000/2' must be"),
+            ("0-30/0 * * * * *", "'0-30/0' must be"),
+            ("* mon * * * *", "'mon' must be"),
         ] {
             let error = written(text).unwrap_err().to_string();
             assert!(error.contains(reason), "{text}: {error}");
@@ -265,7 +260,6 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// What is stored can be read, and is stored unchanged again.
         #[test]
         fn what_is_written_out_needs_no_second_time(
             fields in proptest::collection::vec(r"\*|\*/[0-9]{1,2}|[0-9]{1,2}(-[0-9]{1,2})?(/[0-9])?(,[0-9]{1,2}(-[0-9])?)?", 5)
@@ -278,15 +272,15 @@ mod tests {
         }
     }
 
-    /// What an earlier version stored is read as before, and reported.
+    /// Columns stored by older versions keep their meaning but produce a warning.
     #[test]
     fn stored_windows_that_never_hold_still_never_do() {
         let midnight = Moment { minute: 0, hour: 0, day: 18, month: 12, weekday: 0, year: 2026 };
         for (stored, told) in [
-            ("* 22-6 * * * *", "it means '* 22-23,0-6 * * * *'"),
-            ("* * * * 7 *", "it means '* * * * 0 *'"),
-            ("* 25 * * * *", "there is no hour 25"),
-            ("0-30/5 * * * * *", "it means '0,5,10,15,20,25,30 * * * * *'"),
+            ("* 22-6 * * * *", "convert it to '* 22-23,0-6 * * * *'"),
+            ("* * * * 7 *", "convert it to '* * * * 0 *'"),
+            ("* 25 * * * *", "invalid hour 25"),
+            ("0-30/5 * * * * *", "convert it to '0,5,10,15,20,25,30 * * * * *'"),
         ] {
             assert!(!TimeCondition::parse(stored).unwrap().holds(midnight), "{stored}");
             assert!(misread(stored).unwrap().contains(told), "{stored}");

@@ -110,7 +110,7 @@ fn rules_without_vector_hold() {
     check("#mobile", &nobody, None);
 }
 
-/// What looks like a login with a realm may be a login.
+/// A string that looks like `login@realm` may be a plain login.
 #[test]
 fn logins_may_be_addresses() {
     let entry = UserEntry::new("1".into(), "a@b.c".to_owned(), std::collections::BTreeMap::new());
@@ -138,12 +138,12 @@ fn logins_may_be_addresses() {
     let folded = Identity { login: "A@B.c", folded: Some("a@b.c"), ..mail };
     check("*, !a@B.C", &folded, None);
     check("a@B.C", &folded, EXACT);
-    // The login and the realm still count.
+    // The `login@realm` interpretation still applies.
     check("*, !a@b.c", &identity("a", "b.c", "res1"), None);
     check("*, !a@b.c", &identity("a", "r1", "res1"), WILDCARD);
 }
 
-/// A directory finds HANS as `hans` too: policies then apply to the user however they spell the login.
+/// LDAP also finds HANS as `hans`, so policies must apply however the login is spelled.
 #[test]
 fn case_counts_only_where_the_user_store_counts_it() {
     let entry = UserEntry::new("1".into(), "HANS".to_owned(), std::collections::BTreeMap::new());
@@ -167,7 +167,7 @@ fn case_counts_only_where_the_user_store_counts_it() {
     }
 }
 
-/// `ü` is U+00FC, or U+0075 and U+0308 (Unicode Standard Annex 15), in policies as in user stores.
+/// `ü` can be U+00FC or U+0075 U+0308 (Unicode Standard Annex 15), in both policies and resolvers.
 #[test]
 fn accents_may_be_written_in_two_ways() {
     let (one, two) = ("M\u{fc}ller", "Mu\u{308}ller");
@@ -182,7 +182,7 @@ fn accents_may_be_written_in_two_ways() {
     }
 }
 
-/// Somebody in two groups, as reported by a directory.
+/// The user is a member of two LDAP groups.
 #[test]
 fn any_of_several_values_counts() {
     let mut entry = UserEntry::new("1".into(), "hans".to_owned(), std::collections::BTreeMap::new());
