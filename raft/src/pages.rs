@@ -7,6 +7,7 @@
 //! page, and update a reference count for every key of a copied branch.
 
 mod borders;
+mod builder;
 mod page;
 
 use std::hint::black_box;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 use std::{iter, slice};
 
 use self::borders::Borders;
+pub(crate) use self::builder::MapBuilder;
 pub(crate) use self::page::Entry;
 use self::page::{Border, Entries, PAGE_BYTES, Page};
 
@@ -322,6 +324,28 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn a_bulk_loaded_map_matches_a_btree_map(
+            mut entries in proptest::collection::vec(any_change(), 0..600),
+            sorted in any::<bool>(),
+        ) {
+            if sorted {
+                entries.sort();
+            }
+            let (mut builder, mut model) = (MapBuilder::default(), BTreeMap::new());
+            for (key, value) in entries.iter().filter_map(|(key, value)| Some((key, value.as_ref()?))) {
+                builder.push(key, value);
+                model.insert(key.clone(), value.clone());
+            }
+            let mut map = builder.finish();
+            check(&map, &model);
+            for (key, _) in entries.iter().step_by(2) {
+                prop_assert_eq!(map.get(key).map(Vec::from), model.remove(key));
+                map.remove(key);
+            }
+            check(&map, &model);
+        }
+
         #[test]
         fn it_holds_what_an_ordinary_map_holds(changes in proptest::collection::vec(any_change(), 0..300)) {
             let (mut map, mut model) = (PagedMap::default(), BTreeMap::new());

@@ -14,7 +14,6 @@ use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 
 use crate::batch::{Command, CommandReply, Received};
 use crate::codec;
-use crate::codec::reader::Unreadable;
 use crate::fault;
 use crate::history::{ChainedRow, chain};
 
@@ -22,8 +21,8 @@ pub use crate::history::HistoryHead;
 
 pub(crate) use digest::DIGEST_FORM;
 pub use digest::StateDigest;
-pub(crate) use records::Encoded;
 use records::Records;
+pub(crate) use records::{Encoded, RecordLoader};
 pub use session::Session;
 
 /// The replicated state at one log position.
@@ -276,9 +275,9 @@ impl State {
         self.records.replace(key, None, Some(slot), slot.revision);
     }
 
-    /// Like [`Self::restore_record`], for an encoded record. [`Self::restore_index`] must be called afterwards.
-    pub(crate) fn restore_encoded(&mut self, record: &[u8]) -> Result<(), Unreadable> {
-        self.records.restore(record)
+    /// Replaces all records with those of a snapshot.
+    pub(crate) fn load_records(&mut self, loader: RecordLoader) {
+        self.records = loader.finish();
     }
 
     /// Restores the revision of an index.

@@ -6,14 +6,13 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tessera_core::record::{IndexKey, Key, Record};
-use tessera_core::state::Slot;
+use tessera_core::record::IndexKey;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Revision};
 
 use crate::codec;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile, SnapshotHeader, SnapshotReader};
-use crate::state::{Counters, HistoryHead, Session, State};
+use crate::state::{Counters, HistoryHead, RecordLoader, Session, State};
 use crate::type_config::{LogId, StoredMembership};
 
 const COUNTERS: u8 = 1;
@@ -111,16 +110,22 @@ pub(crate) fn load(
     if header.feature_level > supported_level {
         return Err(SnapshotError::Newer { found: header.feature_level, expected: supported_level });
     }
-    let mut state = State::default();
+    let (mut state, mut records) = (State::default(), RecordLoader::default());
     while let Some((section, bytes)) = reader.next_record()? {
-        add(&mut state, section, bytes).map_err(SnapshotError::Record)?;
+        add(&mut state, &mut records, section, bytes).map_err(SnapshotError::Record)?;
     }
+    state.load_records(records);
     let membership =
         StoredMembership::new(header.membership_log_id.map(LogId::from), header.membership.into());
     Ok((state, header.last_log_id.map(LogId::from), membership))
 }
 
-fn add(state: &mut State, section: u8, bytes: &[u8]) -> Result<(), codec::CodecError> {
+fn add(
+    state: &mut State,
+    records: &mut RecordLoader,
+    section: u8,
+    bytes: &[u8],
+) -> Result<(), codec::CodecError> {
     match section {
         COUNTERS => {
             let stored: CountersV1 = codec::decode_plain(bytes)?;
@@ -133,17 +138,10 @@ fn add(state: &mut State, section: u8, bytes: &[u8]) -> Result<(), codec::CodecE
             let history = HistoryHead { number: stored.history_number, hash: stored.history_hash };
             *state = State::restore(counters, history);
         }
-        RECORDS => {
-            if state.restore_encoded(bytes).is_err() {
-                // Fall back to the general decoder for a detailed error.
-                let (key, revision, created, record): (Key, Revision, u64, Record) =
-                    codec::decode_plain(bytes)?;
-                state.restore_record(&key, &Slot { revision, created, record });
-            }
-        }
+        RECORDS => records.add_record(bytes)?,
         INDEX_REVISIONS => {
             let (index, revision): (IndexKey, Revision) = codec::decode_plain(bytes)?;
-            state.restore_index(&index, revision);
+            records.add_index(&index, revision)?;
         }
         // The format level has been checked, so this must be `SESSIONS`.
         _ => {

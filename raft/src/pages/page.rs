@@ -122,12 +122,12 @@ impl<'a> Iterator for Entries<'a> {
 }
 
 /// Returns an upper bound on the encoded size of an entry.
-const fn entry_length(key: &[u8], value: &[u8]) -> usize {
+pub(super) const fn entry_length(key: &[u8], value: &[u8]) -> usize {
     let head = if key.len() < LONG as usize && value.len() < LONG as usize { 2 } else { 10 };
     head + key.len() + value.len()
 }
 
-fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
+pub(super) fn write_entry(key: &[u8], value: &[u8], to: &mut Vec<u8>) {
     for part in [key, value] {
         match u8::try_from(part.len()) {
             Ok(short) if short < LONG => to.push(short),

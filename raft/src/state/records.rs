@@ -4,6 +4,8 @@
 //! they take a tenth of that, and snapshots, backups and digests can use the bytes directly. The cost is a decode on
 //! every read.
 
+mod loader;
+
 use std::cell::Cell;
 use std::fmt;
 use std::iter::Peekable;
@@ -17,7 +19,8 @@ use tessera_core::state::{ScanStep, Slot, TokenStep};
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::Revision;
 
-use crate::codec::reader::{Reader, Unreadable};
+pub(crate) use self::loader::RecordLoader;
+use crate::codec::reader::Reader;
 use crate::codec::{self, CodecError};
 use crate::pages::PagedMap;
 
@@ -206,26 +209,6 @@ impl Records {
             self.slots.insert(&place, &new);
         }
         true
-    }
-
-    /// Restores a record written by [`EncodedRecord::write`]. Call [`Self::restore_index`] afterwards.
-    pub(super) fn restore(&mut self, encoded: &[u8]) -> Result<(), Unreadable> {
-        let mut reader = Reader::new(encoded);
-        let key: Key = reader.next()?;
-        let bytes = reader.rest();
-        let (Revision(_), _, record): (_, u64, Record) = reader.next()?;
-        if !reader.rest().is_empty() {
-            return Err(Unreadable);
-        }
-        let place = ordered(&key);
-        for index in record.indexes(&key) {
-            self.members.insert(&member(&index, &place), &[]);
-        }
-        self.slots.insert(&place, bytes);
-        if let Some(at) = record.expires_at() {
-            self.expiries.insert((at, key));
-        }
-        Ok(())
     }
 
     /// Restores the revision of an index. All its members must already be restored.
