@@ -461,9 +461,11 @@ impl<S: Replica, O: Outside> Runner<S, O> {
                     (question, answer)
                 });
             }
+            let is_bulk = open.len() > FEW;
             while let Some((question, answer)) = under_way.next().await {
                 open.retain(|other| *other != question);
-                let may_decide = may_decide(&question);
+                let may_decide =
+                    may_decide(&question) && !(is_bulk && matches!(question, Question::UserByLogin { .. }));
                 progress.answers.push((question, answer));
                 // An import looks up many users, and would otherwise be decided again after every answer.
                 if may_decide && open.len() < FEW {

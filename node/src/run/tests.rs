@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use futures::FutureExt as _;
 use tessera_core::context::Context;
 use tessera_core::decision::Stop;
-use tessera_core::facts::ForwardedLogin;
-use tessera_core::record::{Key, Record, RevocationV1};
+use tessera_core::facts::{ForwardedLogin, ResolverRef};
+use tessera_core::record::{Key, Record, ResolverKind, ResolverV1, RevocationV1};
 use tessera_core::secret::SecretText;
 use tessera_core::state::{ScanStep, Slot, TokenStep};
 use tessera_core::txn::Dependency;
@@ -377,4 +377,30 @@ async fn the_configuration_is_compiled_once_per_revision() {
     // An older pinned state gets its own configuration and does not evict the newer one.
     assert_eq!(runner.configuration_of(&OneRecord(4)).revision, Revision(4));
     assert!(Arc::ptr_eq(&newer, &runner.configuration_of(&OneRecord(5))));
+}
+
+/// Looks up 50 users like a batch of an import, and replies with the number of times that it was decided.
+#[derive(Default)]
+struct BulkLookup(AtomicUsize);
+
+impl Request for BulkLookup {
+    type Reply = usize;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<usize, Stop> {
+        let decisions = self.0.fetch_add(1, Ordering::SeqCst) + 1;
+        let definition =
+            Arc::new(ResolverV1 { kind: ResolverKind::Passwd, parameters: <_>::default(), readonly: false });
+        let resolver =
+            ResolverRef { spec: "a.b".into(), definition, max_age: None, attributes: Arc::default() };
+        let lookup =
+            |number| Question::UserByLogin { resolver: resolver.clone(), login: format!("user{number}") };
+        cx.ask_together((0..50).map(lookup).collect())?;
+        Ok(decisions)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_bulk_lookup_is_decided_again_only_after_the_last_answer() {
+    let runner = runner(Script::new([committed()]));
+    assert_eq!(runner.run(&BulkLookup::default(), Caller::default()).await.unwrap(), Ok(2));
 }
