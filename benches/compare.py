@@ -14,7 +14,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from servers import RELEASE, Server, cluster, etcd, yes_server
+from servers import RELEASE, Server, cluster, etcd, three_sites, yes_server
 
 
 @dataclass
@@ -29,7 +29,9 @@ def parse_args() -> argparse.Namespace:
     parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
     parser.add_argument("--before", type=Path, action="append", default=[], help="another tessera binary to compare with")
     parser.add_argument("--etcd", type=Path, help="path to the etcd binary")
-    parser.add_argument("--all", action="store_true", help="also measure wrong OTPs, RADIUS, one node and a no-op server")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--round-trip", type=int, default=0, metavar="MS", help="delay between any two nodes")
+    mode.add_argument("--all", action="store_true", help="also measure wrong OTPs, RADIUS, one node and a no-op server")
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 64, 256])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=5)
@@ -41,14 +43,18 @@ def start(args: argparse.Namespace, servers: ExitStack) -> list[Candidate]:
     directory = Path(servers.enter_context(tempfile.TemporaryDirectory()))
     ports = iter(range(args.port, 65536, 20))
     radius = next(ports)
-    ours = servers.enter_context(cluster(args.program, directory / "ours", next(ports), 3, f"--radius-port={radius}"))
+
+    def nodes(program: Path, name: str, *extra: str) -> Server:
+        if args.round_trip:
+            return servers.enter_context(three_sites(program, directory / name, next(ports), args.round_trip))
+        return servers.enter_context(cluster(program, directory / name, next(ports), 3, *extra))
+
+    ours = nodes(args.program, "ours", f"--radius-port={radius}")
     candidates = [Candidate("three nodes", ours)]
-    for number, program in enumerate(args.before):
-        candidates.append(
-            Candidate(program.name, servers.enter_context(cluster(program, directory / str(number), next(ports))))
-        )
+    candidates += [Candidate(program.name, nodes(program, str(number))) for number, program in enumerate(args.before)]
     if args.etcd:
-        candidates.append(Candidate("etcd puts", servers.enter_context(etcd(args.etcd, directory / "etcd", next(ports)))))
+        members = etcd(args.etcd, directory / "etcd", next(ports), args.round_trip)
+        candidates.append(Candidate("etcd puts", servers.enter_context(members)))
     if args.all:
         candidates += [
             Candidate("wrong OTPs", ours, ["--mode=wrong"]),

@@ -11,6 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from relay import OFFSET, relays
+
 RELEASE = Path(os.environ.get("CARGO_TARGET_DIR", Path(__file__).parent.parent / "target")).resolve() / "release"
 LOAD_GENERATOR = Path(os.environ.get("TESSERA_BENCH", RELEASE / "tessera-bench"))
 PASSWORD = "password of the benchmark"
@@ -100,12 +102,32 @@ def cluster(program: Path, directory: Path, port: int, nodes: int = 3, *extra: s
 
 
 @contextmanager
-def etcd(program: Path, directory: Path, port: int) -> Iterator[Server]:
+def three_sites(program: Path, directory: Path, port: int, round_trip_ms: int) -> Iterator[Server]:
+    """Run three nodes with a round trip between any two of them. Clients stay local. Uses 20 ports."""
+    with cluster(program, directory, port) as created:
+        urls, options = created.urls, created.options
+    advertised = range(port + 10, port + 13)
+    with relays(advertised, round_trip_ms), ExitStack() as nodes:
+        pids = []
+        for number, relay in enumerate(advertised, start=1):
+            command = ["env", f"TESSERA_CLUSTER_LISTEN=127.0.0.1:{relay + OFFSET}", program, "server"]
+            command.append(f"--config={directory}/nodes/node-{number}/node.toml")
+            pids.append(nodes.enter_context(running(command, directory / f"{number}.log")).pid)
+        wait_for("the cluster", lambda: all(responds(f"{url}/readyz") for url in urls))
+        yield Server(urls, options, pids)
+
+
+@contextmanager
+def etcd(program: Path, directory: Path, port: int, round_trip_ms: int = 0) -> Iterator[Server]:
     """Run three etcd members with default settings: durable, without TLS. Uses 20 ports."""
     directory.mkdir()
     urls, peers = ([f"http://127.0.0.1:{first + member}" for member in range(3)] for first in (port, port + 10))
     initial_cluster = ",".join(f"m{member}={peer}" for member, peer in enumerate(peers))
     with ExitStack() as members:
+        listen = port + 10
+        if round_trip_ms:
+            members.enter_context(relays(range(listen, listen + 3), round_trip_ms))
+            listen += OFFSET
         pids = []
         for member, (url, peer) in enumerate(zip(urls, peers, strict=True)):
             command = [
@@ -115,7 +137,7 @@ def etcd(program: Path, directory: Path, port: int) -> Iterator[Server]:
                 f"--initial-cluster={initial_cluster}",
             ]
             command += [f"--listen-client-urls={url}", f"--advertise-client-urls={url}"]
-            command += [f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}"]
+            command += [f"--listen-peer-urls=http://127.0.0.1:{listen + member}", f"--initial-advertise-peer-urls={peer}"]
             pids.append(members.enter_context(running(command, directory / f"{member}.log")).pid)
         wait_for("etcd", lambda: all(responds(f"{url}/health") for url in urls))
         yield Server(urls, ["--yardstick=etcd"], pids)
