@@ -42,6 +42,8 @@ pub struct Options {
     /// Uses the `wan` timing profile, because a busy machine causes spurious elections with `lan`. Set by scenarios
     /// that cannot tolerate them and by those that `./test` runs.
     pub wan_timing: bool,
+    /// The program that the nodes start with, instead of the one under test.
+    pub initial_program: Option<PathBuf>,
 }
 
 #[derive(Debug)]
@@ -68,6 +70,7 @@ pub struct Cluster {
     options: Options,
     /// The format level that nodes started from now on claim to support.
     level: Option<i64>,
+    zones: BTreeMap<u64, String>,
     // Declared last so that it is dropped after the processes and disks.
     folder: TempDir,
 }
@@ -79,7 +82,7 @@ impl Cluster {
     }
 
     pub async fn start_with(nodes: u16, options: &Options, choices: &mut Choices) -> Result<Self> {
-        let program = environment::program()?;
+        let program = options.initial_program.clone().map_or_else(environment::program, Ok)?;
         let folder = tempfile::Builder::new().prefix("tessera-chaos-").tempdir()?;
         let layout = Layout::create(&program, folder.path(), nodes, choices)?;
         let mut network = Network::new(choices);
@@ -96,8 +99,18 @@ impl Cluster {
         }
         let history = Arc::new(History::default());
         let (observers, level, options) = (Vec::new(), None, options.clone());
-        let mut cluster =
-            Self { program, nodes: members, network, history, observers, layout, options, level, folder };
+        let mut cluster = Self {
+            program,
+            nodes: members,
+            network,
+            history,
+            observers,
+            layout,
+            options,
+            level,
+            zones: BTreeMap::new(),
+            folder,
+        };
         let ids = cluster.ids();
         for id in &ids {
             cluster.node(*id)?.write_faults()?;
@@ -111,6 +124,16 @@ impl Cluster {
     /// Simulates an upgrade: nodes started from now on support this format level.
     pub fn upgrade_to(&mut self, level: i64) {
         self.level = Some(level);
+    }
+
+    /// Sets the program of the nodes and commands that start from now on.
+    pub fn set_program(&mut self, program: &Path) {
+        program.clone_into(&mut self.program);
+    }
+
+    /// Sets the `node.zone` of a node from its next start on.
+    pub fn set_zone(&mut self, id: u64, zone: &str) {
+        self.zones.insert(id, zone.to_owned());
     }
 
     pub fn history(&self) -> &Arc<History> {

@@ -15,7 +15,7 @@ pub mod ready_serves;
 
 use anyhow::{Result, bail};
 
-use crate::history::Record;
+use crate::history::{Outcome, Record};
 
 /// Runs all checks that need only the history.
 pub fn check_history(record: &Record) -> Result<()> {
@@ -60,4 +60,11 @@ pub(crate) mod histories {
     pub(crate) fn record(attempts: &[Attempt]) -> Record {
         Record { attempts: attempts.to_vec(), ..Record::default() }
     }
+}
+
+/// Checks that no login failed, which planned maintenance must guarantee.
+pub fn all_accepted(record: &Record) -> Result<()> {
+    let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
+    anyhow::ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
+    Ok(())
 }

@@ -24,7 +24,9 @@ pub mod sent_ahead;
 pub mod simultaneous;
 pub mod slow_election;
 pub mod slow_links;
+pub mod upgrade;
 pub mod wrong_clocks;
+pub mod zones;
 
 use std::fmt;
 use std::future::Future;

@@ -53,6 +53,18 @@ pub struct ClusterStatus {
     pub format_level: Option<i64>,
 }
 
+/// The cluster status with further details. Unlike [`ClusterStatus`], it may gain fields.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[non_exhaustive]
+pub struct ClusterReport {
+    /// The members and the leader.
+    pub status: ClusterStatus,
+    /// Issues such as low disk space, clock skew, or a zone with a majority of the voters.
+    pub warnings: Vec<String>,
+    /// The zones of the reachable nodes that have one, by [`NodeStatus::id`].
+    pub zones: std::collections::BTreeMap<String, String>,
+}
+
 /// One cluster node, as seen by the responding node.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct NodeStatus {
@@ -231,6 +243,14 @@ impl Client {
     /// # Errors
     /// Same as [`Self::cluster_status`].
     pub async fn cluster_status_and_warnings(&self) -> Result<(ClusterStatus, Vec<String>), ClientError> {
+        self.cluster_report().await.map(|report| (report.status, report.warnings))
+    }
+
+    /// Like [`Self::cluster_status`], but also returns the warnings and the zone of each node.
+    ///
+    /// # Errors
+    /// Same as [`Self::cluster_status`].
+    pub async fn cluster_report(&self) -> Result<ClusterReport, ClientError> {
         let raw = self.transport().send(&get_request(STATUS, Access::Session)).await?;
         let mut body = reply::any_json(STATUS, &raw)?;
         if let Some(enveloped) = body.pointer_mut("/result/value") {
@@ -239,9 +259,13 @@ impl Client {
         let warnings = body.get("warnings").and_then(serde_json::Value::as_array);
         let messages = warnings.into_iter().flatten().filter_map(|message| message.as_str());
         let warnings = messages.map(str::to_owned).collect();
+        let nodes = body.get("nodes").and_then(serde_json::Value::as_array).into_iter().flatten();
+        let zones = nodes
+            .filter_map(|node| Some((node.get("id")?.to_string(), node.get("zone")?.as_str()?.to_owned())))
+            .collect();
         let status = serde_json::from_value(body)
             .map_err(|_| ClientError::bad_reply(STATUS, "failed to parse the cluster status"))?;
-        Ok((status, warnings))
+        Ok(ClusterReport { status, warnings, zones })
     }
 
     async fn probe(&self, path: &str) -> Vec<NodeHealth> {

@@ -70,7 +70,7 @@ pub use audit::{AuditPage, AuditQuery, AuditRecord};
 pub use backup::Download;
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
-pub use cluster::{ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
+pub use cluster::{ClusterReport, ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
 pub use consistency::{ChainFault, ChainPlace, ComparedState, HistoryCheck, StateComparison};
 pub use diagnosis::{DiagnosedToken, Diagnosis, LastLogin};
 pub use doctor::{DoctorReport, Finding, Severity};

@@ -5,6 +5,7 @@
 
 mod plan;
 mod watch;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -51,8 +52,14 @@ pub(crate) async fn run(node: Node) {
         looked = Some(Instant::now());
         let answers = node.store().cluster_status().await;
         watch.note(&answers, Instant::now(), |id| node.store().lag(id));
-        let sight = sight(&status, &watch);
+        let zone = leader_zone(&node);
+        let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
+        let sight = sight(&status, &watch, preferred.map(|member| member.id).collect());
         if let Some(step) = plan::next(&record, &sight, &rules(&node)) {
+            // A transfer pauses logins, so a failed one to the preferred zone must not be retried every second.
+            if let Step::HandOver(target) = step {
+                watch.reset_health(target);
+            }
             tracing::info!(?step, "changing cluster membership");
             if let Err(error) = take(&node, step).await {
                 tracing::warn!(error, "failed to change cluster membership, retrying");
@@ -73,13 +80,20 @@ fn is_unsettled(record: &NodesV1, status: &LocalStatus) -> bool {
     !wanted.iter().eq(status.members.keys()) || !wanted.iter().eq(status.voters.iter())
 }
 
-fn sight(status: &LocalStatus, watch: &Watch) -> Sight {
+fn sight(status: &LocalStatus, watch: &Watch, preferred_leaders: BTreeSet<u64>) -> Sight {
     Sight {
         leader: status.node_id,
         voters: status.voters.iter().copied().collect(),
         members: status.members.clone(),
         health: watch.health(Instant::now()),
+        preferred_leaders,
     }
+}
+
+fn leader_zone(node: &Node) -> Option<String> {
+    let configuration = node.configuration();
+    let zone = configuration.settings.text("autopilot.leader_zone")?.trim();
+    (!zone.is_empty()).then(|| zone.to_owned())
 }
 
 fn rules(node: &Node) -> Rules {
@@ -138,6 +152,8 @@ pub struct Members {
     pub invited: Vec<u64>,
     /// How many more voters may fail, or `None` if quorum is already lost.
     pub tolerates: Option<usize>,
+    /// Problems with how the voters are spread over zones.
+    pub zone_warnings: Vec<String>,
 }
 
 impl Members {
@@ -165,6 +181,7 @@ impl Node {
             expected: listed(|entry| matches!(entry, NodeEntry::Expected)),
             invited: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
             tolerates: plan::tolerates(&voters, &live),
+            zone_warnings: zones::warnings(&answers, leader_zone(self).as_deref()),
             nodes: answers
                 .into_iter()
                 .map(|status| {

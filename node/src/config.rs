@@ -34,6 +34,7 @@ const KEYS: &[(&str, Kind)] = &[
     ("node.id", Kind::Number),
     ("node.id_file", Kind::Text),
     ("node.name", Kind::Text),
+    ("node.zone", Kind::Text),
     ("node.data_dir", Kind::Text),
     ("node.mail_template_dir", Kind::Text),
     ("cluster.id", Kind::Text),
@@ -249,6 +250,7 @@ fn read_node(reader: &mut Reader<'_>) -> NodeSection {
         id,
         id_file,
         name: reader.take("node.name").unwrap_or_else(host_name),
+        zone: reader.take("node.zone"),
         data_dir: reader.require_path("node.data_dir"),
         mail_template_dir: reader.take_path("node.mail_template_dir"),
     }

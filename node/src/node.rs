@@ -467,6 +467,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
     StoreConfig {
         advertise: cluster.advertise.clone(),
         api_url: config.http.url.clone(),
+        zone: config.node.zone.clone(),
         timing: match cluster.timing {
             TimingProfile::Lan => Timing { heartbeat_ms: 100, election_min_ms: 300, election_max_ms: 450 },
             TimingProfile::Wan => Timing { heartbeat_ms: 250, election_min_ms: 800, election_max_ms: 1200 },

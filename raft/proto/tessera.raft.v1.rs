@@ -388,6 +388,9 @@ pub struct NodeStatusReply {
     /// Whether a write to its log does not finish.
     #[prost(bool, tag = "24")]
     pub stalled: bool,
+    /// The zone label of the node, if it has one.
+    #[prost(string, optional, tag = "25")]
+    pub zone: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `NodeStatusReply`.
 pub mod node_status_reply {

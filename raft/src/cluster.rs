@@ -113,6 +113,7 @@ struct Inner {
     forwarder: Arc<Forwarder>,
     counters: CommitCounters,
     announcement: Arc<ArcSwap<String>>,
+    zone: Option<String>,
     runtime: OwnRuntime,
 }
 
@@ -325,7 +326,7 @@ impl Store {
             .nodes()
             .map(|(id, info)| {
                 let (id, address, peers) = (*id, info.raft_addr.clone(), self.inner.peers.clone());
-                let own = (id == self.inner.node).then(|| own_reply(&self.status(), self.announcement()));
+                let own = (id == self.inner.node).then(|| own_reply(&self.status(), &self.inner));
                 let asked = self.inner.runtime.handle.spawn(async move {
                     match own {
                         Some(reply) => Some(reply),
@@ -355,10 +356,6 @@ impl Store {
     /// Sets an opaque string to include in this node's status replies.
     pub fn announce(&self, text: String) {
         self.inner.announcement.store(Arc::new(text));
-    }
-
-    fn announcement(&self) -> String {
-        self.inner.announcement.load().to_string()
     }
 
     /// Returns a reader for this node's audit and reporting rows.
@@ -481,7 +478,7 @@ fn member(info: &crate::type_config::NodeInfo) -> Member {
     Member { raft_addr: info.raft_addr.clone(), api_url: info.api_url.clone() }
 }
 
-fn own_reply(status: &LocalStatus, announcement: String) -> proto::NodeStatusReply {
+fn own_reply(status: &LocalStatus, inner: &Inner) -> proto::NodeStatusReply {
     use proto::node_status_reply::Role as Wire;
     let role = match status.role {
         Role::Leader => Wire::Leader,
@@ -499,7 +496,8 @@ fn own_reply(status: &LocalStatus, announcement: String) -> proto::NodeStatusRep
         checkpoints: status.checkpoint.into_iter().map(Into::into).collect(),
         diverged_from: status.diverged_from.clone(),
         level: status.supported_level,
-        announcement,
+        announcement: inner.announcement.load().to_string(),
+        zone: inner.zone.clone(),
         stalled: status.stalled,
     }
 }
@@ -533,5 +531,6 @@ fn node_status(id: NodeId, member: Member, voter: bool, reply: Option<proto::Nod
         raft_addr: member.raft_addr,
         api_url: member.api_url,
         announcement: reply.announcement,
+        zone: reply.zone,
     }
 }

@@ -20,6 +20,8 @@ pub struct StoreConfig {
     pub advertise: String,
     /// Base URL of this node's web API.
     pub api_url: String,
+    /// The zone label that this node reports in its status.
+    pub zone: Option<String>,
     /// Certificates for talking to other nodes.
     pub tls: NodeTls,
     pub timing: Timing,
@@ -56,6 +58,7 @@ impl StoreConfig {
             listen,
             advertise: listen.to_string(),
             api_url: String::new(),
+            zone: None,
             tls,
             timing: Timing::default(),
             commit_timeout: Duration::from_secs(5),

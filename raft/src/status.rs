@@ -64,7 +64,7 @@ pub struct LocalStatus {
 }
 
 /// A member's status, as collected by another node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct NodeStatus {
     pub id: u64,
     /// The self-reported role, or `None` if unreachable.
@@ -92,6 +92,8 @@ pub struct NodeStatus {
     pub api_url: String,
     /// The value set by [`crate::cluster::Store::announce`], or empty if unreachable.
     pub announcement: String,
+    /// `None` if the node has no zone label or is unreachable.
+    pub zone: Option<String>,
 }
 
 impl NodeStatus {

@@ -6,9 +6,10 @@
 use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, bail};
-use tessera_chaos_tests::scenario::{Figures, block_on, measure, messages};
+use tessera_chaos_tests::scenario::{Figures, block_on, measure, messages, upgrade};
 
-const USAGE: &str = "usage: tessera-reliability failover|handover|rolling-restart|messages [TIMES]";
+const USAGE: &str = "usage: tessera-reliability failover|handover|rolling-restart|messages [TIMES]
+       tessera-reliability upgrade-from OLD-PROGRAM";
 
 fn main() -> ExitCode {
     match run() {
@@ -27,6 +28,7 @@ fn main() -> ExitCode {
 fn run() -> Result<Figures> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let (what, times) = match arguments.as_slice() {
+        [command, program] if command == "upgrade-from" => return block_on(upgrade::run(program.as_ref())),
         [what] => (what, None),
         [what, times] => (what, Some(times.parse::<usize>().context(USAGE)?)),
         _ => bail!(USAGE),

@@ -199,6 +199,7 @@ impl Cluster {
         if self.options.wan_timing {
             command.env("TESSERA_CLUSTER_TIMING", "wan");
         }
+        command.envs(self.zones.get(&id).map(|zone| ("TESSERA_NODE_ZONE", zone)));
         if let Some(level) = self.level {
             command.env("TESSERA_TEST_FORMAT_LEVEL", level.to_string());
         }

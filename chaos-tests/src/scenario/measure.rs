@@ -74,7 +74,7 @@ fn options() -> Options {
     Options { default_commit_timeout: true, ..Options::default() }
 }
 
-async fn busy(cluster: &Cluster, choices: &mut Choices) -> Result<(Load, Vec<Site>)> {
+pub(super) async fn busy(cluster: &Cluster, choices: &mut Choices) -> Result<(Load, Vec<Site>)> {
     let sites = cluster.sites().await?;
     let everywhere = cluster.site_of_all().await?;
     let tokens = Token::several("BUSY", CLIENTS * TOKENS_EACH, Kind::Hotp, choices);
@@ -136,7 +136,7 @@ fn add_gaps(figures: &mut Figures, name: &str, mut gaps: Vec<Duration>) {
     );
 }
 
-async fn finish(
+pub(super) async fn finish(
     cluster: &Cluster,
     sites: &[Site],
     choices: &mut Choices,

@@ -57,7 +57,7 @@ pub async fn run() -> Result<Figures> {
         faults: vec![KEEP_ENTRIES.to_owned()],
         small_disk: true,
         default_commit_timeout: true,
-        wan_timing: false,
+        ..Options::default()
     };
     scenario::run_with("mixed", nodes, &options, scenario).await
 }

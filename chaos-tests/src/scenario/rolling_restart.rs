@@ -7,11 +7,10 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 
 use crate::cluster::Cluster;
 use crate::environment::Choices;
-use crate::history::Outcome;
 use crate::invariant;
 use crate::load::{self, Load};
 use crate::oracle::{Kind, Token};
@@ -78,8 +77,7 @@ async fn scenario(cluster: &mut Cluster, choices: &mut Choices, figures: &mut Fi
     clients.stop().await?;
     let record = cluster.history().record();
     figures.set_outcomes(&record);
-    let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
-    ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
+    invariant::all_accepted(&record)?;
     invariant::check_history(&record)?;
     let listing = invariant::liveness::check(&sites, "roll", choices).await?;
     let record = cluster.history().record();

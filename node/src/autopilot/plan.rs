@@ -10,6 +10,9 @@ use tessera_core::decide::cluster::membership::enumerated;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{Member, PROMOTION_LAG};
 
+/// How long a voter in the preferred zone must be healthy before it gets the leadership, so that a flapping site does not.
+const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
+
 /// A member's health as seen by the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Health {
@@ -29,6 +32,8 @@ pub(super) struct Sight {
     pub voters: BTreeSet<u64>,
     pub members: BTreeMap<u64, Member>,
     pub health: BTreeMap<u64, Health>,
+    /// The members in the zone that `autopilot.leader_zone` names.
+    pub preferred_leaders: BTreeSet<u64>,
 }
 
 /// Set with `tessera config set autopilot.…`.
@@ -55,7 +60,7 @@ pub(super) enum Step {
         new: u64,
     },
     Remove(u64),
-    /// Transfer leadership, because this node is about to be removed.
+    /// Transfer leadership, because this node is being removed or is outside the preferred zone.
     HandOver(u64),
     /// Retire an ID permanently. A later step removes the node.
     Retire(u64),
@@ -134,6 +139,7 @@ pub(super) fn next(record: &NodesV1, sight: &Sight, rules: &Rules) -> Option<Ste
         .or_else(|| planner.admit())
         .or_else(|| planner.promote())
         .or_else(|| planner.retire_dead())
+        .or_else(|| planner.move_to_preferred_zone())
 }
 
 impl Planner<'_> {
@@ -242,6 +248,16 @@ impl Planner<'_> {
             .filter(|id| *id != self.sight.leader)
             .find(|id| removal(&self.sight.voters, &self.live, *id).is_ok())
             .map(Step::Retire)
+    }
+
+    fn move_to_preferred_zone(&self) -> Option<Step> {
+        if self.sight.preferred_leaders.contains(&self.sight.leader) {
+            return None;
+        }
+        let mut candidates = self.sight.preferred_leaders.intersection(&self.sight.voters).copied();
+        candidates
+            .find(|id| self.is_member(*id) && self.health(*id).healthy_for >= Some(STABLE_BEFORE_TRANSFER))
+            .map(Step::HandOver)
     }
 }
 

@@ -30,6 +30,11 @@ impl Watch {
         }
     }
 
+    /// Makes a member prove its health again.
+    pub(super) fn reset_health(&mut self, id: u64) {
+        self.healthy_since.remove(&id);
+    }
+
     pub(super) fn health(&self, now: Instant) -> BTreeMap<u64, Health> {
         let time = |since: &Since, id: &u64| since.get(id).map(|at| now.saturating_duration_since(*at));
         self.lag
@@ -58,25 +63,7 @@ mod tests {
     use super::*;
 
     fn answer(id: u64, reachable: bool) -> NodeStatus {
-        NodeStatus {
-            id,
-            role: None,
-            voter: true,
-            term: 1,
-            last_log_index: 0,
-            applied_index: 0,
-            snapshot_index: 0,
-            lag: 0,
-            version: String::new(),
-            reachable,
-            stalled: false,
-            raft_addr: String::new(),
-            api_url: String::new(),
-            supported_level: 1,
-            checkpoint: None,
-            diverged_from: Vec::new(),
-            announcement: String::new(),
-        }
+        NodeStatus { id, voter: true, reachable, ..NodeStatus::default() }
     }
 
     #[test]

@@ -18,6 +18,8 @@ pub struct NodeSection {
     pub id_file: Option<PathBuf>,
     /// The node's name in the audit log. Defaults to the host name.
     pub name: String,
+    /// The site or availability zone in which the node runs.
+    pub zone: Option<String>,
     /// Directory for the write-ahead log, snapshots and history.
     pub data_dir: PathBuf,
     /// Directory for e-mail templates. Required for providers that use `file://…`.

@@ -292,6 +292,7 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         levels: Levels::new(config.format_level, published.clone()),
         refused: Mutex::default(),
         announcement: announcement.clone(),
+        zone: config.zone.clone(),
         senders: Mutex::new(BTreeMap::new()),
         receiving: tokio::sync::Mutex::default(),
     };
@@ -322,6 +323,7 @@ fn assemble(base: Foundation, cluster: ClusterId) -> (Store, Service) {
         forwarder,
         counters: CommitCounters::default(),
         announcement,
+        zone: config.zone.clone(),
         runtime,
     };
     start_drivers(&inner, &config, &proposer);

@@ -90,6 +90,7 @@ pub(crate) struct Service {
     pub(crate) refused: Mutex<BTreeMap<NodeId, String>>,
     /// Opaque application data included in status replies.
     pub(crate) announcement: Arc<ArcSwap<String>>,
+    pub(crate) zone: Option<String>,
     /// Node ids by certificate, so that certificates are not parsed for every message.
     pub(crate) senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
     /// One snapshot is received at a time.
@@ -476,6 +477,7 @@ impl proto::store_server::Store for Service {
             level: self.levels.supported(),
             announcement: self.announcement.load().to_string(),
             stalled: self.health.is_stalled(),
+            zone: self.zone.clone(),
         }))
     }
 }

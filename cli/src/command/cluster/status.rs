@@ -1,8 +1,10 @@
 //! `tessera cluster status`.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 use serde_json::{Value, json};
-use tessera_client::{ClusterStatus, NodeStatus};
+use tessera_client::{ClusterReport, ClusterStatus, NodeStatus};
 
 use super::compare;
 use super::progress::quorum_summary;
@@ -45,17 +47,21 @@ fn short<T>(cells: impl IntoIterator<Item = T>) -> Vec<T> {
 impl Status {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
         let connected = connection.connect().await?;
-        let (status, warnings) = connected.client.cluster_status_and_warnings().await?;
+        let ClusterReport { status, warnings, zones, .. } = connected.client.cluster_report().await?;
         match connection.format() {
-            Format::Json => output::json(&summary(&status, &warnings))?,
+            Format::Json => output::json(&summary(&status, &warnings, &zones))?,
             Format::Text => {
+                let is_wide = self.wide || output::is_wide();
                 let head = COLUMNS.map(|(name, _)| name);
-                let rows = status.nodes.iter().map(row);
-                if self.wide || output::is_wide() {
-                    output::table(&head, rows);
-                } else {
-                    output::table(&short(head), rows.map(short));
-                }
+                let mut head = if is_wide { head.to_vec() } else { short(head) };
+                head.extend((!zones.is_empty()).then_some("ZONE"));
+                let rows = status.nodes.iter().map(|node| {
+                    let mut cells = if is_wide { row(node) } else { short(row(node)) };
+                    cells.extend(zones.get(&node.id).cloned());
+                    cells.resize(head.len(), "-".to_owned());
+                    cells
+                });
+                output::table(&head, rows);
                 output::line(&quorum_summary(&status));
                 compare::alarms(&status.nodes).iter().for_each(|alarm| output::line(alarm));
                 for line in pending_changes(&status).iter().chain(&warnings) {
@@ -67,8 +73,8 @@ impl Status {
     }
 }
 
-fn summary(status: &ClusterStatus, warnings: &[String]) -> Value {
-    let nodes: Vec<Value> = status.nodes.iter().map(as_json).collect();
+fn summary(status: &ClusterStatus, warnings: &[String], zones: &BTreeMap<String, String>) -> Value {
+    let nodes: Vec<Value> = status.nodes.iter().map(|node| as_json(node, zones.get(&node.id))).collect();
     json!({
         "nodes": nodes,
         "format_level": status.format_level,
@@ -101,7 +107,7 @@ fn pending_changes(status: &ClusterStatus) -> Vec<String> {
     lines
 }
 
-fn as_json(node: &NodeStatus) -> Value {
+fn as_json(node: &NodeStatus, zone: Option<&String>) -> Value {
     let id = node.id.parse::<u64>().map_or_else(|_| Value::from(node.id.as_str()), Value::from);
     json!({
         "id": id,
@@ -111,6 +117,7 @@ fn as_json(node: &NodeStatus) -> Value {
         "hindrance": node.hindrance,
         "raft_addr": node.raft_addr,
         "api_url": node.api_url,
+        "zone": zone,
         "term": node.term,
         "last": node.last,
         "applied": node.applied,
@@ -163,7 +170,7 @@ mod tests {
             version: "0.1.0".to_owned(),
             ..NodeStatus::default()
         };
-        let json = as_json(&node);
+        let json = as_json(&node, None);
         let keys: Vec<&str> = json.as_object().unwrap().keys().map(String::as_str).collect();
         let mut expected = [
             "id",
@@ -183,6 +190,7 @@ mod tests {
             "hindrance",
             "raft_addr",
             "api_url",
+            "zone",
         ];
         expected.sort_unstable();
         let mut keys = keys;
@@ -214,6 +222,6 @@ mod tests {
         assert_eq!(lines.len(), 5, "{lines:?}");
         assert!(lines[0].starts_with("node 2 is joining") && lines[1] == "node 3 is being removed");
         assert_eq!(lines[2], "node 4 cannot be removed yet: no majority");
-        assert_eq!(summary(&status, &[])["invited"], json!([6]));
+        assert_eq!(summary(&status, &[], &BTreeMap::new())["invited"], json!([6]));
     }
 }

@@ -41,6 +41,7 @@ fn case(voters: &[u64], learners: &[u64]) -> Case {
             voters: voters.iter().copied().collect(),
             members: all().map(|id| (id, place(id))).collect(),
             health: all().map(|id| (id, healthy)).collect(),
+            preferred_leaders: BTreeSet::new(),
         },
     }
 }
@@ -234,4 +235,21 @@ fn a_refusal_says_why_and_what_to_do() {
     let five = text(&[1, 2, 3, 4, 5], &[1, 2, 3], 3);
     assert!(five.as_deref().is_some_and(|text| text.contains("of which 4 and 5 do not respond")), "{five:?}");
     assert!(text(&[1], &[1], 1).is_some_and(|text| text.contains("only voter")));
+}
+
+#[test]
+fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
+    let step = |mut case: Case, preferred: &[u64]| {
+        case.sight.preferred_leaders = preferred.iter().copied().collect();
+        next(&case.record, &case.sight, &rules())
+    };
+    let three = || case(&[1, 2, 3], &[]);
+    let restarted = Health { healthy_for: Some(SECOND), silent_for: None, lag: Some(0) };
+    assert_eq!(step(three(), &[3]), Some(Step::HandOver(3)));
+    assert_eq!(step(three().dead(2, 1), &[2, 3]), Some(Step::HandOver(3)));
+    assert_eq!(step(three(), &[]), None);
+    assert_eq!(step(three(), &[1, 3]), None);
+    assert_eq!(step(three().dead(3, 1), &[3]), None);
+    assert_eq!(step(three().health(3, restarted), &[3]), None);
+    assert_eq!(step(case(&[1, 2, 3], &[4]), &[4]), Some(Step::Promote(4)));
 }

@@ -36,6 +36,8 @@ struct Member {
     diverged_from: Vec<u64>,
     raft_addr: String,
     api_url: String,
+    /// The value of `node.zone`; `null` if it is not set or the node is unreachable.
+    zone: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -67,7 +69,12 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let local = node.store().status();
     let members = node.members().await;
     let diverged = members.nodes.iter().any(|(node, _)| !node.diverged_from.is_empty());
-    let warnings = members.nodes.iter().flat_map(|(node, _)| tessera_node::warnings(node)).collect();
+    let warnings = members
+        .nodes
+        .iter()
+        .flat_map(|(node, _)| tessera_node::warnings(node))
+        .chain(members.zone_warnings)
+        .collect();
     let nodes = members.nodes.into_iter().map(|(node, condition)| {
         let (condition, hindrance) = match condition {
             Condition::Settled => ("settled", None),
@@ -93,6 +100,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
             diverged_from: node.diverged_from,
             raft_addr: node.raft_addr,
             api_url: node.api_url,
+            zone: node.zone,
         }
     });
     Ok(reply::value(Status {

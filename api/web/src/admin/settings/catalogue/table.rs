@@ -544,6 +544,16 @@ pub(crate) const GROUPS: [Group; 14] = [
         about: ["Automatic promotion and removal of nodes.", "Knoten automatisch hochstufen und entfernen."],
         settings: &[
             known(
+                "autopilot.leader_zone",
+                SettingType::Text,
+                "",
+                ["Preferred leader zone", "Bevorzugte Zone des Leaders"],
+                [
+                    "Leadership moves to a healthy voter with this node.zone. Empty: no preference.",
+                    "Ein fehlerfreier Knoten mit dieser node.zone wird Leader. Leer: keine Vorgabe.",
+                ],
+            ),
+            known(
                 "autopilot.promote_after",
                 SettingType::Duration,
                 "2",

@@ -1,0 +1,90 @@
+//! A rolling upgrade from a released binary, under load and without a failed login.
+//!
+//! Each version leads the mixed cluster and sends a snapshot to the other. Both binaries must be debug builds, because only
+//! those can be told to keep so little log that a snapshot is needed.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result, bail, ensure};
+
+use super::measure;
+use crate::cluster::{Cluster, Options};
+use crate::environment::{self, Choices};
+use crate::scenario::{self, Figures};
+use crate::{http, invariant, operator, wait};
+
+/// Enough for more log entries than the nodes keep, even if every entry has a login of each client.
+const LOGINS_PER_STEP: usize = 500;
+const SNAPSHOT_ATTEMPTS: usize = 5;
+
+/// Starts three nodes with `old_program` and upgrades them to the program under test.
+pub async fn run(old_program: &Path) -> Result<Figures> {
+    let options = Options {
+        faults: vec!["keep-entries 5".to_owned()],
+        initial_program: Some(old_program.to_owned()),
+        wan_timing: true,
+        default_commit_timeout: true,
+        ..Options::default()
+    };
+    let body = async |cluster: &mut Cluster, choices: &mut Choices, figures: &mut Figures| {
+        let new_program = environment::program()?;
+        let (clients, sites) = measure::busy(cluster, choices).await?;
+        let observer = cluster.site_of_all().await?;
+        let status = || async { observer.client().cluster_status().await.ok() };
+        let old_level = wait::until("the cluster status", status).await?.format_level;
+
+        for (name, leader, follower, program) in [
+            ("old leader, new follower", 1, 2, &*new_program),
+            ("new leader, old follower", 2, 3, old_program),
+            ("old leader, two new followers", 1, 3, &*new_program),
+        ] {
+            cluster.set_program(program);
+            restart_from_snapshot(cluster, leader, follower).await.context(name)?;
+            figures.add(name, "snapshot installed");
+            let level = wait::until("the cluster status", status).await?.format_level;
+            ensure!(level == old_level, "the format level changed while an old node was a member");
+        }
+        cluster.terminate(1).await?;
+        cluster.restart(&[1]).await?;
+        let upgraded = wait::until("the new format level", || async {
+            status()
+                .await
+                .filter(|status| status.nodes.iter().all(|node| node.supported_level == status.format_level))
+        });
+        let new_level = upgraded.await?.format_level;
+        figures.add("format level", format!("{}, then {}", old_level.unwrap_or(1), new_level.unwrap_or(1)));
+        cluster.wait_accepted(LOGINS_PER_STEP).await?;
+        clients.stop().await?;
+        invariant::all_accepted(&cluster.history().record())?;
+        figures.add("nodes with equal digests", invariant::equal_digests::check(&sites, 3).await?);
+        measure::finish(cluster, &sites, choices, figures).await
+    };
+    scenario::run_with("upgrade", 3, &options, body).await
+}
+
+/// Keeps `follower` down until `leader` has purged the entries that it lacks.
+async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64) -> Result<()> {
+    let leader_id = leader.to_string();
+    // openraft postpones a purge while a request for those entries is in flight, so the log may still suffice.
+    for _ in 0..SNAPSHOT_ATTEMPTS {
+        if cluster.wait_leader().await? != leader {
+            operator::succeed(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;
+        }
+        cluster.terminate(follower).await?;
+        cluster.wait_accepted(LOGINS_PER_STEP).await?;
+        operator::succeed(cluster, &[leader], &["cluster", "snapshot", &leader_id]).await?;
+        cluster.wait_accepted(LOGINS_PER_STEP).await?;
+        cluster.restart(&[follower]).await?;
+        cluster.wait_accepted(LOGINS_PER_STEP).await?;
+        if snapshots_received(cluster, follower).await? > 0 && cluster.wait_leader().await? == leader {
+            return Ok(());
+        }
+    }
+    bail!("node {leader} sent no snapshot to node {follower}; are both programs debug builds?")
+}
+
+async fn snapshots_received(cluster: &Cluster, node: u64) -> Result<u64> {
+    let metrics = String::from_utf8(http::request(cluster.url(node)?, "/metrics", None).await?.body)?;
+    let value = metrics.lines().find_map(|line| line.strip_prefix("tessera_raft_snapshots_received_total "));
+    Ok(value.context("the snapshot metric is missing")?.parse()?)
+}

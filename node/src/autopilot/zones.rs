@@ -1,0 +1,66 @@
+//! Warnings about how the voters are spread over zones (`node.zone`).
+
+use std::collections::BTreeMap;
+
+use tessera_raft::cluster::NodeStatus;
+
+/// Warns about each zone that the cluster cannot afford to lose, and about a preferred zone that has no voter.
+///
+/// An unreachable node reports no zone, so a warning may be missing while it is down, but none is false.
+pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<String> {
+    let voters = || nodes.iter().filter(|node| node.voter);
+    let total = voters().count();
+    let mut counts = BTreeMap::<&str, usize>::new();
+    for zone in voters().filter_map(|node| node.zone.as_deref()) {
+        *counts.entry(zone).or_default() += 1;
+    }
+    // Exactly half is too many as well: the other half is no majority.
+    let critical = counts.iter().filter(|(_, count)| total > 1 && 2 * **count >= total);
+    let mut warnings: Vec<_> = critical
+        .map(|(zone, count)| {
+            format!("zone {zone} has {count} of {total} voters, so losing it loses quorum; spread the voters over three zones")
+        })
+        .collect();
+    if let Some(zone) = leader_zone
+        && !counts.contains_key(zone)
+        && voters().all(|node| node.reachable)
+    {
+        warnings.push(format!("autopilot.leader_zone is {zone}, but no voter has that node.zone"));
+    }
+    warnings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One letter per node: its zone, or `-` for none, `?` for an unreachable voter, `A` for a learner in zone `a`.
+    fn nodes(layout: &str) -> Vec<NodeStatus> {
+        let node = |letter: char| NodeStatus {
+            voter: !letter.is_uppercase(),
+            reachable: letter != '?',
+            zone: letter.is_alphabetic().then(|| letter.to_lowercase().to_string()),
+            ..NodeStatus::default()
+        };
+        layout.chars().map(node).collect()
+    }
+
+    #[test]
+    fn warns_if_losing_a_zone_loses_quorum() {
+        for layout in ["a", "---", "abc", "aabbc", "abcAA", "a??"] {
+            assert_eq!(warnings(&nodes(layout), None), [""; 0], "{layout}");
+        }
+        for (layout, share) in [("aab", "2 of 3"), ("aa?", "2 of 3"), ("aabc", "2 of 4"), ("aaabb", "3 of 5")]
+        {
+            let [warning] = &warnings(&nodes(layout), None)[..] else { panic!("{layout}") };
+            assert!(warning.starts_with(&format!("zone a has {share} voters")), "{warning}");
+        }
+    }
+
+    #[test]
+    fn warns_if_the_preferred_zone_has_no_voter() {
+        for (layout, expected) in [("abc", 0), ("?bc", 0), ("bcd", 1), ("bcdA", 1), ("---", 1)] {
+            assert_eq!(warnings(&nodes(layout), Some("a")).len(), expected, "{layout}");
+        }
+    }
+}
